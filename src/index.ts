@@ -48,4 +48,4 @@ export type {
   Role,
   Status,
 } from "./api/types.ts";
-export type { SecurityStatus } from "./security/access/status.ts";
+export type { SecurityStatus } from "./api/cluster/security-status.ts";

@@ -1,6 +1,6 @@
 import type { MemberId } from "../paxos/ids.ts";
 import type { Role } from "../paxos/interface.ts";
-import type { SecurityStatus } from "../security/access/status.ts";
+import type { SecurityStatus } from "./cluster/security-status.ts";
 import type { Command, RetryToken } from "../store/commands.ts";
 import type { Origin } from "../engine/storage/folder/origin.ts";
 

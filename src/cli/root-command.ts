@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { refuseEtcdData, type Successor } from "../server/process/etcd-data.ts";
+import { refuseEtcdData, type Successor } from "../etcd/process/etcd-data.ts";
 import { VERSION } from "../server/process/version.ts";
 import { printable } from "../base/text/printable.ts";
 import { useCredentials } from "./credentials.ts";

@@ -7,7 +7,7 @@ import { fetchStatus, MemberClient } from "../api/calls/member-client.ts";
 import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { explainOldCopies } from "../api/old-copies.ts";
+import { explainOldCopies } from "../api/cluster/old-copies.ts";
 import { formatPeers } from "../engine/founding/peer-list.ts";
 import { formatTable } from "./table.ts";
 import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/patience.ts";

@@ -8,7 +8,7 @@ import type { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 import type { Members, NamedBallot, Status } from "../../src/api/types.ts";
 import type { BootstrapBody } from "../../src/api/calls/member-client.ts";
 import { answerProof } from "./answer-proof.ts";
-import type { SecurityStatus } from "../../src/security/access/status.ts";
+import type { SecurityStatus } from "../../src/api/cluster/security-status.ts";
 
 export interface MemberCall {
   readonly method: string;

@@ -4,7 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
 import { isMemberId } from "../../paxos/ids.ts";
 import { type ChangeOptions, MemberClient } from "../../api/calls/member-client.ts";
-import { membersNamed } from "../../api/members-named.ts";
+import { membersNamed } from "../../api/cluster/members-named.ts";
 import { type RetryOptions, retry } from "../../api/calls/retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
 import type { Fork } from "../../store/alarms.ts";

@@ -1,4 +1,4 @@
-import { explainOldCopies } from "../../api/old-copies.ts";
+import { explainOldCopies } from "../../api/cluster/old-copies.ts";
 import { votersOf } from "./configured-members.ts";
 import { podName } from "../resource/names.ts";
 import { isForeign, type Situation } from "./situation.ts";

@@ -6,7 +6,7 @@ import { keptMetadata } from "../manifests/kept-objects.ts";
 import type { ObservedBootstrap } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { beginCluster } from "../../api/begin-cluster.ts";
+import { beginCluster } from "../../api/cluster/begin-cluster.ts";
 
 type Voter = ObservedBootstrap["voters"][number];
 

@@ -4,7 +4,7 @@ import { isQuorum } from "../../paxos/configuration.ts";
 import { type MemberId, memberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { formatPeers, type Peer } from "./peer-list.ts";
-import { firstRecord } from "../../api/begin-cluster.ts";
+import { firstRecord } from "../../api/cluster/begin-cluster.ts";
 import { readOrigin } from "../storage/folder/origin.ts";
 
 export type Report = Pick<Status, "name" | "id" | "cluster" | "origin" | "fenced" | "founding" | "restoring"> &

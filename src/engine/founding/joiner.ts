@@ -15,7 +15,7 @@ import {
 import { describeMismatch } from "./mismatch.ts";
 import { formatPeers, type Peer } from "./peer-list.ts";
 import { lastHeard, planReplacement } from "./replacement.ts";
-import { beginCluster } from "../../api/begin-cluster.ts";
+import { beginCluster } from "../../api/cluster/begin-cluster.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
 import { type Pace, Rounds } from "./rounds.ts";
 

@@ -1,4 +1,4 @@
-import { membersNamed } from "../../api/members-named.ts";
+import { membersNamed } from "../../api/cluster/members-named.ts";
 import type { ChangePlan, Membership, Members } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { askNewcomer, sendBootstrapRecord } from "../../api/calls/newcomer.ts";

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { etcdDataError, hasEtcdData, hasSynodData, refuseFolderAboveData } from "../../server/process/etcd-data.ts";
+import { etcdDataError, hasEtcdData, hasSynodData, refuseFolderAboveData } from "../process/etcd-data.ts";
 import { belongsToCluster, ownPeerUrls } from "./cluster-options.ts";
 import type { Given } from "./given.ts";
 import { dialAddress } from "./urls.ts";

@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import type { Discovery } from "../../server/process/discover-peers.ts";
+import type { Discovery } from "../process/discover-peers.ts";
 import { credentialsOf } from "../import/etcd-credentials.ts";
 import type { Given } from "./given.ts";
 import type { DiscoveryService } from "./service-discovery.ts";

@@ -3,7 +3,7 @@ import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
-import type { Attempt } from "../../server/process/discover-peers.ts";
+import type { Attempt } from "../process/discover-peers.ts";
 
 /** Finds the founders in the SRV records of `service`. The records lack their names, so it asks each of them. */
 export async function askDns(service: string, ownName: string, { fetch, signal }: Attempt): Promise<Peer[] | string> {

@@ -6,7 +6,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 import { Code } from "../../net/grpc/call.ts";
-import type { Attempt } from "../../server/process/discover-peers.ts";
+import type { Attempt } from "../process/discover-peers.ts";
 import { EtcdConnection, type EtcdCredentials, EtcdFailure } from "../import/etcd-connection.ts";
 import { dialAddress } from "./urls.ts";
 

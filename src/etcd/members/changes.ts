@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Membership } from "../../api/service.ts";
 import { memberId } from "../../paxos/ids.ts";
 import { Code } from "../../net/grpc/call.ts";
-import { isLearner, type Listed, withEntry } from "../../engine/membership/roster.ts";
+import { isLearner, type Listed, withEntry } from "./roster.ts";
 import type { CallContext } from "../call-context.ts";
 import { EtcdError, etcdError, hasCode } from "../errors.ts";
 import { checkQuorum, checkRoom, checkUnused, type MemberRules, readPeerUrls } from "./checks.ts";

@@ -2,7 +2,7 @@ import { atLimit } from "../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { majorityOf, MAX_MEMBERS } from "../../paxos/configuration.ts";
-import { addressOf, isLearner, type Listed } from "../../engine/membership/roster.ts";
+import { addressOf, isLearner, type Listed } from "./roster.ts";
 import { etcdError } from "../errors.ts";
 
 /** The options of `synod etcd` that govern changes of members. Their defaults are etcd's. */

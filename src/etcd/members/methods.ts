@@ -1,6 +1,6 @@
 import type Long from "long";
-import { awaitsAdmission } from "../../engine/membership/admission.ts";
-import { isLearner, type Listed } from "../../engine/membership/roster.ts";
+import { awaitsAdmission } from "./admission.ts";
+import { isLearner, type Listed } from "./roster.ts";
 import type { CallContext } from "../call-context.ts";
 import type { EtcdMember } from "../etcd-member.ts";
 import { type Method, unary } from "../method.ts";

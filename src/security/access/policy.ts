@@ -3,7 +3,7 @@ import type { AccessFile } from "./access-file.ts";
 import { Authenticator } from "./authenticator.ts";
 import { appliesTo, nameOf, type Principal } from "./principal.ts";
 import { Rights } from "./rights.ts";
-import type { SecurityStatus } from "./status.ts";
+import type { SecurityStatus } from "../../api/cluster/security-status.ts";
 
 const MAX_CACHED = 4096;
 

@@ -15,7 +15,7 @@ import { WatchTable } from "./watch-table.ts";
 import { Policy } from "../../security/access/policy.ts";
 import { nameOf, type Principal } from "../../security/access/principal.ts";
 import type { SecurityFiles } from "../../security/access/security-files.ts";
-import type { SecurityStatus } from "../../security/access/status.ts";
+import type { SecurityStatus } from "../../api/cluster/security-status.ts";
 
 export interface GateOptions extends AuditOutput {
   readonly service: Service;

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Fetch } from "../../api/calls/http-call.ts";
 import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
-import { drawClusterId } from "../../api/cluster-id.ts";
+import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { FileSystem, MemberFolder } from "../../engine/storage/interface.ts";
 import { Joiner, type PeerCalls } from "../../engine/founding/joiner.ts";

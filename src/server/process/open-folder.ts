@@ -5,7 +5,7 @@ import { holdFencedFolder } from "../../engine/storage/folder/fenced-folder.ts";
 import type { FileSystem, MemberFolder, Storage, StorageListener } from "../../engine/storage/interface.ts";
 import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
 import { openWhenFree } from "./folder-wait.ts";
-import { saveSocketFolder } from "./socket-folder.ts";
+import { saveSocketFolder } from "../../etcd/process/socket-folder.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 
 /** An open data folder. If it has a `fence`, it is locked, but its contents must not be used. */

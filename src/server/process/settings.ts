@@ -6,7 +6,7 @@ import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/clust
 import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { checkEtcdTls } from "./etcd-tls.ts";
+import { checkEtcdTls } from "../../etcd/process/etcd-tls.ts";
 import { PeerTls, type PeerTlsOptions } from "../../etcd/peer-port/peer-tls.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { type Place, type PlaceOptions, readPlace } from "./place.ts";
@@ -15,7 +15,7 @@ import { DEFAULT_KEEP_HISTORY_MS } from "../../engine/member/memory/history-keep
 import type { MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
 import { MAX_MEMORY_MIB, planProcessMemory } from "./process-memory.ts";
 import { type LoginOptions, type Logins, readLogins } from "../../etcd/users/login-options.ts";
-import type { EtcdOptions } from "./etcd-endpoint.ts";
+import type { EtcdOptions } from "../../etcd/process/etcd-endpoint.ts";
 
 /** The options that need validation, checked and parsed. */
 export interface Settings extends Place {

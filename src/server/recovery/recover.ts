@@ -9,7 +9,7 @@ import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { StorageOptions } from "../../engine/storage/open.ts";
 import { type FolderContents, readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
 import { openIdle, writeSoleMember } from "./sole-member.ts";
-import type { Inheritance } from "../../api/begin-cluster.ts";
+import type { Inheritance } from "../../api/cluster/begin-cluster.ts";
 import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */

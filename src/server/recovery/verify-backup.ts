@@ -1,5 +1,5 @@
 import type { ReadBackup } from "../../store/backup/backup-reader.ts";
-import { drawClusterId } from "../../api/cluster-id.ts";
+import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { retry } from "../../api/calls/retry.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";

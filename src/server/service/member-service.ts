@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { EventHistory } from "../http/event-history.ts";
+import { EventHistory } from "./event-history.ts";
 import type {
   Backup,
   Consistency,
@@ -44,15 +44,15 @@ import { takeBackup } from "./take-backup.ts";
 import { findUnreachable } from "../../engine/membership/probe-peers.ts";
 import { MembershipService } from "../../engine/membership/membership-service.ts";
 import type { Member } from "../../engine/member/member.ts";
-import { explainLostVoters } from "../health/lost-voters.ts";
+import { explainLostVoters } from "../../api/cluster/lost-voters.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
-import type { CpuThrottling } from "../health/cpu-throttling.ts";
+import type { CpuThrottling } from "../metrics/cpu-throttling.ts";
 import { WritePause } from "../metrics/write-pause.ts";
-import { PeerClocks } from "../health/peer-clocks.ts";
-import { sampleMember } from "../health/member-sample.ts";
+import { PeerClocks } from "./peer-clocks.ts";
+import { sampleMember } from "../metrics/member-sample.ts";
 import { healthOf, type Problem } from "../../engine/member/health/verdict.ts";
 import { checkReset } from "../../engine/membership/reset.ts";
-import type { SecurityStatus } from "../../security/access/status.ts";
+import type { SecurityStatus } from "../../api/cluster/security-status.ts";
 import type { Fork } from "../../store/alarms.ts";
 import { encodeCommand } from "../../store/commands.ts";
 

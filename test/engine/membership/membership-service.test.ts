@@ -11,7 +11,7 @@ import type {
   MembersView,
   MemberAnswer,
 } from "../../../src/engine/member/membership/member-request-codec.ts";
-import { beginCluster } from "../../../src/api/begin-cluster.ts";
+import { beginCluster } from "../../../src/api/cluster/begin-cluster.ts";
 
 const info = (number: number, name: string): Configuration["voters"][number] => ({
   id: memberIdOf(number),

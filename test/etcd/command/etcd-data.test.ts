@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { commandsBelow } from "../../../tools/reference/cli.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
-import { hasEtcdData } from "../../../src/server/process/etcd-data.ts";
+import { hasEtcdData } from "../../../src/etcd/process/etcd-data.ts";
 import { startNode } from "../../../src/server/process/start.ts";
 import { temporaryFolder } from "./machine.ts";
 

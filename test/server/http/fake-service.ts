@@ -1,4 +1,4 @@
-import { EventHistory } from "../../../src/server/http/event-history.ts";
+import { EventHistory } from "../../../src/server/service/event-history.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { SEED } from "../../../tools/harness/seed.ts";
 import { backupBytes } from "../../../src/store/backup/backup-format.ts";

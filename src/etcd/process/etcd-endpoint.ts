@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Logger } from "pino";
-import type { Gate } from "../gate/gate.ts";
+import type { Gate } from "../../server/gate/gate.ts";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort } from "../../base/system/host-port.ts";
 import type { EtcdHost } from "../../etcd/etcd-member.ts";
@@ -14,7 +14,7 @@ import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import type { Logins } from "../../etcd/users/login-options.ts";
 import type { MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
 import { WAITS } from "../../engine/member/waits.ts";
-import type { MemberService } from "../service/member-service.ts";
+import type { MemberService } from "../../server/service/member-service.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 
 /** The interval that kubeadm configures. etcd's own default is ten minutes. */

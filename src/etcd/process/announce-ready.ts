@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
-import type { MemberService } from "../service/member-service.ts";
+import type { MemberService } from "../../server/service/member-service.ts";
 
 /** A check reads only this member's own state. */
 const CHECK_MS = 20;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
-import { sampleMember, type SampleSources } from "../../../src/server/health/member-sample.ts";
+import { sampleMember, type SampleSources } from "../../../src/server/metrics/member-sample.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { memberId, type Slot } from "../../../src/paxos/ids.ts";
 import type { LinkStatus } from "../../../src/engine/transport/link-status.ts";

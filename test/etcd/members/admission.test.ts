@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Membership } from "../../../src/api/service.ts";
-import { admit } from "../../../src/engine/membership/admission.ts";
-import { type Listed, Roster } from "../../../src/engine/membership/roster.ts";
+import { admit } from "../../../src/etcd/members/admission.ts";
+import { type Listed, Roster } from "../../../src/etcd/members/roster.ts";
 import { boundedFetch } from "../../../src/api/calls/bounded-fetch.ts";
 import { StateMachine } from "../../../src/store/state-machine.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type CpuPeriods, CpuThrottling, periodsIn } from "../../../src/server/health/cpu-throttling.ts";
+import { type CpuPeriods, CpuThrottling, periodsIn } from "../../../src/server/metrics/cpu-throttling.ts";
 
 const VERSION_2 = `usage_usec 4870511
 nr_periods 812

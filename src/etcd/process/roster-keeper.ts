@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
 import type { Fetch } from "../../api/calls/http-call.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
-import { admit, awaitsAdmission } from "../../engine/membership/admission.ts";
-import { addressOf, type Listed, type Roster, withEntry } from "../../engine/membership/roster.ts";
-import type { MemberService } from "../service/member-service.ts";
-import { waitReporter } from "./wait-reporter.ts";
+import { admit, awaitsAdmission } from "../members/admission.ts";
+import { addressOf, type Listed, type Roster, withEntry } from "../members/roster.ts";
+import type { MemberService } from "../../server/service/member-service.ts";
+import { waitReporter } from "../../server/process/wait-reporter.ts";
 
 /** It only limits the load: no timeout depends on it. */
 const CHECK_MS = 200;

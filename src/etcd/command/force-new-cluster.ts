@@ -1,12 +1,12 @@
 import type { Fetch } from "../../api/calls/http-call.ts";
 import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
-import { drawClusterId } from "../../api/cluster-id.ts";
+import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { RecoveryParts } from "../process/recover-once.ts";
-import { recoverFolder, type RecoveryPlan } from "./recover.ts";
-import { risksOf } from "./risks.ts";
+import { recoverFolder, type RecoveryPlan } from "../../server/recovery/recover.ts";
+import { risksOf } from "../../server/recovery/risks.ts";
 
 /** Recovers the folder as `synod recover` does, while its member starts. */
 export async function forceNewCluster({ fileSystem, folder, self, fetch, log }: RecoveryParts): Promise<void> {

@@ -4,7 +4,7 @@ import type { Fetch } from "../../api/calls/http-call.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import { formatPeers, type Peer } from "../../engine/founding/peer-list.ts";
-import { waitReporter } from "./wait-reporter.ts";
+import { waitReporter } from "../../server/process/wait-reporter.ts";
 
 /** It only limits the load: no timeout depends on it. */
 const PAUSES = { firstMs: 100, mostMs: 2_000 };

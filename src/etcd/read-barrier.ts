@@ -1,6 +1,6 @@
-import type { Consistency, Service } from "../../api/service.ts";
-import { ALL_KEYS } from "../../store/key-range.ts";
-import { getQuery } from "../../store/queries.ts";
+import type { Consistency, Service } from "../api/service.ts";
+import { ALL_KEYS } from "../store/key-range.ts";
+import { getQuery } from "../store/queries.ts";
 
 /** Resolves once the member's state is recent enough for such a read. Fails the same way as that read. */
 export function catchUp(service: Pick<Service, "read">, consistency: Consistency = "linearizable"): Promise<void> {

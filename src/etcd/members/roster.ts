@@ -5,7 +5,7 @@ import { isDialable } from "../../base/system/host-port.ts";
 import { allMembers, type Configuration, isVoter, MAX_MEMBERS, type MemberInfo } from "../../paxos/configuration.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { RosterContents, RosterEntry } from "../../store/roster-table.ts";
-import { catchUp } from "./read-barrier.ts";
+import { catchUp } from "../read-barrier.ts";
 
 /** A swap fails only because another one succeeded. This is enough for all members to start at once. */
 const MAX_SWAPS = 4 * MAX_MEMBERS;
