@@ -6,6 +6,7 @@ const BASICS = "base/codec base/errors";
 const TIME = "base/time base/system";
 const FAIRNESS = "net/ledger net/scheduler";
 const KEYS = "security/cluster-key security/credentials";
+const API = "api api/cluster";
 const RULES = "security/access security/certificates";
 
 /**
@@ -24,64 +25,68 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   paxos: "base/codec",
   store: BASICS,
   "engine/storage": `${BASICS} ${TIME} base/input paxos`,
+  "api/cluster": "base/errors paxos engine/storage",
   "security/certificates": "base/errors base/system",
   "security/cluster-key": "base/errors",
   "security/credentials": "base/errors base/system security/cluster-key",
-  "security/access": `${BASICS} base/input net/scheduler store security/certificates security/cluster-key`,
+  "security/access": `${BASICS} base/input net/scheduler store api/cluster security/certificates
+    security/cluster-key`,
   "store/backup": `${BASICS} base/input base/time paxos store engine/storage security/access`,
-  api: `${BASICS} base/input net/scheduler paxos store engine/storage security/access`,
-  "api/calls": `base/errors base/time paxos engine/storage ${KEYS} api`,
-  "engine/member": `${BASICS} base/time paxos store engine/storage api`,
-  "server/metrics": "base/codec base/errors paxos store",
+  api: `${BASICS} base/input net/scheduler paxos store engine/storage api/cluster`,
+  "api/calls": `base/errors base/time paxos engine/storage ${KEYS} api/cluster`,
+  "engine/member": `${BASICS} base/time paxos store engine/storage ${API}`,
   "engine/transport": `${BASICS} ${TIME} net/ledger paxos security/cluster-key`,
+  "server/metrics": `${BASICS} net/ledger paxos store engine/storage engine/member engine/transport`,
   "net/grpc": `base/errors ${TIME} ${FAIRNESS}`,
-  "server/gate": `${BASICS} net/scheduler paxos store engine/storage ${RULES} security/cluster-key api`,
+  "server/gate": `${BASICS} net/scheduler paxos store engine/storage ${RULES} security/cluster-key ${API}`,
   "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos store engine/storage security/certificates
-    security/cluster-key api server/gate`,
-  "engine/founding": "base/errors base/input base/system paxos engine/storage api",
-  "engine/membership": "base/errors base/system paxos store engine/storage api api/calls engine/member engine/founding",
-  "etcd/snapshot": `${BASICS} store`,
-  etcd: `${BASICS} ${FAIRNESS} base/input base/system store security/certificates api net/grpc
-    paxos server/metrics server/http engine/membership etcd/snapshot`,
-  "server/health":
-    "base/errors net/ledger paxos store engine/storage api api/calls engine/member server/metrics engine/transport",
-  "etcd/peer-port": "base/errors security/certificates security/credentials",
+    security/cluster-key ${API} server/gate`,
+  "engine/founding": "base/errors base/input base/system paxos engine/storage api/cluster",
+  "engine/membership": "base/errors paxos engine/storage api/cluster api/calls engine/member",
   "server/service": `base/errors ${FAIRNESS} paxos store engine/storage store/backup security/access security/cluster-key
-    api api/calls engine/member server/metrics engine/transport server/http server/health engine/membership`,
-  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos store engine/storage ${KEYS} ${RULES} api api/calls engine/member
-    engine/transport server/gate server/http etcd server/health engine/founding engine/membership
-    server/service etcd/peer-port`,
-  "server/recovery": `${BASICS} base/input base/system paxos store engine/storage store/backup api api/calls engine/member
+    ${API} api/calls engine/member server/metrics engine/transport server/http engine/membership`,
+  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos store engine/storage ${KEYS} ${RULES} ${API} api/calls engine/member
+    engine/transport server/gate server/http server/metrics engine/founding engine/membership
+    server/service`,
+  "server/recovery": `${BASICS} base/input base/system paxos store engine/storage store/backup ${API} api/calls engine/member
     engine/founding server/process base/text security/access`,
-  client: `${BASICS} ${TIME} base/input paxos store ${KEYS} api api/calls`,
-  local: `base/errors base/system engine/storage ${KEYS} ${RULES} api api/calls server/process client`,
-  controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} api api/calls client`,
+  // etcd comes after the server, which therefore cannot import it.
+  "etcd/snapshot": `${BASICS} store`,
+  etcd: `${BASICS} ${FAIRNESS} base/input base/system store security/certificates ${API} net/grpc
+    paxos server/metrics server/http api/calls engine/founding etcd/snapshot`,
+  "etcd/peer-port": "base/errors security/certificates security/credentials",
+  "etcd/process": `base/errors base/input ${TIME} engine/storage engine/member engine/founding ${KEYS} ${RULES}
+    ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port`,
+  node: "base/codec store engine/storage engine/member server/service server/process etcd/process",
+  client: `${BASICS} ${TIME} base/input paxos store ${KEYS} ${API} api/calls`,
+  local: `base/errors base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
+  controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
-  "simulation/simulator": `${BASICS} base/time paxos store engine/storage store/backup api engine/member engine/transport
+  "simulation/simulator": `${BASICS} base/time paxos store engine/storage store/backup ${API} engine/member engine/transport
     engine/founding engine/membership server/recovery server/service simulation/scenario simulation/linearizability`,
   page: "base/codec paxos simulation/scenario",
   console: "",
-  "console/server": "base/errors base/input store api api/calls server/http client console",
-  dev: `base/errors net/ledger security/credentials api api/calls server/http client local page console
+  "console/server": `base/errors base/input store ${API} api/calls server/http client console`,
+  dev: `base/errors net/ledger security/credentials ${API} api/calls server/http client local page console
     console/server`,
   pods: `base/errors ${TIME} security/credentials local controller`,
-  chaos: `base/errors ${TIME} base/input base/text api api/calls client local controller simulation/linearizability
+  chaos: `base/errors ${TIME} base/input base/text ${API} api/calls client local controller simulation/linearizability
     dev pods`,
   "child-command": "base/system net/ledger security/credentials client",
-  "export-file": "base/input base/text store/backup api server/http client",
+  "export-file": `base/input base/text store/backup ${API} server/http client`,
   "etcd/import": `${BASICS} base/input base/system base/text store engine/storage store/backup net/grpc etcd
     etcd/snapshot server/recovery`,
   "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
-    api/calls net/grpc server/process server/recovery etcd/import`,
+    api/calls net/grpc server/process server/recovery etcd/import etcd/process node api/cluster`,
   embedded:
-    "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client",
-  testing: `base/errors base/input base/system paxos engine/storage api api/calls server/process client
-    local`,
-  cli: `base/errors ${TIME} base/input net/ledger paxos engine/storage store/backup ${KEYS} security/access api api/calls
-    server/http etcd/snapshot engine/founding server/health server/process server/recovery client controller
+    "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process node client",
+  testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
+    node local`,
+  cli: `base/errors ${TIME} base/input net/ledger paxos engine/storage store/backup ${KEYS} security/access ${API} api/calls
+    server/http etcd/snapshot engine/founding server/process server/recovery client controller
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
-    export-file`,
+    export-file node etcd/process`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */
@@ -118,7 +123,7 @@ const BANS: Readonly<Record<string, Ban>> = {
   "store/backup": { message: "Backups are files, and no part of the replicated state." },
   "engine/member": {
     message: "A member is deterministic: its clock, randomness, disk and links come from `MemberParts`.",
-    imports: `${ANY_PACKAGE}|/storage/(disk/|open)|/api/(random-ids|cluster-id)`,
+    imports: `${ANY_PACKAGE}|/storage/(disk/|open)|/api/(random-ids|cluster/cluster-id)`,
     globals: IMPURE,
   },
   "engine/founding": {

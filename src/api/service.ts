@@ -2,7 +2,6 @@ import type {
   Consistency,
   Health,
   MemberIdentity,
-  Members,
   NamedBallot,
   PeerAddress,
   Query,
@@ -18,6 +17,8 @@ import type { Job } from "../net/scheduler/job.ts";
 import type { FrozenKeyspace } from "../store/keyspace.ts";
 import type { Result } from "../store/results.ts";
 import type { BootstrapRecord } from "../engine/storage/interface.ts";
+import type { Fork } from "../store/alarms.ts";
+import type { Membership } from "./cluster/membership.ts";
 
 export type {
   Consistency,
@@ -38,7 +39,6 @@ export type {
   Status,
   UnreachablePeer,
 } from "./types.ts";
-import type { Fork } from "../store/alarms.ts";
 
 /** The result of a write, or an error. If the error has `outcomeUnknown`, the write may have taken effect. */
 export type WriteOutcome = Result | SynodError;
@@ -66,37 +66,6 @@ export interface LeaderInfo {
   readonly leaderId: string | null;
   readonly address: string | null;
   readonly ballot: NamedBallot;
-}
-
-/** The preconditions for a membership change. */
-export interface ChangePlan {
-  /** The slot of the configuration that the caller has seen. If there is a newer one, the change is refused. */
-  readonly plannedFrom?: number;
-  /** Proceed even if the new configuration would have no live majority. */
-  readonly force?: boolean;
-}
-
-/**
- * Lists and changes the members of the cluster. Any member accepts a change and passes it to the leader. `id` is a
- * member id, or a name that only one member has. A change resolves when it is complete (rule 16a, change done) and
- * otherwise rejects with a `SynodError`. It can be repeated after any error: no change is made twice.
- */
-export interface Membership {
-  members(): Promise<Members>;
-  /**
-   * Adds the new member at `address` (host:port) as a learner. If `id` is given, the member at that address must have
-   * that id. `added` is the new member's id. If it is already a member, only its address is updated, and only if `id`
-   * is given.
-   */
-  add(
-    newcomer: { readonly address: string; readonly id?: MemberId },
-    plan: ChangePlan,
-  ): Promise<Members & { readonly added: string }>;
-  /** Makes a learner a voter. With `replaces`, it takes the place of that voter in the same step. */
-  promote(id: string, plan: ChangePlan & { readonly replaces?: string }): Promise<Members>;
-  remove(id: string, plan: ChangePlan): Promise<Members>;
-  /** Resolves once the member is the leader. */
-  transferLeadership(id: string): Promise<Members>;
 }
 
 /** Receives the events of one watch. Its methods must not throw. */

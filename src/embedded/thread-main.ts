@@ -2,7 +2,7 @@
 // only that worker.
 import { parentPort, workerData } from "node:worker_threads";
 import { toErrorBody } from "../base/errors/error-body.ts";
-import { type NodeOptions, type RunningNode, startNode } from "../server/process/start.ts";
+import { type NodeOptions, type RunningNode, startNode } from "../node/start.ts";
 import type { Report } from "./messages.ts";
 
 /** A worker's `process.stderr` passes through the main thread, so the log goes straight to the descriptor. */

@@ -20,6 +20,7 @@ import { LeaderMonitor } from "./leader-monitor.ts";
 import { shortId } from "./proto/integers.ts";
 import type { RequestLimits } from "./request-limits.ts";
 import { WriteSession } from "./write-session.ts";
+import type { StoreSample } from "../server/metrics/store-metrics.ts";
 
 /** What etcd's API needs from the member's process. */
 export interface EtcdHost {
@@ -34,6 +35,7 @@ export interface EtcdHost {
   /** The users and tokens that this member has applied. Undefined until it has a state. */
   auth(): AuthState | undefined;
   readonly metrics: Pick<MemberMetrics, "sample" | "listener">;
+  storeSample(): StoreSample;
   keyWrites(): EtcdSample["keyWrites"];
   alarms(): readonly Alarm[];
   /** Whether the cluster's memory or this member's disk is full. */
@@ -207,7 +209,13 @@ export class EtcdMember {
 
   #sample(): EtcdSample {
     const { host, hasLeader } = this;
-    return { ...host.metrics.sample(), hasLeader, database: databaseSize(host), keyWrites: host.keyWrites() };
+    return {
+      ...host.metrics.sample(),
+      ...host.storeSample(),
+      hasLeader,
+      database: databaseSize(host),
+      keyWrites: host.keyWrites(),
+    };
   }
 
   #refresh(): void {

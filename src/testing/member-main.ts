@@ -1,7 +1,7 @@
 // One member of a test cluster. It starts faster than `synod node`, which loads all commands and restarts Node.js.
 import { parseArgs } from "node:util";
 import { runNodeProcess } from "../server/process/run.ts";
-import { startNode } from "../server/process/start.ts";
+import { startNode } from "../node/start.ts";
 
 /** A member fills each segment of its log in advance, and a test writes little. */
 const SEGMENT_BYTES = 1024 * 1024;

@@ -1,5 +1,5 @@
 import { slot } from "../../src/paxos/ids.ts";
-import type { startNode } from "../../src/server/process/start.ts";
+import type { startNode } from "../../src/node/start.ts";
 import { foundedAt } from "../../src/engine/storage/folder/origin.ts";
 
 /** Makes a member in this process the only voter of a new cluster. */

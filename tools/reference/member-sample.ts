@@ -1,5 +1,6 @@
 import type { MemberSample, PeerSample } from "../../src/server/metrics/sample.ts";
 import { memberId } from "../../src/paxos/ids.ts";
+import type { StoreSample } from "../../src/server/metrics/store-metrics.ts";
 
 export const ballot = { round: 4, memberId: memberId("a".repeat(32)) };
 
@@ -21,7 +22,7 @@ export function peer(name: string, fields: Partial<PeerSample> = {}): PeerSample
   };
 }
 
-export const SAMPLE: MemberSample = {
+export const SAMPLE: MemberSample & StoreSample = {
   version: "1.2.3",
   memberName: "m1",
   memberId: ballot.memberId,

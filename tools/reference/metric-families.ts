@@ -2,6 +2,7 @@ import { ControllerMetrics } from "../../src/controller/metrics.ts";
 import { EtcdMetrics } from "../../src/etcd/metrics/etcd-metrics.ts";
 import { MemberMetrics } from "../../src/server/metrics/metrics.ts";
 import { peer, SAMPLE } from "./member-sample.ts";
+import { StoreMetrics } from "../../src/server/metrics/store-metrics.ts";
 
 export interface MetricFamily {
   readonly name: string;
@@ -26,7 +27,7 @@ function familiesOf(text: string): MetricFamily[] {
 export async function exposedFamilies(): Promise<MetricFamily[]> {
   const member = new MemberMetrics(() => ({ ...SAMPLE, peers: [peer("m2", { lagSlots: 1 })] }));
   member.messagesDropped("paxos");
-  member.watchEnded("SYNOD_ERR_STOPPING");
+  new StoreMetrics(member, () => SAMPLE).watchEnded("SYNOD_ERR_STOPPING");
   const cluster = {
     metadata: { name: "demo", namespace: "apps", uid: "u", generation: 1 },
     spec: {

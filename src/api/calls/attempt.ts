@@ -1,6 +1,6 @@
 import { ForeignAnswer, type Fetch } from "./http-call.ts";
 import { MemberClient } from "./member-client.ts";
-import type { MemberIdentity } from "../types.ts";
+import type { MemberIdentity } from "../cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
 /**

@@ -12,7 +12,7 @@ import type {
   Status,
   UnreachablePeer,
   ResetOptions,
-} from "../types.ts";
+} from "../cluster/types.ts";
 import type { Origin } from "../../engine/storage/folder/origin.ts";
 
 /** How long a member waits for the status of a peer. That takes a few round trips and no sync. */

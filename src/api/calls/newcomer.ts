@@ -1,6 +1,6 @@
 import type { Fetch } from "./http-call.ts";
 import { MemberClient } from "./member-client.ts";
-import type { MemberIdentity } from "../types.ts";
+import type { MemberIdentity } from "../cluster/types.ts";
 import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";

@@ -1,7 +1,7 @@
 import { memberId, slot } from "../../paxos/ids.ts";
 import { foundedAt, MAX_ANCESTORS, type Origin } from "../../engine/storage/folder/origin.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
-import type { MemberStatus } from "../types.ts";
+import type { MemberStatus } from "./types.ts";
 
 /** The state that a cluster begins from. */
 export interface Inheritance extends Pick<Origin, "how" | "revision"> {

@@ -1,5 +1,5 @@
 import { majorityOf } from "../../paxos/configuration.ts";
-import type { Status } from "../types.ts";
+import type { Status } from "./types.ts";
 
 type Voter = Pick<Status, "id" | "name">;
 type Answer = Pick<Status, "id" | "name" | "fence" | "chosen">;

@@ -18,7 +18,7 @@ export const OTHER_LIMITS = {
 
 export type LimitName = keyof typeof LIMITS | keyof typeof OTHER_LIMITS;
 
-// A thread runs one member. So the code that enforces a limit needs no path to that member's log and metrics.
+// The code that enforces a limit needs no path to a log or to metrics. `LimitReports` finds the member that it works for.
 const listeners = new Set<(limit: LimitName) => void>();
 
 /** Returns the function that ends the subscription. */

@@ -116,6 +116,10 @@ export const ERRORS = {
     409,
     "Another cluster answers in the place of the one that this call, watch or position belongs to. Nothing was changed. Read the current state again.",
   ),
+  SYNOD_ERR_OTHER_MACHINE: final(
+    409,
+    "This member runs another state machine than the request, the folder or the cluster needs. Nothing was changed.",
+  ),
   SYNOD_ERR_HOST_NAME: final(
     421,
     "This member does not answer requests to this host name. Use its IP address, or allow the name: with --allow-host NAME, or on Kubernetes in spec.security.allowedHosts.",

@@ -1,4 +1,4 @@
-import type { MemberStatus, Status } from "../../api/types.ts";
+import type { MemberStatus, Status } from "../../api/cluster/types.ts";
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { isQuorum } from "../../paxos/configuration.ts";
 import { type MemberId, memberId } from "../../paxos/ids.ts";

@@ -1,4 +1,4 @@
-import type { Members, Status } from "../../api/types.ts";
+import type { Members, Status } from "../../api/cluster/types.ts";
 import { type Configuration, MAX_MEMBERS, type MemberInfo } from "../../paxos/configuration.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import {

@@ -1,4 +1,4 @@
-import type { PeerAddress, UnreachablePeer } from "../../api/types.ts";
+import type { PeerAddress, UnreachablePeer } from "../../api/cluster/types.ts";
 import type { Fetch } from "../../api/calls/http-call.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";

@@ -1,5 +1,4 @@
-import type { MemberEntry, ResetOptions } from "../../api/types.ts";
-import type { Members } from "../../api/service.ts";
+import type { MemberEntry, ResetOptions, Members } from "../../api/cluster/types.ts";
 import type { Fetch } from "../../api/calls/http-call.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
-import type { NodeOptions } from "../../server/process/start.ts";
+import type { NodeOptions } from "../../node/start.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import { BOOTSTRAP_FILE, join } from "../../engine/storage/folder/folder-layout.ts";
 import { readDiscovery } from "./discovery-options.ts";

@@ -1,4 +1,4 @@
-import type { NodeOptions } from "../../server/process/start.ts";
+import type { NodeOptions } from "../../node/start.ts";
 import { defined, type Given } from "./given.ts";
 
 /** etcd's default. It also stands for 0. */

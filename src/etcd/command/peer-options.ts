@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import type { NodeOptions } from "../../server/process/start.ts";
+import type { NodeOptions } from "../../node/start.ts";
 import { defined, type Given } from "./given.ts";
 import type { OptionName } from "./table.ts";
 import { listenAddress } from "./urls.ts";

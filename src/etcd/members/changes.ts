@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import type { Membership } from "../../api/service.ts";
 import { memberId } from "../../paxos/ids.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { isLearner, type Listed, withEntry } from "./roster.ts";
 import type { CallContext } from "../call-context.ts";
 import { EtcdError, etcdError, hasCode } from "../errors.ts";
 import { checkQuorum, checkRoom, checkUnused, type MemberRules, readPeerUrls } from "./checks.ts";
+import type { Membership } from "../../api/cluster/membership.ts";
 
 const ADD_ADVICE = "Only `synod etcd` reserves addresses. Start the member, then use `synod member add`.";
 const KEY_ADVICE = "Changes of members and leadership need the cluster's key. Use `synod member` instead.";

@@ -5,8 +5,9 @@ import type { MemberSample, PeerSample } from "../../server/metrics/sample.ts";
 import { Tally } from "../../server/metrics/tally.ts";
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from "../version.ts";
 import { CallMetrics } from "./call-metrics.ts";
+import type { StoreSample } from "../../server/metrics/store-metrics.ts";
 
-export interface EtcdSample extends MemberSample {
+export interface EtcdSample extends MemberSample, StoreSample {
   readonly hasLeader: boolean;
   readonly database: { readonly usedBytes: number; readonly quotaBytes: number };
   readonly keyWrites: { readonly puts: number; readonly deletes: number };

@@ -1,13 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
-import type { MemberService } from "../../server/service/member-service.ts";
+import type { StoreService } from "../../server/service/store-service.ts";
 
 /** A check reads only this member's own state. */
 const CHECK_MS = 20;
 
 /** Logs etcd's line once a published member can serve. Scripts and test containers wait for these words. */
 export async function announceReady(
-  service: MemberService,
+  service: StoreService,
   port: { readonly isLocked: boolean } | null,
   log: Logger,
   signal: AbortSignal,

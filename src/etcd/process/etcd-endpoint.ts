@@ -1,21 +1,19 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import type { Logger } from "pino";
-import type { Gate } from "../../server/gate/gate.ts";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort } from "../../base/system/host-port.ts";
 import type { EtcdHost } from "../../etcd/etcd-member.ts";
 import { requestLimits, type RequestOptions } from "../../etcd/request-limits.ts";
 import { commonNameOf } from "../../etcd/port/common-name.ts";
-import { EtcdPort, type EtcdPortOptions } from "../../etcd/port/etcd-port.ts";
+import { EtcdPort } from "../../etcd/port/etcd-port.ts";
 import type { GatewayOptions } from "../../etcd/port/json-gateway.ts";
 import { type Listener, listenersOf, nameOf, splitList } from "../../etcd/port/listeners.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
-import type { Logins } from "../../etcd/users/login-options.ts";
-import type { MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
 import { WAITS } from "../../engine/member/waits.ts";
-import type { MemberService } from "../../server/service/member-service.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
+import type { StoreService } from "../../server/service/store-service.ts";
+import type { PluginHost } from "../../server/process/plugin.ts";
+import { sampleStore } from "../../server/metrics/store-metrics.ts";
 
 /** The interval that kubeadm configures. etcd's own default is ten minutes. */
 const DEFAULT_PROGRESS_MS = 5_000;
@@ -34,17 +32,7 @@ export interface EtcdOptions extends RequestOptions, GatewayOptions, EtcdTlsOpti
 }
 
 export interface EtcdParts
-  extends
-    Pick<EtcdPortOptions, "ledger" | "maxConnections" | "onLimit">,
-    Pick<EtcdHost, "roster" | "memberRules" | "joining"> {
-  readonly service: MemberService;
-  readonly gate: Gate;
-  readonly logins: Logins;
-  readonly memory: MemoryPlan;
-  readonly electionTimeoutMs: number;
-  readonly log: Logger;
-  ownAddress(): string | null;
-}
+  extends PluginHost<StoreService>, Pick<EtcdHost, "roster" | "memberRules" | "joining" | "logins"> {}
 
 /** Connects the etcd port to the member of this process. Only members that serve the port load this module. */
 export class EtcdEndpoint {
@@ -60,7 +48,9 @@ export class EtcdEndpoint {
     this.#parts = parts;
     this.#tls = new EtcdTls(parts.gate.files);
     this.#port = new EtcdPort(this.#host(), {
-      ...parts,
+      ledger: parts.ledger,
+      maxConnections: parts.maxConnections,
+      onLimit: () => parts.limits.report("connections"),
       tls: (listener) => this.#tls.of(listener),
       gateway: options,
       maxStreams: options.etcdMaxStreams,
@@ -122,7 +112,8 @@ export class EtcdEndpoint {
   }
 
   #host(): EtcdHost {
-    const { service, memory, electionTimeoutMs, log } = this.#parts;
+    const { service, log } = this.#parts;
+    const { memory, timings } = this.#parts.settings;
     const { etcdProgressMs: progressMs = DEFAULT_PROGRESS_MS } = this.#options;
     return {
       service,
@@ -131,6 +122,7 @@ export class EtcdEndpoint {
       compactRevision: () => service.member?.state.compactRevision ?? 0,
       auth: () => service.member?.state,
       metrics: service.memberMetrics,
+      storeSample: () => sampleStore(service.member),
       keyWrites: () => service.member?.state.keyWrites ?? { puts: 0, deletes: 0 },
       alarms: () => service.member?.state.alarms ?? [],
       isFull: () => service.member !== null && (service.member.memory.full || service.member.diskFull),
@@ -152,7 +144,7 @@ export class EtcdEndpoint {
       minLeaseTtl: this.#options.etcdMinLeaseTtl,
       limits: requestLimits(this.#options),
       changeMs: () => service.member?.waitMs("change") ?? WAITS.change.leastMs,
-      electionMs: () => service.member?.electionMs ?? 2 * electionTimeoutMs,
+      electionMs: () => service.member?.electionMs ?? 2 * timings.electionTimeoutMs,
     };
   }
 }

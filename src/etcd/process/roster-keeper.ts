@@ -4,14 +4,14 @@ import type { Fetch } from "../../api/calls/http-call.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { admit, awaitsAdmission } from "../members/admission.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "../members/roster.ts";
-import type { MemberService } from "../../server/service/member-service.ts";
 import { waitReporter } from "../../server/process/wait-reporter.ts";
+import type { StoreService } from "../../server/service/store-service.ts";
 
 /** It only limits the load: no timeout depends on it. */
 const CHECK_MS = 200;
 
 export interface RosterKeeperParts {
-  readonly service: MemberService;
+  readonly service: StoreService;
   readonly roster: Roster;
   readonly fetch: Fetch;
   readonly log: Logger;
@@ -20,6 +20,8 @@ export interface RosterKeeperParts {
   /** They count at the first start alone. */
   readonly peerUrls: readonly string[];
   clientUrls(): readonly string[];
+  /** Called once the cluster no longer needs this member (rule 18, leaver still helps). */
+  onRemoved(): void;
 }
 
 /**
@@ -29,11 +31,8 @@ export interface RosterKeeperParts {
 export class RosterKeeper {
   readonly #parts: RosterKeeperParts;
   readonly #published = Promise.withResolvers<void>();
-  readonly #removed = Promise.withResolvers<void>();
   /** Resolves once the member is listed with its URLs, and votes or could be promoted. */
   readonly published = this.#published.promise;
-  /** Resolves once the cluster no longer needs this member (rule 18, leaver still helps). */
-  readonly removed = this.#removed.promise;
   readonly #running = new Set<string>();
   readonly #reporters = new Map<string, (reason: string) => void>();
   #isPublished = false;
@@ -126,7 +125,7 @@ export class RosterKeeper {
     await service.checkUnneeded();
     // Scripts look for etcd's words.
     log.warn("the member has been permanently removed from the cluster. Empty its folder before you add it again.");
-    this.#removed.resolve();
+    this.#parts.onRemoved();
   }
 
   #report(goal: string, error: unknown): void {

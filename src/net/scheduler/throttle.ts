@@ -20,8 +20,7 @@ export interface CpuMeter {
  * process then waits for the kernel in each step of a commit, while an idle one runs as soon as a message arrives.
  */
 export class Throttle {
-  /** Tells whether there are writes to protect. */
-  revision: () => number = () => 0;
+  readonly #revisions = new Set<() => number>();
   readonly #meter: CpuMeter;
   #last = { nowMs: -Infinity, waitedMs: 0, revision: 0 };
   #writtenAtMs = -Infinity;
@@ -32,10 +31,17 @@ export class Throttle {
     this.#meter = meter;
   }
 
+  /** Protects the writes of a store, which raise its `revision`. Returns the function that ends this. */
+  protect(revision: () => number): () => void {
+    this.#revisions.add(revision);
+    return () => void this.#revisions.delete(revision);
+  }
+
   /** Call it after a slice with heavy work. It is 0 while the member gets the CPU that it wants, or nobody writes. */
   restMs(): number {
     const last = this.#last;
-    const now = { nowMs: this.#meter.nowMs(), waitedMs: this.#meter.waitedMs(), revision: this.revision() };
+    const now = { nowMs: this.#meter.nowMs(), waitedMs: this.#meter.waitedMs(), revision: 0 };
+    for (const revision of this.#revisions) now.revision += revision();
     this.#last = now;
     const elapsedMs = now.nowMs - last.nowMs;
     const excessMs = this.#excessMs + now.waitedMs - last.waitedMs - elapsedMs * WAITING_SHARE;

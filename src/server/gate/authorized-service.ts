@@ -6,7 +6,6 @@ import type {
   Consistency,
   LeaderInfo,
   MemberIdentity,
-  Membership,
   PeerAddress,
   Query,
   QueryResult,
@@ -34,6 +33,7 @@ import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
 import type { KeySet, Rights } from "../../security/access/rights.ts";
 import type { Fork } from "../../store/alarms.ts";
+import type { Membership } from "../../api/cluster/membership.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */
 export interface Authority extends Omit<Caller, "service" | "identity"> {

@@ -6,7 +6,8 @@ import { addition, members } from "./openapi/member-responses.ts";
 import { decimal, flag } from "./parameters.ts";
 import { readAddress } from "./request-fields.ts";
 import { type Route, route } from "./routes.ts";
-import type { ChangePlan, Service } from "../../api/service.ts";
+import type { Service } from "../../api/service.ts";
+import type { ChangePlan } from "../../api/cluster/membership.ts";
 
 const MAX_BODY_BYTES = 4 * 1024;
 

@@ -1,7 +1,7 @@
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { Role } from "../../paxos/interface.ts";
 import type { MemberSample } from "./sample.ts";
-import { PLAIN_GAUGES, type PlainGauge } from "./plain-gauges.ts";
+import { PLAIN_GAUGES } from "./plain-gauges.ts";
 
 const ROLES: readonly Role[] = ["leader", "follower", "candidate", "learner", "removed", "fenced"];
 const FENCES = ["corrupt", "copied", "forked", "usurper", "disk"] as const;
@@ -9,7 +9,7 @@ const FENCES = ["corrupt", "copied", "forked", "usurper", "disk"] as const;
 /** The metrics that are set from one sample at each scrape, except those about peers. */
 export class MemberGauges {
   readonly #registry: Registry;
-  readonly #numbers: readonly (readonly [PlainGauge, Gauge])[];
+  readonly #setNumbers: (sample: MemberSample) => void;
   readonly #build: Gauge<"version" | "node_version">;
   readonly #member: Gauge<"member_name" | "member_id" | "cluster">;
   readonly #isLeader: Gauge;
@@ -52,15 +52,12 @@ export class MemberGauges {
       "synod_eventloop_longest_turn_seconds",
       "The longest turn of the event loop since the last scrape.",
     );
-    this.#numbers = Object.entries(PLAIN_GAUGES).map(([field, [name, help]]) => [
-      field as PlainGauge,
-      this.#gauge(name, help),
-    ]);
+    this.#setNumbers = plainGauges(registry, PLAIN_GAUGES);
   }
 
   /** Removes any series that is no longer in the sample. */
   set(sample: MemberSample, longestTurnSeconds: number): void {
-    for (const [field, gauge] of this.#numbers) gauge.set(Number(sample[field]));
+    this.#setNumbers(sample);
     this.#build.set({ version: sample.version, node_version: process.version }, 1);
     this.#member.reset();
     this.#member.set({ member_name: sample.memberName, member_id: sample.memberId, cluster: sample.cluster }, 1);
@@ -79,4 +76,16 @@ export class MemberGauges {
   #gauge<Label extends string>(name: string, help: string, labelNames: readonly Label[] = []): Gauge<Label> {
     return new Gauge({ name, help, labelNames: [...labelNames], registers: [this.#registry] });
   }
+}
+
+/** Registers a gauge for each row. Returns the function that sets them from a sample. */
+export function plainGauges<Field extends string>(
+  registry: Registry,
+  table: Readonly<Record<Field, readonly [name: string, help: string]>>,
+): (sample: Readonly<Record<Field, number | boolean>>) => void {
+  const gauges = (Object.keys(table) as Field[]).map((field) => {
+    const [name, help] = table[field];
+    return { field, gauge: new Gauge({ name, help, registers: [registry] }) };
+  });
+  return (sample) => gauges.forEach(({ field, gauge }) => gauge.set(Number(sample[field])));
 }

@@ -1,5 +1,6 @@
 import type { Logger } from "pino";
-import { type LimitName, OTHER_LIMITS } from "../../base/errors/limit-reached.ts";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { type LimitName, OTHER_LIMITS, onLimitReached } from "../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import type { MemberMetrics } from "../metrics/metrics.ts";
 
@@ -17,14 +18,20 @@ const MESSAGES: Readonly<Record<string, string>> = {
   ...OTHER_LIMITS,
 };
 
+/** Tells whose work is running in a shared thread. Sockets and timers inherit it from the code that made them. */
+const owner = new AsyncLocalStorage<LimitReports>();
+
 /** Counts how often a limit is reached, and logs it: the first time, and then at most every ten seconds. */
 export class LimitReports {
   readonly #log: Logger;
   readonly #nowMs: () => number;
   #metrics: MemberMetrics | null = null;
   readonly #loggedAtMs = new Map<LimitName, number>();
+  readonly #sharesThread: boolean;
+  #unsubscribe = (): void => {};
 
-  constructor(log: Logger, nowMs: () => number) {
+  constructor(log: Logger, nowMs: () => number, sharesThread = false) {
+    this.#sharesThread = sharesThread;
     this.#log = log;
     this.#nowMs = nowMs;
   }
@@ -32,6 +39,22 @@ export class LimitReports {
   /** Starts reporting the counts to `metrics`. The member's folder is opened before it has metrics. */
   attach(metrics: MemberMetrics): void {
     this.#metrics = metrics;
+  }
+
+  /** Reports the limits that this member's work reaches from now on. */
+  start(): void {
+    this.#unsubscribe = onLimitReached((limit) => {
+      if (!this.#sharesThread || owner.getStore() === this) this.report(limit);
+    });
+  }
+
+  stop(): void {
+    this.#unsubscribe();
+  }
+
+  /** Counts `task`, and all that it starts, as this member's work. */
+  within<T>(task: () => T): T {
+    return this.#sharesThread ? owner.run(this, task) : task();
   }
 
   report(limit: LimitName): void {

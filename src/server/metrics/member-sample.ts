@@ -7,7 +7,6 @@ import type { Fence } from "../../engine/storage/folder/fence-file.ts";
 import type { MemberFolder } from "../../engine/storage/interface.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import type { Member } from "../../engine/member/member.ts";
-import { NO_ENTRIES } from "../../store/all-tables.ts";
 import { type Problem, works } from "../../engine/member/health/verdict.ts";
 
 /** `member` is null before the bootstrap, and when the folder is fenced. */
@@ -74,29 +73,11 @@ function sampleCore(member: Member | null, fence: Fence | null) {
     appliedSlot: member?.appliedSlot ?? 0,
     snapshotSlot: core?.snapshotSlot ?? 0,
     configurationSlot: core?.configurationSlot ?? 0,
-    revision: member?.state.revision ?? 0,
     stateVersion: member?.state.version ?? 0,
-    watches: member?.watches.size ?? 0,
-    watchLag: member?.watches.lag ?? 0,
-    watchLagSeconds: (member?.watches.lagMs ?? 0) / 1_000,
-    ...sampleMemory(member),
-    ...(member?.state.counts ?? NO_ENTRIES),
+    stateBytes: member?.memory.own.usedBytes ?? 0,
+    stateQuotaBytes: member?.memory.own.quotaBytes ?? 0,
     unchosenBytes: core?.unchosenBytes ?? 0,
     queues: member?.queues() ?? {},
-  };
-}
-
-function sampleMemory(member: Member | null) {
-  if (member === null)
-    return { compactRevision: 0, currentBytes: 0, historyBytes: 0, stateBytes: 0, stateQuotaBytes: 0 };
-  const { bytes, compactRevision } = member.state;
-  const { usedBytes, quotaBytes } = member.memory.own;
-  return {
-    compactRevision,
-    currentBytes: bytes.current,
-    historyBytes: bytes.history,
-    stateBytes: usedBytes,
-    stateQuotaBytes: quotaBytes,
   };
 }
 

@@ -3,8 +3,6 @@ import { collectDefaultMetrics, Registry } from "prom-client";
 import type { LimitName } from "../../base/errors/limit-reached.ts";
 import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
 import type { MessageType } from "../../paxos/messages.ts";
-import { COMMANDS } from "../../store/command-table.ts";
-import type { Result } from "../../store/results.ts";
 import { AccessMetrics } from "./access-metrics.ts";
 import { type BucketSeries, BucketTally } from "./bucket-tally.ts";
 import { MemberGauges } from "./gauges.ts";
@@ -20,7 +18,7 @@ export type ProposalOutcome = "chosen" | "memoryFull" | ProposalFailure;
 export type ReadConsistency = "linearizable" | "local";
 export type ReadEnd = "ok" | "failed";
 
-/** Gets single measurements, for the histograms of the etcd port. */
+/** Gets single measurements, for the histograms of a plugin. */
 export interface TimingListener {
   synced(seconds: number): void;
   roundTrip(peerName: string, seconds: number): void;
@@ -51,25 +49,22 @@ const STEP_DOWN_REASONS: readonly StepDownReason[] = [
   "removed",
 ];
 
-/** The `kind` label of an applied command, by the type of its result. */
-const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[] = [
-  ...Object.values(COMMANDS).map(({ result, metric }) => [result, metric] as const),
-  ["refused", "refused"],
-  ["denied", "denied"],
-];
+/** prom-client cannot stop the observers behind these, so all members of a thread share one set. */
+const PROCESS_METRICS = new Registry();
 
 /** How often to sample the delay of the event loop. */
 const DELAY_RESOLUTION_MS = 10;
 
 /**
- * The metrics of one member. Each member has a registry of its own, because tests run several members in one process.
- * Metrics must be cheap: gauges are read only at scrape time, and counters and histograms are plain numbers until
- * then.
+ * The metrics of one member. Each member has a registry of its own, because a process can run several members. Metrics
+ * must be cheap: gauges are read only at scrape time, and counters and histograms are plain numbers until then.
  */
 export class MemberMetrics {
-  readonly #registry = new Registry();
-  readonly access = new AccessMetrics(this.#registry);
+  readonly registry = new Registry();
+  readonly access = new AccessMetrics(this.registry);
   readonly sample: () => MemberSample;
+  /** Updates the gauges that the state machine has added to `registry`. */
+  beforeScrape = (): void => {};
   listener: TimingListener | null = null;
   readonly #gauges: MemberGauges;
   readonly #peers: PeerMetrics;
@@ -88,18 +83,16 @@ export class MemberMetrics {
   readonly #writtenRecords: TallySeries;
   readonly #writtenBytes: TallySeries;
   readonly #readBytes: TallySeries;
-  readonly #commands: Readonly<Record<Result["type"], TallySeries>>;
   readonly #proposals: Readonly<Record<ProposalOutcome, TallySeries>>;
   readonly #reads: Readonly<Record<ReadConsistency, Readonly<Record<ReadEnd, TallySeries>>>>;
   readonly #dropped: Tally<"reason">;
-  readonly #watchesEnded: Tally<"code">;
   readonly #limits: Tally<"limit">;
   #longestTurnSeconds = 0;
 
   /** `sample` is called once for each scrape. */
   constructor(sample: () => MemberSample) {
     this.sample = sample;
-    collectDefaultMetrics({ register: this.#registry });
+    if (PROCESS_METRICS.getMetricsAsArray().length === 0) collectDefaultMetrics({ register: PROCESS_METRICS });
     this.#delay.enable();
     this.#commitSeconds = this.#histogram(
       "synod_commit_seconds",
@@ -118,14 +111,14 @@ export class MemberMetrics {
     this.#electionsWon = this.#counter("synod_elections_won_total", "Elections the member won.");
     this.#electionsLost = this.#counter("synod_elections_lost_total", "Elections the member lost.");
     const messages = new Tally(
-      this.#registry,
+      this.registry,
       "synod_election_messages_total",
       "Prepares, promises and rejections that the member sent.",
       ["type"],
     );
     this.#electionMessages = new Map(ELECTION_MESSAGES.map((type) => [type, messages.series(type)]));
     this.#stepDowns = new Tally(
-      this.#registry,
+      this.registry,
       "synod_stepdowns_total",
       "Times the member stopped being the leader, by reason.",
       ["reason"],
@@ -146,30 +139,23 @@ export class MemberMetrics {
     this.#writtenRecords = this.#counter("synod_log_records_total", "Records written to the log.");
     this.#writtenBytes = this.#counter("synod_log_written_bytes_total", "Bytes written to the log.");
     this.#readBytes = this.#counter("synod_log_read_bytes_total", "Bytes of entries read from the disk for peers.");
-    this.#commands = this.#commandSeries();
     this.#proposals = this.#proposalSeries();
     this.#reads = this.#readSeries();
     this.#dropped = new Tally(
-      this.#registry,
+      this.registry,
       "synod_dropped_messages_total",
       "Messages to or from peers that were dropped, by message type.",
       ["reason"],
     );
-    this.#watchesEnded = new Tally(
-      this.#registry,
-      "synod_watches_ended_total",
-      "Watches that the member ended, by error code.",
-      ["code"],
-    );
     this.#limits = new Tally(
-      this.#registry,
+      this.registry,
       "synod_limits_reached_total",
       "Times that clients were refused, closed or evicted, or the member had to wait, because of a limit.",
       ["limit"],
     );
     for (const limit of CLIENT_LIMITS) this.#limits.series(limit);
-    this.#gauges = new MemberGauges(this.#registry);
-    this.#peers = new PeerMetrics(this.#registry);
+    this.#gauges = new MemberGauges(this.registry);
+    this.#peers = new PeerMetrics(this.registry);
   }
 
   /** Counts an event of the protocol core. Some events have no metric. */
@@ -197,11 +183,6 @@ export class MemberMetrics {
   /** Called once for each slot that this member proposed. */
   committed(seconds: number): void {
     this.#commitSeconds.observe(seconds);
-  }
-
-  /** Commands that this member proposed were applied, with these results. */
-  commandsApplied(results: readonly Pick<Result, "type">[]): void {
-    for (const { type } of results) this.#commands[type].add();
   }
 
   /** Called after each write to the log, including its fdatasync. */
@@ -243,49 +224,37 @@ export class MemberMetrics {
     this.#dropped.series(reason).add(messages);
   }
 
-  /** The member, not the reader, ended a watch. */
-  watchEnded(code: string): void {
-    this.#watchesEnded.series(code).add(1);
-  }
-
   limitReached(limit: LimitName): void {
     this.#limits.series(limit).add();
   }
 
   /** All metrics in Prometheus' text format. */
   async scrape(): Promise<{ readonly contentType: string; readonly text: string }> {
+    this.beforeScrape();
     const sample = this.sample();
     this.#gauges.set(sample, this.#takeLongestTurnSeconds());
     this.#peers.set(sample.peers);
-    return { contentType: this.#registry.contentType, text: await this.#registry.metrics() };
+    return {
+      contentType: this.registry.contentType,
+      text: await Registry.merge([PROCESS_METRICS, this.registry]).metrics(),
+    };
   }
 
   close(): void {
     this.#delay.disable();
-    this.#registry.clear();
+    this.registry.clear();
   }
 
   #histogram(name: string, help: string): BucketSeries {
-    return new BucketTally(this.#registry, name, help).series();
+    return new BucketTally(this.registry, name, help).series();
   }
 
   #counter(name: string, help: string): TallySeries {
-    return new Tally(this.#registry, name, help, []).series();
-  }
-
-  #commandSeries(): Readonly<Record<Result["type"], TallySeries>> {
-    const tally = new Tally(
-      this.#registry,
-      "synod_commands_total",
-      "Commands the member proposed that were applied, by kind.",
-      ["kind"],
-    );
-    const series = COMMAND_KINDS.map(([result, kind]) => [result, tally.series(kind)] as const);
-    return Object.fromEntries(series) as Record<Result["type"], TallySeries>;
+    return new Tally(this.registry, name, help, []).series();
   }
 
   #proposalSeries(): Readonly<Record<ProposalOutcome, TallySeries>> {
-    const tally = new Tally(this.#registry, "synod_proposals_total", "Commands the member proposed, by outcome.", [
+    const tally = new Tally(this.registry, "synod_proposals_total", "Commands the member proposed, by outcome.", [
       "outcome",
     ]);
     return Object.fromEntries(OUTCOMES.map((outcome) => [outcome, tally.series(outcome)])) as Record<
@@ -296,7 +265,7 @@ export class MemberMetrics {
 
   #readSeries(): Readonly<Record<ReadConsistency, Readonly<Record<ReadEnd, TallySeries>>>> {
     const tally = new Tally(
-      this.#registry,
+      this.registry,
       "synod_reads_total",
       "Reads the member answered, by consistency and outcome.",
       ["consistency", "outcome"],

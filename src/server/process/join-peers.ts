@@ -21,13 +21,18 @@ const CHANGE_MS = 35_000;
 /** One redial interval of a former peer, and time for its handshake. No link exists yet that could be measured. */
 const LISTEN_MS = DEFAULT_LIMITS.backoffMaxMs + 200;
 
+/** How a plugin changes the founding of a cluster. */
+export interface FoundingRules {
+  /** The list serves only to found a cluster. To join one, the member waits until the leader admits it. */
+  readonly onlyFounds?: boolean;
+  /** Only members with the same token found a cluster. */
+  readonly clusterToken?: string | undefined;
+  /** Where a second cluster may run. Default: the other listed addresses. */
+  readonly ignoredPeers?: readonly string[] | undefined;
+}
+
 export interface JoinParts {
-  readonly options: {
-    readonly data: string;
-    readonly asEtcd?: boolean;
-    readonly clusterToken?: string;
-    readonly ignoredPeers?: readonly string[];
-  };
+  readonly options: FoundingRules & { readonly data: string };
   readonly settings: Settings;
   readonly fileSystem: FileSystem;
   readonly folder: MemberFolder;
@@ -77,14 +82,14 @@ export function createJoiner(parts: JoinParts): Joiner | null {
   const { peers, existing } = settings;
   if (peers === null) return null;
   const { id, name } = folder.identity;
-  const { asEtcd = false, clusterToken } = parts.options;
-  // A single etcd never dials its peer URL, so many start commands have one that leads nowhere.
-  const alone = asEtcd && peers.length === 1 ? { status: async () => service.status() } : {};
+  const { onlyFounds = false, clusterToken } = parts.options;
+  // Such a lone founder may list an address that leads nowhere, because nobody dials it.
+  const alone = onlyFounds && peers.length === 1 ? { status: async () => service.status() } : {};
   return new Joiner({
     self: { id, ...ownEntry(peers, name) },
     peers,
     existing,
-    onlyFounds: asEtcd,
+    onlyFounds,
     ...(clusterToken === undefined ? {} : { tokenHash: hash("sha256", clusterToken) }),
     hasKey: settings.keys !== null,
     // No peer can remember a port that the kernel has just picked.

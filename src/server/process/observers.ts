@@ -4,7 +4,6 @@ import type { StorageListener } from "../../engine/storage/interface.ts";
 import type { Member } from "../../engine/member/member.ts";
 import type { MemberObserver } from "../../engine/member/member-parts.ts";
 import type { MemberService } from "../service/member-service.ts";
-import { separateResults } from "../../engine/member/writes/joined-renewals.ts";
 
 /** Reports the member's events to the log, the metrics and the event stream. */
 export function memberObserver(service: MemberService, log: Logger): Omit<MemberObserver, "fenced"> {
@@ -19,7 +18,6 @@ export function memberObserver(service: MemberService, log: Logger): Omit<Member
     },
     proposalsEnded: (outcome, commands) => metrics.proposalsEnded(outcome, commands),
     committed: (seconds) => metrics.committed(seconds),
-    applied: (results) => metrics.commandsApplied(separateResults(results)),
     turnEnded: (seconds) => metrics.turnEnded(seconds),
     dropped: (reason) => metrics.messagesDropped(reason),
     brokeRules: (peer, fault) => {
@@ -31,7 +29,6 @@ export function memberObserver(service: MemberService, log: Logger): Omit<Member
       if (name !== undefined) metrics.listener?.roundTrip(name, seconds);
     },
     logRead: (bytes) => metrics.logRead(bytes),
-    watchEnded: (code) => metrics.watchEnded(code),
     diskSpace: (full) => {
       if (full)
         log.warn("SYNOD_ERR_NO_SPACE: the disk is full; writes that grow the state are refused until space is free");

@@ -5,7 +5,6 @@ import { holdFencedFolder } from "../../engine/storage/folder/fenced-folder.ts";
 import type { FileSystem, MemberFolder, Storage, StorageListener } from "../../engine/storage/interface.ts";
 import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
 import { openWhenFree } from "./folder-wait.ts";
-import { saveSocketFolder } from "../../etcd/process/socket-folder.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 
 /** An open data folder. If it has a `fence`, it is locked, but its contents must not be used. */
@@ -14,20 +13,19 @@ export type Folder = Storage | (MemberFolder & { readonly fence: Fence });
 export interface FolderOptions {
   readonly name: string;
   readonly data: string;
-  readonly unixPeers?: boolean;
   readonly waitForFolder?: number;
   readonly signal?: AbortSignal;
   readonly storage?: StorageOptions;
 }
 
 /** Opens the data folder, and waits first while another process holds its lock. */
-export async function openFolder(
+export function openFolder(
   options: FolderOptions,
   fileSystem: FileSystem,
   listener: StorageListener,
   log: Logger,
 ): Promise<Folder> {
-  const folder = await openWhenFree(() => openOrFence(options, fileSystem, listener), {
+  return openWhenFree(() => openOrFence(options, fileSystem, listener), {
     forMs: (options.waitForFolder ?? 0) * 1_000,
     nowMs: () => systemClock.nowMs(),
     pause: (ms) => pause(ms),
@@ -38,8 +36,6 @@ export async function openFolder(
       ),
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   });
-  if (options.unixPeers === true) await saveSocketFolder(fileSystem, options.data);
-  return folder;
 }
 
 async function openOrFence(options: FolderOptions, fileSystem: FileSystem, listener: StorageListener): Promise<Folder> {

@@ -1,16 +1,13 @@
 import { randomBytes } from "node:crypto";
-import { isIPv6 } from "node:net";
+import { isIPv6, type LookupFunction } from "node:net";
 import type { Logger } from "pino";
+import type { TLSSocket } from "node:tls";
 import { neverConnected } from "../../api/calls/http-call.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { directFetch, type Fetch } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
-import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
-import { peerFetch, unixFetch } from "../../etcd/peer-port/peer-fetch.ts";
-import type { Settings } from "./settings.ts";
-import type { PeerTls } from "../../etcd/peer-port/peer-tls.ts";
 import { CLOSE } from "../../engine/transport/handshake.ts";
 import type { NameLookup } from "../../base/system/name-lookup.ts";
 import { Transport } from "../../engine/transport/transport.ts";
@@ -21,10 +18,11 @@ import type { PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { HelloFrame } from "../../engine/transport/hello.ts";
 
-/** Every HTTP call to another member must use this, so that it is as safe as a link. */
-export function fetchForPeers({ keys, peerTls, unixPeers }: Settings, names: NameLookup): Fetch {
-  if (peerTls !== null) return boundedFetch(peerFetch(peerTls, names.forSocket));
-  return boundedFetch(unixPeers ? unixFetch : fetchByName(names, keys));
+/** TLS for links between members that have certificates instead of a cluster key. */
+export interface LinkTls {
+  /** Whether the other end of every link has proved that it is a member. */
+  readonly verifiesPeers: boolean;
+  connect(host: string, port: number, lookup: LookupFunction): TLSSocket;
 }
 
 /** HTTP calls to other members that resolve host names the same way as links do. */
@@ -89,7 +87,7 @@ export function createTransport(parts: {
   readonly log: Logger;
   readonly gate: Pick<Gate, "refusedLink">;
   readonly keys: KeyRing | null;
-  readonly tls: PeerTls | null;
+  readonly tls: LinkTls | null;
   readonly unixPeers: boolean;
   readonly names: NameLookup;
   readonly addresses: PeerAddresses;

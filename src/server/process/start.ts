@@ -1,8 +1,6 @@
 import { hostname } from "node:os";
 import { pino, type Logger } from "pino";
-import { onLimitReached } from "../../base/errors/limit-reached.ts";
 import { Gate } from "../gate/gate.ts";
-import type { Key } from "../../security/cluster-key/key.ts";
 import { HostNames } from "../http/host-names.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
 import { type Api, createApi } from "../http/server.ts";
@@ -12,141 +10,60 @@ import { readSearchDomains } from "../../base/system/resolver-files.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { allMembers } from "../../paxos/configuration.ts";
-import type { Limits, Timings } from "../../paxos/interface.ts";
 import { type Fence, fenceOf, saveFence } from "../../engine/storage/folder/fence-file.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { commitReset } from "../../engine/storage/folder/folder-swap.ts";
-import type { BootstrapRecord, FileSystem } from "../../engine/storage/interface.ts";
-import type { StorageOptions } from "../../engine/storage/open.ts";
+import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { PEER_PATH } from "../../engine/transport/address.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import { NameLookup } from "../../base/system/name-lookup.ts";
 import type { Transport } from "../../engine/transport/transport.ts";
 import { restoreState } from "../../engine/member/apply/restore-state.ts";
-import type { Retention } from "../../engine/member/memory/memory-plan.ts";
-import { Member } from "../../engine/member/member.ts";
-import { announceReady } from "../../etcd/process/announce-ready.ts";
+import type { Member } from "../../engine/member/member.ts";
 import { collectUnderPressure } from "./collect-under-pressure.ts";
 import { fetchMembers } from "../../engine/membership/reset.ts";
-import { Roster } from "../../etcd/members/roster.ts";
-import type { MemberRules } from "../../etcd/members/checks.ts";
-import { RosterKeeper } from "../../etcd/process/roster-keeper.ts";
-import { MemberService } from "../service/member-service.ts";
+import type { MemberService, ServiceParts } from "../service/member-service.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
-import type { Fetch } from "../../api/calls/http-call.ts";
-import type { PeerTlsOptions } from "../../etcd/peer-port/peer-tls.ts";
-import { followPeerPort, peerPortOptions } from "../../etcd/process/peer-port.ts";
 import { Relocation } from "./relocation.ts";
 import { codecUpTo, type PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../metrics/cpu-throttling.ts";
 import { LimitReports } from "../metrics/limit-reports.ts";
-import type { LoginOptions } from "../../etcd/users/login-options.ts";
-import type { EtcdEndpoint, EtcdOptions } from "../../etcd/process/etcd-endpoint.ts";
-import { keepEtcdOut, refuseEtcdData, refuseFolderAboveData } from "../../etcd/process/etcd-data.ts";
 import { monitorFolder } from "./folder-monitor.ts";
 import { followAccess } from "./follow-access.ts";
 import { followKeys } from "./follow-keys.ts";
 import type { Joiner } from "../../engine/founding/joiner.ts";
-import { ownEntry } from "../../engine/founding/peer-list.ts";
-import { discoverPeers, type Discovery } from "../../etcd/process/discover-peers.ts";
-import { recoverOnce, type Recovery, rememberFlag } from "../../etcd/process/recover-once.ts";
-import { createGatherer, createJoiner } from "./join-peers.ts";
+import { createGatherer, createJoiner, type JoinParts } from "./join-peers.ts";
 import { monitorList } from "./peer-list-monitor.ts";
-import { LogOutput, type LogOutputOptions } from "./log-output.ts";
+import { LogOutput } from "./log-output.ts";
 import { Ledger } from "../../net/ledger/ledger.ts";
 import { connectionLimit, openFilesLimit } from "./open-files.ts";
 import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
-import { createListener, createTransport, fetchForPeers } from "./peer-transport.ts";
+import { createListener, createTransport, fetchByName } from "./peer-transport.ts";
 import { memberObserver, storageListener } from "./observers.ts";
 import { WAITS } from "../../engine/member/waits.ts";
-import { readSettings, type Settings } from "./settings.ts";
+import { readSettings } from "./settings.ts";
 import { tryPorts } from "./try-ports.ts";
 import { VERSION } from "./version.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { drawNonceSeed } from "./nonce-seed.ts";
-import { Lane } from "../../net/scheduler/lane.ts";
 import { loadNote, type RestoreNote } from "../../engine/storage/folder/restore-note.ts";
 import type { Gatherer } from "../../engine/founding/gatherer.ts";
 import type { HelloFrame } from "../../engine/transport/hello.ts";
+import type { MemberOptions } from "./options.ts";
+import type { AttachedPlugin, FolderParts, Plugin, PluginHost } from "./plugin.ts";
+import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
+import type { Cancel } from "../../base/time/clock.ts";
 
 /** How long a stopping process waits until its last log lines are written. */
 const LOG_FLUSH_MS = 500;
-const WATCHES_LANE = new Lane("watches");
+/** Enough for peers, probes and administrators. The other file descriptors belong to the application. */
+const MAX_GUEST_CONNECTIONS = 256;
 
-export interface NodeOptions extends LoginOptions, EtcdOptions, MemberRules {
-  /** The member runs as `synod etcd`, and follows etcd where `synod node` differs on purpose. */
-  readonly asEtcd?: boolean;
-  /** The member's name, unique in its cluster. */
-  readonly name: string;
-  /** The data folder, created if missing. */
-  readonly data: string;
-  /** host:port to listen on; port 0 picks a free one. The default follows from this member's entry in `peers`. */
-  readonly listen?: string;
-  /** More addresses that serve the same as `listen`. */
-  readonly alsoListen?: readonly string[];
-  /** With `asEtcd`: the host:port of each member is the name of a socket file. */
-  readonly unixPeers?: boolean;
-  /** With `asEtcd`: certificates protect the traffic between members. */
-  readonly peerTls?: PeerTlsOptions;
-  /** All members, as in `a=host:port,b=host:port`. They found their cluster, and return after the loss of a disk. */
-  readonly peers?: string;
-  /** With `asEtcd`: the other addresses in the list of a member that has data. A second cluster may run there. */
-  readonly ignoredPeers?: readonly string[];
-  /** With `peers`: finds the list that replaces them, if the member has no cluster. The start waits for that. */
-  readonly discovery?: Discovery | undefined;
-  /** With `asEtcd`: turns the folder into a new cluster of one, unless the last start had this option too. */
-  readonly forceNewCluster?: Recovery | undefined;
-  /** With `peers`: never found a cluster. */
-  readonly existing?: boolean;
-  /** With `asEtcd`: the URLs that this member publishes for its peers at its first start. */
-  readonly peerUrls?: readonly string[];
-  /** With `peers`: found a cluster only with members that have the same token. */
-  readonly clusterToken?: string;
-  /** A JSON file that maps member names to host:port, read again on every dial. */
-  readonly peersFile?: string;
-  /** A folder with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
-  readonly keyFolder?: string;
-  /** The cluster's keys for a member without a key folder, the newest first. */
-  readonly keys?: readonly Key[];
-  /** While the key folder has no valid `access.json`, admit only callers with the cluster key. */
-  readonly secure?: boolean;
-  /** Host names that clients may use for this member, besides the built-in ones. `*` allows every name. */
-  readonly allowHost?: readonly string[];
-  /** Sentences about these options, for the log. */
-  readonly warnings?: readonly string[];
-  readonly logLevel?: string;
-  readonly logOutput?: LogOutputOptions;
-  /** Called when the member is fenced, or when a member with `peers` finds itself removed. It may repeat. */
-  readonly onVoteLost?: (why: SynodError) => void;
-  /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
-  readonly waitForFolder?: number;
-  /** Cancels a start that is waiting for the data folder, or for discovery. */
-  readonly signal?: AbortSignal;
-  readonly timings?: Partial<Timings>;
-  readonly limits?: Partial<Limits>;
-  /** Keeps the cluster's state at this version, so that its members can roll back to an earlier release. */
-  readonly holdStateVersion?: number;
-  /**
-   * The memory that the process may use, in MiB. Default: the container's limit, or else all of the machine's memory.
-   */
-  readonly memoryMib?: number;
-  /** How long the history of keys is kept, in minutes. Default: 10. */
-  readonly historyMinutes?: number;
-  /** Replaces `historyMinutes`. */
-  readonly retention?: Retention;
-  readonly snapshotBytes?: number;
-  readonly storage?: StorageOptions;
-  /** Replaces the machine's disk in tests. */
-  readonly fileSystem?: FileSystem;
-}
-
-export interface RunningNode {
+export interface RunningMember<S> {
   readonly url: string;
-  readonly service: MemberService;
-  /** Resolves once the member's data is marked for deletion. The process must then exit and start again. */
+  readonly service: S;
+  /** Resolves once the member's data is marked for deletion. The member must then stop and start again. */
   readonly reset: Promise<void>;
-  /** With `asEtcd`: resolves once the member's removal is done. The process should then exit. */
-  readonly removed: Promise<void>;
   /** Hands leadership over, answers open requests, and closes all sockets and files. */
   stop(): Promise<void>;
   /** How long `stop` may take at the measured speed of disks and links, in milliseconds. */
@@ -156,82 +73,75 @@ export interface RunningNode {
 /**
  * Starts one member: opens its folder, listens, and joins its cluster if it was bootstrapped. Throws `SynodError`. A
  * member with a fenced folder starts too: it refuses all requests, but its status gives the reason.
+ *
+ * `createService` decides which state machine the member runs.
  */
-export async function startNode(options: NodeOptions): Promise<RunningNode> {
-  refuseEtcdData(options);
-  refuseFolderAboveData(options.data, "--data");
+export async function startMember<S extends MemberService>(
+  options: MemberOptions,
+  createService: (parts: ServiceParts) => S,
+  plugin?: Plugin<S>,
+): Promise<RunningMember<S>> {
   const output = new LogOutput(options.logOutput);
   const log = pino({ name: "synod", level: options.logLevel ?? "info", base: { memberName: options.name } }, output);
   const settings = await readSettings(options);
-  for (const warning of [...(options.warnings ?? []), ...settings.warnings]) log.warn(warning);
-  await tryPorts([settings.address, ...settings.moreAddresses], options);
-  const disk = new DeferredListener();
-  const limits = new LimitReports(log, () => systemClock.nowMs());
+  for (const source of [options, plugin, settings]) for (const warning of source?.warnings ?? []) log.warn(warning);
+  await tryPorts([settings.address, ...settings.moreAddresses, ...(plugin?.addresses ?? [])], options.data);
+  const limits = new LimitReports(log, () => systemClock.nowMs(), options.sharesThread);
   const fileSystem = options.fileSystem ?? new NodeFileSystem(() => limits.report("files"));
-  const isForced = options.forceNewCluster !== undefined;
-  if (isForced) {
-    const self = ownEntry(settings.peers ?? [], options.name);
-    const fetch = fetchForPeers(settings, new NameLookup());
-    await recoverOnce(options.forceNewCluster, { fileSystem, folder: options.data, self, fetch, log });
-  }
-  const folder = await openFolder(options, fileSystem, disk, log);
-  try {
-    if (options.asEtcd === true) {
-      await keepEtcdOut(options.data, log);
-      await rememberFlag(fileSystem, options.data, isForced);
+  const names = new NameLookup();
+  // Every HTTP call to another member must use this, so that it is as safe as a link.
+  const fetch = boundedFetch(plugin?.peerFetch(names) ?? fetchByName(names, settings.keys));
+  const disk = new DeferredListener();
+  const parts = { options, plugin, settings, output, log, limits, fileSystem, names, fetch, disk };
+  return limits.within(async () => {
+    await plugin?.beforeFolderOpens(parts);
+    const folder = await openFolder(options, fileSystem, disk, log);
+    try {
+      await plugin?.afterFolderOpens(parts);
+      const note = "fence" in folder ? null : await loadNote(fileSystem, options.data, folder);
+      return await new MemberProcess({ ...parts, folder, note }, createService).start();
+    } catch (error) {
+      await folder.close();
+      throw error;
     }
-    const note = "fence" in folder ? null : await loadNote(fileSystem, options.data, folder);
-    return await new Node({ options, settings, output, log, limits, fileSystem, folder, note, disk }).start();
-  } catch (error) {
-    await folder.close();
-    throw error;
-  }
+  });
 }
 
-interface NodeParts {
-  readonly options: NodeOptions;
-  readonly settings: Settings;
+interface ProcessParts<S> extends FolderParts {
+  readonly options: MemberOptions;
+  readonly plugin: Plugin<S> | undefined;
   readonly output: LogOutput;
-  readonly log: Logger;
   readonly limits: LimitReports;
-  readonly fileSystem: FileSystem;
+  readonly names: NameLookup;
   readonly folder: Folder;
   readonly note: RestoreNote | null;
   readonly disk: DeferredListener;
 }
 
 /** The parts of one member's process. `start` and `#stop` show the order in which they start and stop. */
-class Node {
-  readonly #parts: NodeParts;
+class MemberProcess<S extends MemberService> {
+  readonly #parts: ProcessParts<S>;
   readonly #log: Logger;
   readonly #codec: PeerCodec;
-  readonly #names = new NameLookup();
   readonly #searchDomains = readSearchDomains();
   readonly #addresses: PeerAddresses;
   readonly #cpu = new CpuThrottling();
   readonly #reset = Promise.withResolvers<void>();
-  readonly #service: MemberService;
+  readonly #service: S;
   readonly #access: Gate;
   readonly #ledger: Ledger;
   readonly #api: Api;
-  readonly #roster: Roster;
-  readonly #rosterKeeper: RosterKeeper;
+  readonly #plugin: AttachedPlugin | undefined;
   readonly #joining = new AbortController();
   readonly #gatherer: Gatherer | null;
   /** Until the member is bootstrapped, it is null or only listens. */
   #transport: Transport | null = null;
   #joiner: Joiner | null;
-  #etcd: EtcdEndpoint | null = null;
-  #stopLimits: () => void = () => {};
-  #stopKeys: () => void = () => {};
-  #stopAccess: () => void = () => {};
-  #stopSampling: () => void = () => {};
-  #stopFolderMonitor: () => void = () => {};
-  #stopListMonitor: () => void = () => {};
+  readonly #monitors: Cancel[] = [];
   #stopCollecting: () => void = () => {};
   #stopping: Promise<void> | null = null;
 
-  constructor(parts: NodeParts) {
+  constructor(parts: ProcessParts<S>, createService: (parts: ServiceParts) => S) {
     this.#parts = parts;
     this.#log = parts.log;
     this.#codec = codecUpTo(parts.options.holdStateVersion, parts.folder.stateVersion);
@@ -240,7 +150,7 @@ class Node {
       relocation.correct(address, this.#ownAddress()),
     );
     this.#ledger = new Ledger(parts.settings.memory.clientsBytes, () => parts.limits.report("memory"));
-    this.#service = this.#createService();
+    this.#service = createService(this.#serviceParts());
     parts.limits.attach(this.#service.memberMetrics);
     this.#access = new Gate({
       service: this.#service,
@@ -250,68 +160,58 @@ class Node {
       log: this.#log,
       metrics: this.#service.memberMetrics.access,
     });
+    this.#plugin = parts.plugin?.attach(this.#pluginHost());
     this.#api = this.#createApi();
-    const fetch = this.#peerFetch();
-    const joinParts = { ...parts, service: this.#service, fetch, signal: this.#joining.signal };
-    this.#joiner = createJoiner(joinParts);
-    this.#gatherer = createGatherer(joinParts);
-    const { asEtcd = false, peerUrls = [] } = parts.options;
-    this.#roster = new Roster(this.#service, peerUrls);
-    this.#rosterKeeper = new RosterKeeper({
-      service: this.#service,
-      roster: this.#roster,
-      fetch,
-      log: this.#log,
-      signal: this.#joining.signal,
-      asEtcd,
-      peerUrls,
-      clientUrls: () => this.#etcd?.urls ?? [],
-    });
+    this.#joiner = createJoiner(this.#joinParts());
+    this.#gatherer = createGatherer(this.#joinParts());
   }
 
-  async start(): Promise<RunningNode> {
-    const { folder, settings, fileSystem, options, disk } = this.#parts;
-    const url = await this.#listen(settings.address);
+  async start(): Promise<RunningMember<S>> {
+    const { folder, settings } = this.#parts;
+    let url: string;
     try {
+      url = await this.#listen(settings.address);
       for (const address of settings.moreAddresses) await this.#listen(address);
       this.#listenForFormerPeers();
-      await this.#serveEtcd();
+      await this.#plugin?.listen();
       await this.#beginUnlessFenced();
       await this.#discover();
     } catch (error) {
-      await this.#etcd?.close();
+      await this.#plugin?.close();
       await this.#transport?.close();
       await this.#api.close();
+      this.#service.close();
       throw error;
     }
     this.#log.info({ url, memberId: folder.identity.id, cluster: folder.bootstrap?.cluster ?? null }, "listening");
-    this.#stopLimits = onLimitReached((limit) => this.#parts.limits.report(limit));
-    this.#stopKeys =
-      options.asEtcd === true ? this.#followPeerPort() : followKeys(settings.keys, options.keyFolder, this.#log);
-    this.#stopAccess = followAccess(this.#access, this.#log, this.#service);
-    this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
-    this.#stopSampling = systemClock.every(SAMPLE_MS, () => void this.#cpu.sample());
-    this.#stopFolderMonitor = monitorFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error));
-    if (settings.peers !== null) this.#stopListMonitor = monitorList(this.#service, this.#log, options.onVoteLost);
+    this.#startMonitors();
     void (this.#gatherer ?? this.#joiner)?.run();
-    this.#rosterKeeper.start();
-    if (options.asEtcd === true)
-      void this.#rosterKeeper.published.then(() =>
-        announceReady(this.#service, this.#etcd, this.#log, this.#joining.signal),
-      );
+    this.#plugin?.started();
     return {
       url,
       service: this.#service,
       reset: this.#reset.promise,
-      removed: this.#rosterKeeper.removed,
       stop: () => (this.#stopping ??= this.#stop()),
       stopTimeoutMs: () => this.#service.member?.waitMs("stop") ?? WAITS.stop.leastMs,
     };
   }
 
+  #startMonitors(): void {
+    const { settings, fileSystem, options, disk, limits, log } = this.#parts;
+    limits.start();
+    this.#monitors.push(
+      followKeys(settings.keys, options.keyFolder, log),
+      followAccess(this.#access, log, this.#service),
+      systemClock.every(SAMPLE_MS, () => void this.#cpu.sample()),
+      monitorFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error)),
+    );
+    if (settings.peers !== null) this.#monitors.push(monitorList(this.#service, log, options.onVoteLost));
+    if (options.sharesThread !== true) this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
+  }
+
   /** Returns the URL. */
   async #listen(address: ListenAddress): Promise<string> {
-    const secure = this.#parts.settings.peerTls === null ? "" : "s";
+    const secure = this.#parts.plugin?.peerTls ? "s" : "";
     if ("path" in address) return this.#api.listenOnSocket(address.path).then(() => `unix${secure}://${address.path}`);
     const { host, port } = await this.#api
       .listen(address)
@@ -335,18 +235,17 @@ class Node {
 
   /** The member listens first. So its peers can ask for its name, and it never registers unless it can run. */
   async #discover(): Promise<void> {
-    const { options, folder, log } = this.#parts;
-    if (options.discovery === undefined || folder.bootstrap !== null || "fence" in folder) return;
-    const fetch = this.#peerFetch();
-    const peers = await discoverPeers(options.discovery, fetch, log, options.signal);
-    const parts = { ...this.#parts, settings: { ...this.#parts.settings, peers } };
+    const { folder, settings } = this.#parts;
+    const peers = folder.bootstrap === null && !("fence" in folder) ? await this.#plugin?.discover() : null;
+    if (!peers) return;
     const calls = this.#joiner?.calls ?? [];
-    this.#joiner = createJoiner({ ...parts, service: this.#service, fetch, signal: this.#joining.signal });
+    this.#joiner = createJoiner({ ...this.#joinParts(), settings: { ...settings, peers } });
     for (const call of calls) this.#joiner?.called(call, null);
   }
 
-  #peerFetch(): Fetch {
-    return fetchForPeers(this.#parts.settings, this.#names);
+  #joinParts(): JoinParts {
+    const options = { data: this.#parts.options.data, ...this.#parts.plugin?.founding };
+    return { ...this.#parts, options, service: this.#service, signal: this.#joining.signal };
   }
 
   /** This member's address in the configuration; null if it is not a member. */
@@ -356,51 +255,47 @@ class Node {
   }
 
   async #stop(): Promise<void> {
-    const { folder, output } = this.#parts;
+    const { folder, output, limits } = this.#parts;
     this.#log.info("stopping");
     this.#joining.abort();
-    this.#stopKeys();
-    this.#stopAccess();
-    this.#stopSampling();
-    this.#stopFolderMonitor();
-    this.#stopListMonitor();
+    for (const stop of this.#monitors) stop();
     await this.#service.endBootstraps();
     await this.#service.handOver();
     // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
     // until they are answered.
     const answered = Promise.withResolvers<void>();
     const closed = this.#api.close(answered.promise);
-    this.#etcd?.drain();
+    this.#plugin?.drain();
     await this.#service.member?.drained();
     await this.#service.member?.stop();
-    await this.#etcd?.close();
+    await this.#plugin?.close();
     this.#stopCollecting();
     await this.#transport?.close();
     answered.resolve();
     await closed;
     await folder.close();
-    this.#stopLimits();
-    this.#service.memberMetrics.close();
+    limits.stop();
+    this.#service.close();
     this.#log.info("stopped");
     if (!(await output.flush(LOG_FLUSH_MS)))
       throw new Error("The last log lines are lost: nothing reads the log output any more.");
   }
 
-  #createService(): MemberService {
-    const { folder, note, settings, fileSystem, options } = this.#parts;
-    const fetch = this.#peerFetch();
-    return new MemberService({
+  #serviceParts(): ServiceParts {
+    const { folder, note, settings, fileSystem, options, fetch, limits } = this.#parts;
+    return {
       storage: folder,
       files: { fileSystem, folder: options.data },
       version: VERSION,
       newestStateVersion: this.#codec.newest,
       keys: settings.keys,
-      security: () => this.#access.status(this.#etcd?.problems),
+      security: () => this.#access.status(this.#plugin?.problems),
       accessRules: () => this.#access.files.access?.rules,
       cpu: this.#cpu,
       ledger: this.#ledger,
       fetch,
-      etcdUrl: () => this.#etcd?.urls.join() || null,
+      limits,
+      pluginStatus: () => this.#plugin?.status,
       joining: () =>
         this.#gatherer?.status() ?? {
           ...this.#joiner?.status(this.#service.member?.status().configuration),
@@ -412,7 +307,7 @@ class Node {
         if (this.#addresses.move(peer, address)) this.#transport?.redial(peer.id);
       },
       reset: () => this.#deleteData(),
-    });
+    };
   }
 
   #hostNames(): HostNames {
@@ -423,42 +318,32 @@ class Node {
     });
   }
 
-  /** The two ports share the process's file descriptors. */
+  /** The member's port and those of its plugin share the process's file descriptors. */
   #maxConnections(): number {
+    const { options, plugin } = this.#parts;
     const files = openFilesLimit();
-    return connectionLimit(this.#parts.options.etcdListen === undefined ? files : Math.floor(files / 2));
+    const limit = connectionLimit(plugin?.addresses.length ? Math.floor(files / 2) : files);
+    return options.sharesThread === true ? Math.min(limit, MAX_GUEST_CONNECTIONS) : limit;
   }
 
-  async #serveEtcd(): Promise<void> {
-    const { options, settings, limits } = this.#parts;
-    if (options.etcdListen === undefined) return;
-    const { EtcdEndpoint } = await import("../../etcd/process/etcd-endpoint.ts");
-    // etcd's clients wait for a closed port, but they do not repeat a refused write.
-    await this.#joiner?.listen();
-    await this.#gatherer?.askOnce();
-    this.#etcd = new EtcdEndpoint(options, {
+  #pluginHost(): PluginHost<S> {
+    return {
+      ...this.#parts,
       service: this.#service,
       gate: this.#access,
-      logins: settings.logins,
-      memory: settings.memory,
       ledger: this.#ledger,
-      electionTimeoutMs: settings.timings.electionTimeoutMs,
-      log: this.#log,
-      ownAddress: () => this.#ownAddress(),
-      roster: this.#roster,
-      memberRules: options.asEtcd === true ? options : null,
-      joining: () =>
-        options.asEtcd === true &&
-        (settings.existing || this.#joiner?.wasCalled === true) &&
-        this.#rosterKeeper.isJoining,
       maxConnections: this.#maxConnections(),
-      onLimit: () => limits.report("connections"),
-    });
-    await this.#etcd.listen(options.data);
+      signal: this.#joining.signal,
+      ownAddress: () => this.#ownAddress(),
+      lookedForCluster: async () => {
+        await this.#joiner?.listen();
+        await this.#gatherer?.askOnce();
+      },
+      expectsCluster: () => this.#parts.settings.existing || this.#joiner?.wasCalled === true,
+    };
   }
 
   #createApi(): Api {
-    const { options, settings } = this.#parts;
     const names = this.#hostNames();
     return createApi(this.#service, {
       credentials: selfSigned(),
@@ -476,7 +361,7 @@ class Node {
       maxConnections: this.#maxConnections(),
       onLimit: () => this.#parts.limits.report("connections"),
       onFault: (error, request) => this.#log.error({ err: error, ...request }, "a request failed unexpectedly"),
-      ...(options.asEtcd === true ? peerPortOptions(settings.peerTls, this.#names, this.#access) : {}),
+      ...this.#plugin?.portOptions,
     });
   }
 
@@ -501,7 +386,7 @@ class Node {
   async #beginMember(bootstrap: BootstrapRecord): Promise<{ member: Member; links(): LinkStatus[] }> {
     const { folder: storage, disk, settings, options } = this.#parts;
     assert(!("fence" in storage), "a member never runs on a fenced folder");
-    const member = new Member({
+    const member = this.#service.createMember({
       storage,
       bootstrap,
       state: await restoreState(storage),
@@ -517,7 +402,6 @@ class Node {
         probe: (peer) => this.#transport?.probe(peer),
       },
       clock: systemClock,
-      deferWatches: (task) => WATCHES_LANE.defer(task),
       nonceSeed: drawNonceSeed(),
       codec: this.#codec,
       observer: {
@@ -532,7 +416,6 @@ class Node {
       thrifty: true,
       passesIdleTicks: true,
       memory: settings.memory,
-      retention: options.retention ?? { ms: settings.keepHistoryMs },
       ...(options.snapshotBytes === undefined ? {} : { snapshotBytes: options.snapshotBytes }),
     });
     disk.attach(storageListener(member, this.#service, this.#log));
@@ -544,9 +427,9 @@ class Node {
       log: this.#log,
       gate: this.#access,
       keys: settings.keys,
-      tls: settings.peerTls,
+      tls: this.#parts.plugin?.peerTls ?? null,
       unixPeers: settings.unixPeers,
-      names: this.#names,
+      names: this.#parts.names,
       addresses: this.#addresses,
       ownAddress: () => this.#ownAddress(),
       onCall: (frame) => this.#onCall(frame),
@@ -577,12 +460,5 @@ class Node {
       "reset: at the next start the data is deleted and the member gets a new id",
     );
     this.#reset.resolve();
-  }
-
-  #followPeerPort(): () => void {
-    const { options, settings } = this.#parts;
-    const checksClients = (): boolean =>
-      options.etcdTrustedCaFile !== undefined || this.#service.member?.state.users.enabled === true;
-    return followPeerPort(settings.peerTls, checksClients, this.#log);
   }
 }

@@ -2,21 +2,17 @@ import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, resolve } from "node:path";
 import { type ListenAddress, listenOn } from "../../base/system/listen.ts";
-import { type ListenerOptions, listenersOf } from "../../etcd/port/listeners.ts";
 
 /**
  * Throws `SYNOD_ERR_BAD_REQUEST` if a new member cannot listen, so that it leaves no data folder behind. With an
  * existing folder it tries nothing: the previous process may still hold both the folder and the ports.
  */
-export async function tryPorts(
-  own: readonly ListenAddress[],
-  options: ListenerOptions & { readonly data: string },
-): Promise<void> {
-  if (existsSync(options.data)) return;
+export async function tryPorts(addresses: readonly ListenAddress[], data: string): Promise<void> {
+  if (existsSync(data)) return;
   const servers = [];
   try {
-    for (const address of [...own, ...listenersOf(options).map((listener) => listener.address)]) {
-      if ("path" in address && dirname(resolve(address.path)) === resolve(options.data)) continue;
+    for (const address of addresses) {
+      if ("path" in address && dirname(resolve(address.path)) === resolve(data)) continue;
       const server = createServer((socket) => socket.destroy());
       servers.push(server);
       await listenOn(server, address);

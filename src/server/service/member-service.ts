@@ -28,22 +28,16 @@ import { ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { allMembers, type Configuration, type MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { PaxosEvent } from "../../paxos/interface.ts";
-import { Job } from "../../net/scheduler/job.ts";
-import { Lane } from "../../net/scheduler/lane.ts";
-import { throttle } from "../../net/scheduler/throttle.ts";
-import type { RosterContents } from "../../store/roster-table.ts";
 import { type Fence, fenceError } from "../../engine/storage/folder/fence-file.ts";
 import type { BootstrapRecord, FileSystem, MemberFolder } from "../../engine/storage/interface.ts";
 import { isNoSpace } from "../../engine/storage/errors.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import { leaderNews, memberName, nameBallot, nameEvent } from "./event-names.ts";
 import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
-import { answerInTurns } from "./answer-in-turns.ts";
 import { readFolder } from "../../engine/member/disk/read-folder.ts";
-import { takeBackup } from "./take-backup.ts";
 import { findUnreachable } from "../../engine/membership/probe-peers.ts";
 import { MembershipService } from "../../engine/membership/membership-service.ts";
-import type { Member } from "../../engine/member/member.ts";
+import { Member } from "../../engine/member/member.ts";
 import { explainLostVoters } from "../../api/cluster/lost-voters.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
 import type { CpuThrottling } from "../metrics/cpu-throttling.ts";
@@ -55,10 +49,12 @@ import { checkReset } from "../../engine/membership/reset.ts";
 import type { SecurityStatus } from "../../api/cluster/security-status.ts";
 import type { Fork } from "../../store/alarms.ts";
 import { encodeCommand } from "../../store/commands.ts";
+import type { MemberParts } from "../../engine/member/member-parts.ts";
+import type { LimitReports } from "../metrics/limit-reports.ts";
 
 const NO_MEMBERS: Configuration = { voters: [], learners: [], removed: [] };
 
-export interface MemberServiceOptions {
+export interface ServiceParts {
   readonly storage: MemberFolder;
   /** Where the storage keeps its files. */
   readonly files: { readonly fileSystem: FileSystem; readonly folder: string };
@@ -74,8 +70,8 @@ export interface MemberServiceOptions {
   readonly ledger: Ledger;
   /** Sends an HTTP request to another member. */
   readonly fetch: Fetch;
-  /** The URL at which this member serves etcd's API, or null. */
-  etcdUrl?(): string | null;
+  readonly limits: Pick<LimitReports, "within">;
+  pluginStatus(): Partial<Status> | undefined;
   /** The status fields of a member with a list of peers. */
   joining?(): Pick<Status, "founding" | "restoring" | "waiting" | "mismatch"> | undefined;
   /** Asks another member for the list of members; null when it does not respond. */
@@ -89,8 +85,8 @@ export interface MemberServiceOptions {
 }
 
 /**
- * Implements the API's `Service` for one process. Before the member is bootstrapped, or if its folder is fenced, most
- * requests are refused.
+ * Implements the API's `Service` for a member of any state machine. Before the member is bootstrapped, or if its folder
+ * is fenced, most requests are refused.
  */
 export class MemberService implements Service {
   readonly eventHistory: EventHistory;
@@ -98,9 +94,8 @@ export class MemberService implements Service {
   readonly #scrape = shareScrapes(() => this.memberMetrics.scrape());
   readonly membership: MembershipService;
   readonly peerClocks: PeerClocks;
-  readonly #options: MemberServiceOptions;
+  protected readonly parts: ServiceParts;
   readonly #storage: MemberFolder;
-  readonly #ownLane = new Lane("member");
   readonly #writePause = new WritePause();
   #member: Member | null = null;
   #fence: Fence | null = null;
@@ -109,20 +104,27 @@ export class MemberService implements Service {
   #takesBootstraps = true;
   #salvaged: Promise<Configuration | null> | null = null;
 
-  constructor(options: MemberServiceOptions) {
-    this.#options = options;
-    this.#storage = options.storage;
-    this.eventHistory = new EventHistory(options.storage.identity.name, () => Date.now());
+  constructor(parts: ServiceParts) {
+    this.parts = parts;
+    this.#storage = parts.storage;
+    this.eventHistory = new EventHistory(parts.storage.identity.name, () => Date.now());
     this.memberMetrics = new MemberMetrics(() => this.#sample());
-    throttle.revision = () => this.#member?.state.revision ?? 0;
-    this.peerClocks = new PeerClocks(options.fetch);
+    this.peerClocks = new PeerClocks(parts.fetch);
     this.membership = new MembershipService({
-      member: () => this.#runningMember(),
-      record: () => this.#record(),
+      member: () => this.runningMember(),
+      record: () => this.record(),
       stateVersion: () => this.#storage.stateVersion,
-      fetch: options.fetch,
+      fetch: parts.fetch,
       pause: (ms) => pause(ms),
     });
+  }
+
+  createMember(parts: MemberParts): Member {
+    return new Member(parts);
+  }
+
+  close(): void {
+    this.memberMetrics.close();
   }
 
   get member(): Member | null {
@@ -130,20 +132,20 @@ export class MemberService implements Service {
   }
 
   /** The member, if it can answer membership requests. Throws a coded error if there is none or it is fenced. */
-  #runningMember(): Member {
+  protected runningMember(): Member {
     const member = this.#member;
-    if (member === null) throw this.#noMember();
+    if (member === null) throw this.noMember();
     if (member.fenceNow !== null) throw fenceError(member.fenceNow);
     return member;
   }
 
   /** The reason why there is no member yet. */
-  #noMember(): SynodError {
+  protected noMember(): SynodError {
     if (this.#fence !== null) return fenceError(this.#fence);
     const error = new SynodError(
       this.#storage.bootstrap === null ? "SYNOD_ERR_NOT_BOOTSTRAPPED" : "SYNOD_ERR_STARTING",
     );
-    const waiting = this.#options.joining?.()?.waiting;
+    const waiting = this.parts.joining?.()?.waiting;
     return waiting === undefined ? error : new SynodError(error.code, `${error.message} ${waiting}`);
   }
 
@@ -158,15 +160,15 @@ export class MemberService implements Service {
   }
 
   async clearForks(): Promise<readonly Fork[]> {
-    const member = this.#runningMember();
-    await this.#ask((done) => member.read(done));
+    const member = this.runningMember();
+    await this.ask((done) => member.read(done));
     const { forks } = member.state;
     for (const fork of forks) {
       const command = encodeCommand({ type: "setAlarm", alarm: { kind: "FORK", ...fork }, raised: false });
-      await this.#ask((done) => member.write(command, done));
+      await this.ask((done) => member.write(command, done));
     }
     // The caller's next look at this member must show the change.
-    await this.#ask((done) => member.read(done));
+    await this.ask((done) => member.read(done));
     return forks;
   }
 
@@ -195,7 +197,7 @@ export class MemberService implements Service {
   }
 
   async #begin(bootstrap: BootstrapRecord): Promise<void> {
-    const { member, links } = await this.#options.begin(bootstrap);
+    const { member, links } = await this.parts.begin(bootstrap);
     this.#member = member;
     this.#links = links;
   }
@@ -213,8 +215,8 @@ export class MemberService implements Service {
     return this.#storage.bootstrap?.cluster ?? null;
   }
 
-  #record(): BootstrapRecord {
-    if (this.#storage.bootstrap === null) throw this.#noMember();
+  protected record(): BootstrapRecord {
+    if (this.#storage.bootstrap === null) throw this.noMember();
     return this.#storage.bootstrap;
   }
 
@@ -224,17 +226,20 @@ export class MemberService implements Service {
     return leaderNews(this.#cluster, this.configuration, leader, core?.ballot ?? ZERO_BALLOT);
   }
 
-  write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
-    if (this.#member === null) return done(this.#noMember());
+  /** Submits a command of the member's state machine. `done` is called exactly once. */
+  submit(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    const member = this.#member;
+    if (member === null) return done(this.noMember());
     this.#writePause.began(performance.now());
-    this.#member.write(command, (outcome) => {
+    const finish: typeof done = (outcome) => {
       const failed = outcome instanceof SynodError;
       this.#writePause.ended(performance.now(), !failed);
       done(failed ? this.#explain(outcome) : outcome);
-    });
+    };
+    this.parts.limits.within(() => member.write(command, finish));
   }
 
-  #ask(request: (done: (outcome: unknown) => void) => void): Promise<void> {
+  protected ask(request: (done: (outcome: unknown) => void) => void): Promise<void> {
     return new Promise((resolve, reject) =>
       request((outcome) => (outcome instanceof SynodError ? reject(this.#explain(outcome)) : resolve())),
     );
@@ -246,42 +251,52 @@ export class MemberService implements Service {
     return lost === null ? error : new SynodError(error.code, `${error.message} ${lost}`, error.details);
   }
 
-  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {
+  /**
+   * Calls `done` with null once the member's state is recent enough for such a read. A local read becomes linearizable
+   * if `isBehind` says so.
+   */
+  barrier(consistency: Consistency, done: (error: SynodError | null) => void, isBehind?: () => boolean): void {
     const member = this.#member;
-    if (member === null) return done(this.#noMember());
+    if (member === null) return done(this.noMember());
     const finish = (error: SynodError | null): void => {
       this.memberMetrics.readsEnded(consistency, error === null ? "ok" : "failed");
-      if (error !== null) done(this.#explain(error));
-      else answerInTurns(job ?? new Job(this.#ownLane), () => member.state, query, done);
+      done(error && this.#explain(error));
     };
-    if (consistency !== "local") return member.read(finish);
-    member.readLocally((error) => {
-      // A lagging member may not have reached this revision yet.
-      if (error === null && query.type === "range" && query.revision > member.state.revision) member.read(finish);
-      else finish(error);
+    this.parts.limits.within(() => {
+      if (consistency !== "local") return member.read(finish);
+      member.readLocally((error) => (error === null && isBehind?.() === true ? member.read(finish) : finish(error)));
     });
   }
 
-  async backup(_only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
-    const member = this.#runningMember();
-    if (consistency !== "local") await this.#ask((done) => member.read(done));
-    else if (member.replaying) await this.#ask((done) => member.readLocally(done));
-    const { name } = this.#storage.identity;
-    const rules = this.#options.accessRules();
-    const { cluster, origin } = this.#record();
-    return takeBackup(member, { cluster, origin, member: name, release: this.#options.version, rules });
+  // The calls of the store. `StoreService` serves them.
+
+  write(_command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    done(this.#noStore());
   }
 
-  watch(request: WatchRequest, reader: WatchReader): Watch {
-    if (this.#member === null) throw this.#noMember();
-    return this.#member.watch(request, reader);
+  read(_query: Query, _consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void {
+    done(this.#noStore());
+  }
+
+  watch(_request: WatchRequest, _reader: WatchReader): Watch {
+    throw this.#noStore();
+  }
+
+  backup(): Promise<Backup> {
+    return Promise.reject(this.#noStore());
+  }
+
+  #noStore(): SynodError {
+    return new SynodError(
+      "SYNOD_ERR_OTHER_MACHINE",
+      "This member runs the state machine of an application, and has no keys, leases, watches or backups. Nothing was changed. Ask that application instead.",
+    );
   }
 
   status(): Status {
     const { name, id } = this.#storage.identity;
     const core = this.#member?.status();
     const configuration = this.configuration;
-    const etcd = this.#options.etcdUrl?.() ?? null;
     return {
       name,
       id,
@@ -293,33 +308,34 @@ export class MemberService implements Service {
       leaderChanges: this.#member?.leaderChanges ?? 0,
       chosen: core?.chosenThrough ?? 0,
       applied: this.#member?.appliedSlot ?? 0,
-      revision: this.replaying ? null : (this.#member?.state.revision ?? 0),
+      revision: this.replaying ? null : this.revision,
       health: this.health(),
       configuration,
       peers: this.#peers(configuration),
       fenced: this.fence?.reason ?? null,
       fence: this.fence,
       ...(this.forks.length === 0 ? {} : { forks: this.forks }),
-      keys: this.#options.keys?.fingerprints ?? [],
-      security: this.#options.security(),
+      keys: this.parts.keys?.fingerprints ?? [],
+      security: this.parts.security(),
       diskFull: this.#member?.diskFull ?? false,
-      cpuThrottled: this.#options.cpu.share,
+      cpuThrottled: this.parts.cpu.share,
       ...(this.#member === null ? {} : { timings: this.#member.timings }),
-      ...this.#options.joining?.(),
-      ...(etcd === null ? {} : { etcd }),
-      version: this.#options.version,
+      ...this.parts.joining?.(),
+      ...this.parts.pluginStatus(),
+      version: this.parts.version,
       stateVersion: this.#member?.state.version ?? this.#storage.stateVersion,
-      newestStateVersion: this.#options.newestStateVersion,
+      newestStateVersion: this.parts.newestStateVersion,
     };
+  }
+
+  /** Only the store counts revisions. */
+  protected get revision(): number {
+    return 0;
   }
 
   /** This member's view of the cluster's membership. */
   get configuration(): Configuration {
     return this.#member?.status().configuration ?? this.#storage.bootstrap?.configuration ?? NO_MEMBERS;
-  }
-
-  get roster(): RosterContents {
-    return this.#member?.state.roster ?? { version: 0, entries: [] };
   }
 
   /** Whether this member has yet to apply the change that added it. */
@@ -350,7 +366,7 @@ export class MemberService implements Service {
 
   identity(): MemberIdentity {
     const { name, id } = this.#storage.identity;
-    return { name, id, cluster: this.#cluster, newestStateVersion: this.#options.newestStateVersion };
+    return { name, id, cluster: this.#cluster, newestStateVersion: this.parts.newestStateVersion };
   }
 
   /** Runs one bootstrap at a time. The storage refuses a second, different record. */
@@ -383,18 +399,18 @@ export class MemberService implements Service {
 
   async probePeers(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]> {
     const others = peers.filter(({ id }) => id !== this.#storage.identity.id);
-    const unreachable = await findUnreachable(this.#options.fetch, others);
+    const unreachable = await findUnreachable(this.parts.fetch, others);
     const missed = new Set(unreachable.map(({ id }) => id));
     for (const { id, address } of others) {
       const known = allMembers(this.configuration).find((member) => member.id === id);
-      if (known !== undefined && !missed.has(id)) this.#options.movePeer(known, address);
+      if (known !== undefined && !missed.has(id)) this.parts.movePeer(known, address);
     }
     return unreachable;
   }
 
   async reset(memberId: MemberId, options: ResetOptions = {}): Promise<void> {
     await this.checkUnneeded(memberId, options);
-    await this.#options.reset();
+    await this.parts.reset();
   }
 
   /** Throws while the cluster may still need this member's data. */
@@ -407,13 +423,13 @@ export class MemberService implements Service {
       bootstrapped: this.#storage.bootstrap !== null,
       left: this.#member?.left === true ? this.#member.status() : null,
       knownMembers: () => this.#knownMembers(),
-      askMembers: (member) => this.#options.askMembers(member),
+      askMembers: (member) => this.parts.askMembers(member),
     });
   }
 
   /** A member that was fenced at its start has read only its bootstrap record. The cluster may have changed since. */
   async #knownMembers(): Promise<readonly MemberInfo[]> {
-    const { fileSystem, folder } = this.#options.files;
+    const { fileSystem, folder } = this.parts.files;
     if (this.#member === null)
       this.#salvaged ??= readFolder(fileSystem, folder).then(
         ({ handle }) => handle.configuration,
@@ -479,9 +495,9 @@ export class MemberService implements Service {
       fence: this.fence,
       diverged: this.forks.length > 0,
       problem: this.#problem,
-      version: this.#options.version,
-      cpuThrottled: this.#options.cpu.share,
-      ledger: this.#options.ledger,
+      version: this.parts.version,
+      cpuThrottled: this.parts.cpu.share,
+      ledger: this.parts.ledger,
     });
   }
 }

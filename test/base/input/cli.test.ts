@@ -4,6 +4,7 @@ import { forgetEmptyVariables } from "../../../src/cli/process-input.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
 import { VARIABLES } from "../../../src/cli/strict-values.ts";
 import { readSettings } from "../../../src/server/process/settings.ts";
+import { readEtcdSettings } from "../../../src/etcd/process/settings.ts";
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -203,5 +204,5 @@ it.each([
   { etcdListen: "h:1", etcdMaxTxnOps: 10_241 },
   { etcdListen: "h:1", etcdMaxRequestBytes: 0 },
 ])("a member refuses %j before it creates its folder", async (options) => {
-  await expect(readSettings({ listen: "h:1", ...options })).rejects.toThrow("--etcd-");
+  await expect(readEtcdSettings(options)).rejects.toThrow("--etcd-");
 });

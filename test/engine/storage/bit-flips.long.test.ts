@@ -1,7 +1,7 @@
 import { listKeys } from "../../store/helpers.ts";
 import { crc32 } from "node:zlib";
 import { beforeAll, describe, expect, it, vi } from "vitest";
-import { startNode } from "../../../src/server/process/start.ts";
+import { startNode } from "../../../src/node/start.ts";
 import { restoreState } from "../../../src/engine/member/apply/restore-state.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { decodeValue } from "../../../src/paxos/value.ts";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { commandsBelow } from "../../../tools/reference/cli.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
 import { hasEtcdData } from "../../../src/etcd/process/etcd-data.ts";
-import { startNode } from "../../../src/server/process/start.ts";
+import { startNode } from "../../../src/node/start.ts";
 import { temporaryFolder } from "./machine.ts";
 
 const WAL = "0000000000000000-0000000000000000.wal";

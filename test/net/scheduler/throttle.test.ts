@@ -10,7 +10,9 @@ class BusyMember {
   readonly throttle = new Throttle({ nowMs: () => this.nowMs, waitedMs: () => this.#waitedMs });
 
   constructor(hasWrites: boolean) {
-    this.throttle.revision = () => (hasWrites ? Math.floor(this.nowMs / 50) : 7);
+    this.throttle.protect(() => (hasWrites ? Math.floor(this.nowMs / 50) : 7));
+    // An idle store in the same thread must not hide those writes.
+    this.throttle.protect(() => 3);
   }
 
   /** Returns the share of the time that it did not rest. It waits for a CPU during `waiting` of each slice. */

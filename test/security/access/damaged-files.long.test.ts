@@ -9,7 +9,7 @@ import { ACCESS_FILE, CA_FILE, TLS_FILE } from "../../../src/security/access/acc
 import { createCa, issueClientCertificate, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
 import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import { LogOutput } from "../../../src/server/process/log-output.ts";
-import { type NodeOptions, type RunningNode, startNode } from "../../../src/server/process/start.ts";
+import { type NodeOptions, type RunningNode, startNode } from "../../../src/node/start.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { twoStepWriter } from "../../../src/engine/storage/disk/two-step-writer.ts";
 import { STEP_TIMEOUT_MS, until } from "../../../tools/harness/process/cluster.ts";

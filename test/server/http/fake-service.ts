@@ -8,7 +8,6 @@ import type {
   MemberIdentity,
   LeaderInfo,
   Members,
-  Membership,
   PeerAddress,
   Query,
   Health,
@@ -32,6 +31,7 @@ import { WatchHub } from "../../../src/engine/member/watches/watch-hub.ts";
 import type { Operation } from "../../../src/store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
 import { factsOf } from "../../store/backup/facts.ts";
+import type { Membership } from "../../../src/api/cluster/membership.ts";
 
 export const MEMBER_ID = memberId("0123456789abcdef0123456789abcdef");
 

@@ -1,16 +1,21 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { MemberMetrics } from "../../../src/server/metrics/metrics.ts";
-import type { MemberSample } from "../../../src/server/metrics/sample.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { ballot, peer, SAMPLE } from "../../../tools/reference/member-sample.ts";
+import { StoreMetrics } from "../../../src/server/metrics/store-metrics.ts";
 
-function metricsOf(sample: () => MemberSample = () => SAMPLE): {
+function metricsOf(sample = () => SAMPLE): {
   metrics: MemberMetrics;
+  store: StoreMetrics;
   lines: () => Promise<string[]>;
 } {
   const metrics = new MemberMetrics(sample);
   onTestFinished(() => metrics.close());
-  return { metrics, lines: async () => (await metrics.scrape()).text.split("\n") };
+  return {
+    metrics,
+    store: new StoreMetrics(metrics, sample),
+    lines: async () => (await metrics.scrape()).text.split("\n"),
+  };
 }
 
 describe("a member's metrics", () => {
@@ -99,8 +104,8 @@ describe("a member's metrics", () => {
   });
 
   it("count commands by kind, and records and bytes of the log", async () => {
-    const { metrics, lines } = metricsOf();
-    metrics.commandsApplied([{ type: "written" }, { type: "written" }, { type: "sessionOpened" }]);
+    const { metrics, store, lines } = metricsOf();
+    store.commandsApplied([{ type: "written" }, { type: "written" }, { type: "sessionOpened" }]);
     metrics.synced({ seconds: 0.001, records: 3, bytes: 512 });
     metrics.synced({ seconds: 0.001, records: 1, bytes: 100 });
     expect(await lines()).toEqual(

@@ -1,10 +1,10 @@
-import type { Membership } from "../../../api/service.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { MembersView } from "../../../engine/member/membership/member-request-codec.ts";
 import { memberId, slot } from "../../../paxos/ids.ts";
 import type { PeerCalls } from "../../../engine/founding/joiner.ts";
 import { MembershipService } from "../../../engine/membership/membership-service.ts";
 import type { Host, Surroundings } from "./host.ts";
+import type { Membership } from "../../../api/cluster/membership.ts";
 
 const TIMEOUT_MS = 5_000;
 

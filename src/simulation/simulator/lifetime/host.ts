@@ -1,4 +1,3 @@
-import type { Membership } from "../../../api/service.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { Member } from "../../../engine/member/member.ts";
 import { checkNamed } from "../../../engine/member/membership/bootstrap-check.ts";
@@ -22,6 +21,7 @@ import type { SimulatedDisk } from "../simulated-disk.ts";
 import { ClusterReplaced, FalseAlarm, NoProgress } from "../violations.ts";
 import type { Network } from "../network.ts";
 import type { World } from "../world.ts";
+import type { Membership } from "../../../api/cluster/membership.ts";
 
 export type Flags = Peer & Pick<JoinerParts, "peers" | "existing" | "hasKey" | "onlyFounds">;
 

@@ -1,4 +1,3 @@
-import type { Membership } from "../../../api/service.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { PEER_CODEC } from "../../../engine/member/peers/peer-codec.ts";
 import type { PeerCalls } from "../../../engine/founding/joiner.ts";
@@ -12,6 +11,7 @@ import type { World } from "../world.ts";
 import { membershipOf, simulatedCalls } from "./calls.ts";
 import { Cluster } from "./cluster.ts";
 import { type Flags, Host, type Surroundings } from "./host.ts";
+import type { Membership } from "../../../api/cluster/membership.ts";
 
 const LINKS = { latencyMs: 0.5, jitterMs: 2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
 const FIRST_WALL_MS = 1_800_000_000_000;

@@ -1,9 +1,9 @@
-import { STATE_VERSIONS } from "../../base/codec/formats.ts";
-import { Member } from "../../engine/member/member.ts";
-import { CommandFields } from "../../store/command-fields.ts";
-import { BY_CODE, COMMANDS } from "../../store/command-table.ts";
-import { decodeCommand } from "../../store/commands.ts";
-import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import { STATE_VERSIONS } from "../base/codec/formats.ts";
+import { Member } from "../engine/member/member.ts";
+import { CommandFields } from "../store/command-fields.ts";
+import { BY_CODE, COMMANDS } from "../store/command-table.ts";
+import { decodeCommand } from "../store/commands.ts";
+import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import type { NodeOptions } from "./start.ts";
 
 /** The parts of the running program that a hook can use or change. If it imported them, it would get copies. */

@@ -1,0 +1,129 @@
+import type { ApiOptions } from "../../server/http/server.ts";
+import { announceReady } from "./announce-ready.ts";
+import { Roster } from "../members/roster.ts";
+import { RosterKeeper } from "./roster-keeper.ts";
+import { followPeerPort, peerPortOptions } from "./peer-port.ts";
+import type { EtcdEndpoint } from "./etcd-endpoint.ts";
+import { keepEtcdOut, refuseEtcdData, refuseFolderAboveData } from "./etcd-data.ts";
+import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
+import { discoverPeers } from "./discover-peers.ts";
+import { recoverOnce, rememberFlag } from "./recover-once.ts";
+import type { StoreService } from "../../server/service/store-service.ts";
+import type { MemberOptions } from "../../server/process/options.ts";
+import type { AttachedPlugin, Plugin, PluginHost } from "../../server/process/plugin.ts";
+import { peerFetch, unixFetch } from "../peer-port/peer-fetch.ts";
+import { listenersOf } from "../port/listeners.ts";
+import { type EtcdPluginOptions, type EtcdSettings, readEtcdSettings } from "./settings.ts";
+import { saveSocketFolder } from "./socket-folder.ts";
+
+type Options = MemberOptions & EtcdPluginOptions;
+
+export interface EtcdPlugin extends Plugin<StoreService> {
+  /** With `asEtcd`: resolves once the member's removal is done. The process should then exit. */
+  readonly removed: Promise<void>;
+}
+
+/**
+ * Every member of a store gets this plugin, because any leader must keep the roster. Only a member that serves the etcd
+ * port loads the code of that port. Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
+ */
+export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
+  const { asEtcd = false, unixPeers = false, name, data, forceNewCluster, clusterToken, ignoredPeers } = options;
+  refuseEtcdData(options);
+  refuseFolderAboveData(data, "--data");
+  const etcdSettings = await readEtcdSettings(options);
+  const { peerTls, warnings } = etcdSettings;
+  const removed = Promise.withResolvers<void>();
+  return {
+    removed: removed.promise,
+    warnings,
+    addresses: listenersOf(options).map(({ address }) => address),
+    founding: { onlyFounds: asEtcd, clusterToken, ignoredPeers },
+    peerTls,
+    peerFetch(names) {
+      if (peerTls !== null) return peerFetch(peerTls, names.forSocket);
+      return unixPeers ? unixFetch : null;
+    },
+    async beforeFolderOpens({ settings, ...parts }) {
+      if (forceNewCluster === undefined) return;
+      await recoverOnce(forceNewCluster, { ...parts, folder: data, self: ownEntry(settings.peers ?? [], name) });
+    },
+    async afterFolderOpens({ fileSystem, log }) {
+      if (unixPeers) await saveSocketFolder(fileSystem, data);
+      if (!asEtcd) return;
+      await keepEtcdOut(data, log);
+      await rememberFlag(fileSystem, data, forceNewCluster !== undefined);
+    },
+    attach: (host) => new AttachedEtcd(options, etcdSettings, host, removed.resolve),
+  };
+}
+
+class AttachedEtcd implements AttachedPlugin {
+  readonly portOptions: ApiOptions;
+  readonly #options: Options;
+  readonly #settings: EtcdSettings;
+  readonly #host: PluginHost<StoreService>;
+  readonly #roster: Roster;
+  readonly #keeper: RosterKeeper;
+  #endpoint: EtcdEndpoint | null = null;
+
+  constructor(options: Options, settings: EtcdSettings, host: PluginHost<StoreService>, onRemoved: () => void) {
+    const { asEtcd = false, peerUrls = [] } = options;
+    this.#options = options;
+    this.#settings = settings;
+    this.#host = host;
+    this.portOptions = asEtcd ? peerPortOptions(settings.peerTls, host.names, host.gate) : {};
+    this.#roster = new Roster(host.service, peerUrls);
+    const clientUrls = (): string[] => this.#endpoint?.urls ?? [];
+    this.#keeper = new RosterKeeper({ ...host, roster: this.#roster, asEtcd, peerUrls, clientUrls, onRemoved });
+  }
+
+  get status(): AttachedPlugin["status"] {
+    const etcd = this.#endpoint?.urls.join();
+    return etcd ? { etcd } : {};
+  }
+
+  get problems(): readonly string[] {
+    return this.#endpoint?.problems ?? [];
+  }
+
+  async listen(): Promise<void> {
+    const host = this.#host;
+    const { asEtcd = false, etcdListen, data } = this.#options;
+    if (etcdListen === undefined) return;
+    const { EtcdEndpoint } = await import("./etcd-endpoint.ts");
+    // etcd's clients wait for a closed port, but they do not repeat a refused write.
+    await host.lookedForCluster();
+    this.#endpoint = new EtcdEndpoint(this.#options, {
+      ...host,
+      logins: this.#settings.logins,
+      roster: this.#roster,
+      memberRules: asEtcd ? this.#options : null,
+      joining: () => asEtcd && host.expectsCluster() && this.#keeper.isJoining,
+    });
+    await this.#endpoint.listen(data);
+  }
+
+  async discover(): Promise<readonly Peer[] | null> {
+    const { discovery, signal } = this.#options;
+    return discovery === undefined ? null : discoverPeers(discovery, this.#host.fetch, this.#host.log, signal);
+  }
+
+  started(): void {
+    const { service, log, signal } = this.#host;
+    this.#keeper.start();
+    if (this.#options.asEtcd !== true) return;
+    const checksClients = (): boolean =>
+      this.#options.etcdTrustedCaFile !== undefined || service.member?.state.users.enabled === true;
+    signal.addEventListener("abort", followPeerPort(this.#settings.peerTls, checksClients, log));
+    void this.#keeper.published.then(() => announceReady(service, this.#endpoint, log, signal));
+  }
+
+  drain(): void {
+    this.#endpoint?.drain();
+  }
+
+  async close(): Promise<void> {
+    await this.#endpoint?.close();
+  }
+}

@@ -1,0 +1,85 @@
+import { COMMANDS } from "../../store/command-table.ts";
+import type { Result } from "../../store/results.ts";
+import { plainGauges } from "./gauges.ts";
+import { Tally, type TallySeries } from "./tally.ts";
+import type { Member } from "../../engine/member/member.ts";
+import { NO_ENTRIES } from "../../store/all-tables.ts";
+import type { MemberMetrics } from "./metrics.ts";
+
+/** The name and the help text of each gauge, by its field in `StoreSample`. */
+const GAUGES = {
+  revision: ["synod_revision", "The revision of the member's key-value store."],
+  watches: ["synod_watches", "The number of open watches."],
+  watchLag: ["synod_watch_lag_revisions", "The number of revisions that the slowest watch is behind."],
+  watchLagSeconds: [
+    "synod_watch_lag_seconds",
+    "The age of the oldest change that a watch has not been sent yet. Above ten minutes, the value can be too low.",
+  ],
+  compactRevision: ["synod_compact_revision", "The oldest revision that can still be read."],
+  currentBytes: ["synod_current_bytes", "The memory that the keys and their current values take."],
+  historyBytes: ["synod_history_bytes", "The memory that older values and deletions take, until history is compacted."],
+  keys: ["synod_keys", "The number of keys."],
+  sessions: ["synod_sessions", "The number of open client sessions."],
+  leases: ["synod_leases", "The number of leases that have not ended."],
+  leasedKeys: ["synod_leased_keys", "The number of keys that belong to a lease."],
+  idempotencyKeys: ["synod_idempotency_keys", "The number of idempotency keys with a recorded result."],
+} as const;
+
+export type StoreSample = Readonly<Record<keyof typeof GAUGES, number>>;
+
+/** The `kind` label of an applied command, by the type of its result. */
+const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[] = [
+  ...Object.values(COMMANDS).map(({ result, metric }) => [result, metric] as const),
+  ["refused", "refused"],
+  ["denied", "denied"],
+];
+
+export function sampleStore(member: Member | null): StoreSample {
+  return {
+    revision: member?.state.revision ?? 0,
+    watches: member?.watches.size ?? 0,
+    watchLag: member?.watches.lag ?? 0,
+    watchLagSeconds: (member?.watches.lagMs ?? 0) / 1_000,
+    compactRevision: member?.state.compactRevision ?? 0,
+    currentBytes: member?.state.bytes.current ?? 0,
+    historyBytes: member?.state.bytes.history ?? 0,
+    ...(member?.state.counts ?? NO_ENTRIES),
+  };
+}
+
+/** Adds the metrics about keys, leases and watches to those of a member. */
+export class StoreMetrics {
+  readonly #commands: Readonly<Record<Result["type"], TallySeries>>;
+  readonly #watchesEnded: Tally<"code">;
+
+  /** `sample` is called once for each scrape. */
+  constructor(member: MemberMetrics, sample: () => StoreSample) {
+    const { registry } = member;
+    const setGauges = plainGauges(registry, GAUGES);
+    member.beforeScrape = () => setGauges(sample());
+    this.#watchesEnded = new Tally(
+      registry,
+      "synod_watches_ended_total",
+      "Watches that the member ended, by error code.",
+      ["code"],
+    );
+    const tally = new Tally(
+      registry,
+      "synod_commands_total",
+      "Commands the member proposed that were applied, by kind.",
+      ["kind"],
+    );
+    const series = COMMAND_KINDS.map(([result, kind]) => [result, tally.series(kind)] as const);
+    this.#commands = Object.fromEntries(series) as Record<Result["type"], TallySeries>;
+  }
+
+  /** Commands that this member proposed were applied, with these results. */
+  commandsApplied(results: readonly Pick<Result, "type">[]): void {
+    for (const { type } of results) this.#commands[type].add();
+  }
+
+  /** The member, not the reader, ended a watch. */
+  watchEnded(code: string): void {
+    this.#watchesEnded.series(code).add(1);
+  }
+}

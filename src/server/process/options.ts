@@ -1,0 +1,57 @@
+import type { Key } from "../../security/cluster-key/key.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Limits, Timings } from "../../paxos/interface.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import type { StorageOptions } from "../../engine/storage/open.ts";
+import type { LogOutputOptions } from "./log-output.ts";
+
+export interface MemberOptions {
+  /** The member's name, unique in its cluster. */
+  readonly name: string;
+  /** The data folder, created if missing. */
+  readonly data: string;
+  /** host:port to listen on; port 0 picks a free one. The default follows from this member's entry in `peers`. */
+  readonly listen?: string;
+  /** More addresses that serve the same as `listen`. */
+  readonly alsoListen?: readonly string[];
+  /** The host:port of each member is the name of a socket file. */
+  readonly unixPeers?: boolean;
+  /** All members, as in `a=host:port,b=host:port`. They found their cluster, and return after the loss of a disk. */
+  readonly peers?: string;
+  /** With `peers`: never found a cluster. */
+  readonly existing?: boolean;
+  /** A JSON file that maps member names to host:port, read again on every dial. */
+  readonly peersFile?: string;
+  /** A folder with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
+  readonly keyFolder?: string;
+  /** The cluster's keys for a member without a key folder, the newest first. */
+  readonly keys?: readonly Key[];
+  /** While the key folder has no valid `access.json`, admit only callers with the cluster key. */
+  readonly secure?: boolean;
+  /** Host names that clients may use for this member, besides the built-in ones. `*` allows every name. */
+  readonly allowHost?: readonly string[];
+  /** Sentences about these options, for the log. */
+  readonly warnings?: readonly string[];
+  readonly logLevel?: string;
+  readonly logOutput?: LogOutputOptions;
+  /** Called when the member is fenced, or when a member with `peers` finds itself removed. It may repeat. */
+  readonly onVoteLost?: (why: SynodError) => void;
+  /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
+  readonly waitForFolder?: number;
+  /** Cancels a start that is waiting for the data folder, or for discovery. */
+  readonly signal?: AbortSignal;
+  readonly timings?: Partial<Timings>;
+  readonly limits?: Partial<Limits>;
+  /** Keeps the cluster's state at this version, so that its members can roll back to an earlier release. */
+  readonly holdStateVersion?: number;
+  /**
+   * The memory that the process may use, in MiB. Default: the container's limit, or else all of the machine's memory.
+   */
+  readonly memoryMib?: number;
+  /** The member runs in the thread of an application, perhaps beside others. It leaves memory and files to them. */
+  readonly sharesThread?: boolean;
+  readonly snapshotBytes?: number;
+  readonly storage?: StorageOptions;
+  /** Replaces the machine's disk in tests. */
+  readonly fileSystem?: FileSystem;
+}

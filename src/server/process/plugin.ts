@@ -1,0 +1,74 @@
+import type { Logger } from "pino";
+import type { Gate } from "../gate/gate.ts";
+import type { ApiOptions } from "../http/server.ts";
+import type { ListenAddress } from "../../base/system/listen.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import type { NameLookup } from "../../base/system/name-lookup.ts";
+import type { Fetch } from "../../api/calls/http-call.ts";
+import type { LimitReports } from "../metrics/limit-reports.ts";
+import type { Peer } from "../../engine/founding/peer-list.ts";
+import type { FoundingRules } from "./join-peers.ts";
+import type { Ledger } from "../../net/ledger/ledger.ts";
+import type { LinkTls } from "./peer-transport.ts";
+import type { Settings } from "./settings.ts";
+import type { Status } from "../../api/cluster/types.ts";
+
+/** Adds another protocol to a member's process. `startMember` calls the methods in the order in which they stand here. */
+export interface Plugin<S> {
+  /** Sentences about its options, for the log. */
+  readonly warnings: readonly string[];
+  /** Where it will listen. */
+  readonly addresses: readonly ListenAddress[];
+  readonly founding: FoundingRules;
+  /** Protects the links in place of the cluster key. */
+  readonly peerTls: LinkTls | null;
+  /** Null leaves the calls to other members to the cluster key. */
+  peerFetch(names: NameLookup): Fetch | null;
+  beforeFolderOpens(parts: FolderParts): Promise<void>;
+  /** Runs under the folder's lock, before the member listens. */
+  afterFolderOpens(parts: FolderParts): Promise<void>;
+  attach(host: PluginHost<S>): AttachedPlugin;
+}
+
+export interface AttachedPlugin {
+  /** Replaces options of the member's own port. */
+  readonly portOptions: ApiOptions;
+  /** Its fields in the member's status. */
+  readonly status: Partial<Status>;
+  /** One sentence for each security setting that it cannot use. */
+  readonly problems: readonly string[];
+  /** The member's own port is open, and its state is not restored yet. */
+  listen(): Promise<void>;
+  /** Called if the member has no cluster. A list replaces `peers`, and the start waits for it. */
+  discover(): Promise<readonly Peer[] | null>;
+  /** The start has succeeded. */
+  started(): void;
+  /** The member stops, and has handed its leadership over. */
+  drain(): void;
+  /** The member has stopped, or its start has failed. */
+  close(): Promise<void>;
+}
+
+export interface FolderParts {
+  readonly settings: Settings;
+  readonly fileSystem: FileSystem;
+  /** For calls to other members. */
+  readonly fetch: Fetch;
+  readonly log: Logger;
+}
+
+export interface PluginHost<S> extends FolderParts {
+  readonly service: S;
+  readonly gate: Gate;
+  readonly ledger: Ledger;
+  readonly names: NameLookup;
+  readonly limits: LimitReports;
+  readonly maxConnections: number;
+  /** Aborts when the member begins to stop. */
+  readonly signal: AbortSignal;
+  ownAddress(): string | null;
+  /** Resolves once the member has looked for a cluster that ran here before. */
+  lookedForCluster(): Promise<void>;
+  /** Whether this member, if it is empty, waits for a cluster that exists. */
+  expectsCluster(): boolean;
+}

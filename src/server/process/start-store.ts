@@ -1,0 +1,32 @@
+import { badRequest } from "../../base/input/checks.ts";
+import { DEFAULT_KEEP_HISTORY_MS } from "../../engine/member/memory/history-keeper.ts";
+import type { Retention } from "../../engine/member/memory/memory-plan.ts";
+import { StoreService } from "../service/store-service.ts";
+import type { MemberOptions } from "./options.ts";
+import type { Plugin } from "./plugin.ts";
+import { type RunningMember, startMember } from "./start.ts";
+
+const MAX_HISTORY_MINUTES = 7 * 24 * 60;
+
+export interface StoreOptions extends MemberOptions {
+  /** How long the history of keys is kept, in minutes. Default: 10. */
+  readonly historyMinutes?: number;
+  /** Replaces `historyMinutes`. */
+  readonly retention?: Retention;
+}
+
+/** Starts a member whose state machine is the store; see `startMember`. */
+export async function startStore(
+  options: StoreOptions,
+  plugin?: Plugin<StoreService>,
+): Promise<RunningMember<StoreService>> {
+  const { historyMinutes } = options;
+  const ms = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
+  return startMember(options, (parts) => new StoreService(parts, options.retention ?? { ms }), plugin);
+}
+
+/** Returns the time in milliseconds. */
+function checkHistory(minutes: number): number {
+  if (Number.isSafeInteger(minutes) && minutes >= 1 && minutes <= MAX_HISTORY_MINUTES) return minutes * 60_000;
+  throw badRequest(`History can be kept for 1 to ${MAX_HISTORY_MINUTES} minutes (a week), not ${minutes}.`);
+}

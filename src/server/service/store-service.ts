@@ -1,0 +1,100 @@
+import type {
+  Backup,
+  Consistency,
+  Query,
+  QueryResult,
+  Watch,
+  WatchReader,
+  WatchRequest,
+  WriteOutcome,
+} from "../../api/service.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
+import { Job } from "../../net/scheduler/job.ts";
+import { Lane } from "../../net/scheduler/lane.ts";
+import { throttle } from "../../net/scheduler/throttle.ts";
+import type { RosterContents } from "../../store/roster-table.ts";
+import { answerInTurns } from "./answer-in-turns.ts";
+import { takeBackup } from "./take-backup.ts";
+import { Member } from "../../engine/member/member.ts";
+import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
+import type { Retention } from "../../engine/member/memory/memory-plan.ts";
+import { separateResults } from "../../engine/member/writes/joined-renewals.ts";
+import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
+import { MemberService, type ServiceParts } from "./member-service.ts";
+
+const WATCHES_LANE = new Lane("watches");
+
+/** Adds the store's calls to those that every member serves: keys, leases, watches and backups. */
+export class StoreService extends MemberService {
+  readonly #retention: Retention;
+  readonly #ownLane = new Lane("member");
+  readonly #metrics = new StoreMetrics(this.memberMetrics, () => sampleStore(this.member));
+  readonly #stopProtecting = throttle.protect(() => this.revision);
+
+  constructor(parts: ServiceParts, retention: Retention) {
+    super(parts);
+    this.#retention = retention;
+  }
+
+  override createMember(parts: MemberParts): Member {
+    return new Member({ ...parts, ...this.#storeParts(parts.observer) });
+  }
+
+  #storeParts(observer: MemberObserver): Partial<MemberParts> {
+    return {
+      retention: this.#retention,
+      deferWatches: (task) => WATCHES_LANE.defer(task),
+      observer: {
+        ...observer,
+        applied: (results) => this.#metrics.commandsApplied(separateResults(results)),
+        watchEnded: (code) => this.#metrics.watchEnded(code),
+      },
+    };
+  }
+
+  override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    this.submit(command, done);
+  }
+
+  override read(
+    query: Query,
+    consistency: Consistency,
+    done: (outcome: QueryResult | SynodError) => void,
+    job?: Job,
+  ): void {
+    const { member } = this;
+    if (member === null) return done(this.noMember());
+    const answer = (error: SynodError | null): void =>
+      error === null ? answerInTurns(job ?? new Job(this.#ownLane), () => member.state, query, done) : done(error);
+    // A lagging member may not have reached this revision yet.
+    this.barrier(consistency, answer, () => query.type === "range" && query.revision > this.revision);
+  }
+
+  override async backup(_only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
+    const member = this.runningMember();
+    if (consistency !== "local") await this.ask((done) => member.read(done));
+    else if (member.replaying) await this.ask((done) => member.readLocally(done));
+    const { name } = this.parts.storage.identity;
+    const rules = this.parts.accessRules();
+    const { cluster, origin } = this.record();
+    return takeBackup(member, { cluster, origin, member: name, release: this.parts.version, rules });
+  }
+
+  override watch(request: WatchRequest, reader: WatchReader): Watch {
+    if (this.member === null) throw this.noMember();
+    return this.member.watch(request, reader);
+  }
+
+  get roster(): RosterContents {
+    return this.member?.state.roster ?? { version: 0, entries: [] };
+  }
+
+  protected override get revision(): number {
+    return this.member?.state.revision ?? 0;
+  }
+
+  override close(): void {
+    this.#stopProtecting();
+    super.close();
+  }
+}
