@@ -2,7 +2,27 @@ import type { Command, RetryToken } from "../store/commands.ts";
 
 export type { LeaseStatus, Query, QueryResult } from "../store/queries.ts";
 export type { Change, KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../store/records.ts";
-export type * from "./cluster/types.ts";
+export type {
+  CallerRights,
+  ClientLoad,
+  ClientWatches,
+  Consistency,
+  FoundingStatus,
+  Health,
+  LinkState,
+  MemberEntry,
+  MemberIdentity,
+  MemberStatus,
+  Members,
+  NamedBallot,
+  OpenWatches,
+  PeerAddress,
+  PeerStatus,
+  ResetOptions,
+  Role,
+  Status,
+  UnreachablePeer,
+} from "./cluster/types.ts";
 
 type WithToken = Extract<Command, { readonly retry: RetryToken }>;
 

@@ -1,9 +1,9 @@
 import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { drawClusterId } from "../api/cluster-id.ts";
+import { drawClusterId } from "../api/cluster/cluster-id.ts";
 import { type RecoveryPlan, recoverFolder } from "../server/recovery/recover.ts";
-import { inSocketFolder } from "../server/process/socket-folder.ts";
+import { inSocketFolder } from "../etcd/process/socket-folder.ts";
 import { risksOf } from "../server/recovery/risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import type { PeerStatus, Status } from "../api/service.ts";
 import type { Members } from "../api/types.ts";
 import { ballotName } from "../dev/dev-view.ts";
-import { explainLostVoters } from "../server/health/lost-voters.ts";
+import { explainLostVoters } from "../api/cluster/lost-voters.ts";
 import { fetchStatus, MemberClient } from "../api/calls/member-client.ts";
 import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";

@@ -44,6 +44,7 @@ const status: Status = {
   cpuThrottled: 0,
   version: "1",
   stateVersion: 2,
+  machine: "store",
   newestStateVersion: 2,
   peers: [
     { name: "n2", id: id, address: "127.0.0.1:1", link: "up", refused: null },

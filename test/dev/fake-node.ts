@@ -159,7 +159,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
     response.end(JSON.stringify({ name, ...identity }));
     lead();
   } else if (route === "GET /v1/bootstrap") {
-    response.end(JSON.stringify({ name, ...identity, newestStateVersion: 1 }));
+    response.end(JSON.stringify({ name, ...identity, machine: "store", newestStateVersion: 1 }));
   } else if (route === "POST /v1/peers") {
     response.end(JSON.stringify({ unreachable: [] }));
   } else if (route === "GET /v1/status") {

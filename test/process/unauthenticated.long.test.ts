@@ -21,7 +21,7 @@ async function sendAs(cluster: TestCluster, target: string, from: MemberId, mess
   onTestFinished(() => ws.terminate());
   await once(ws, "open");
   const hello = { cluster: String(status.cluster), memberId: from, memberName: "x", boot: "made up" };
-  ws.send(encodeHello({ ...hello, version: 2, oldestVersion: 1 }, memberId(status.id)));
+  ws.send(encodeHello({ ...hello, machine: "store", version: 2, oldestVersion: 1 }, memberId(status.id)));
   await Promise.race([once(ws, "message"), once(ws, "close")]);
   const frame = new SendQueue(1024);
   const boots = from === UNAUTHENTICATED ? [{ member: memberId(status.id), nonce: 1, from: 0, through: MAX }] : [];

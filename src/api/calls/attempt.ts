@@ -34,6 +34,15 @@ export function requireStateVersion(url: string, { name, newestStateVersion }: M
   );
 }
 
+/** Throws `SYNOD_ERR_OTHER_MACHINE`. Two state machines would give the same commands different meanings. */
+export function requireMachine({ name, machine }: Pick<MemberIdentity, "name" | "machine">, own: string): void {
+  if (machine === own) return;
+  throw new SynodError(
+    "SYNOD_ERR_OTHER_MACHINE",
+    `${name} runs the state machine "${machine}", not "${own}". Nothing was changed. Check the addresses of the members.`,
+  );
+}
+
 /** The identity of the member at `url`, or null if it does not respond right now. */
 export async function askIdentity(fetch: Fetch, url: string, timeoutMs: number): Promise<MemberIdentity | null> {
   const asked = await attempt(url, () => new MemberClient(url, { fetch, timeoutMs }).identity());

@@ -85,17 +85,18 @@ export class MemberClient {
   }
 
   async identity(): Promise<MemberIdentity> {
-    const { name, id, cluster, newestStateVersion } =
+    const { name, id, machine, cluster, newestStateVersion } =
       await this.#read<Partial<Record<keyof MemberIdentity, unknown>>>("/v1/bootstrap");
     const wellFormed =
       typeof name === "string" &&
       isMemberName(name) &&
       typeof id === "string" &&
       isMemberId(id) &&
+      typeof machine === "string" &&
       (cluster === null || typeof cluster === "string") &&
       typeof newestStateVersion === "number";
     if (!wellFormed) throw notAMember(this.#url);
-    return { name, id, cluster, newestStateVersion };
+    return { name, id, machine, cluster, newestStateVersion };
   }
 
   /** Resolves once the member has the bootstrap record on disk. */

@@ -4,7 +4,7 @@ import type { MemberIdentity } from "../cluster/types.ts";
 import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
-import { askIdentity, attempt, requireStateVersion } from "./attempt.ts";
+import { askIdentity, attempt, requireMachine, requireStateVersion } from "./attempt.ts";
 
 /** Timeout for each call to the new member, in milliseconds. */
 const CALL_MS = 3_000;
@@ -13,7 +13,8 @@ const ATTEMPTS = 3;
 /**
  * Checks the process at `url` before it is added to `cluster`. Throws `SYNOD_ERR_UNREACHABLE` if it does not respond,
  * `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if it belongs to another cluster, `SYNOD_ERR_WRONG_MEMBER_ID` if its id is not
- * `expected`, and `SYNOD_ERR_VERSION` if it does not understand a state of `stateVersion`.
+ * `expected`, `SYNOD_ERR_OTHER_MACHINE` if it runs another `machine`, and `SYNOD_ERR_VERSION` if it does not understand
+ * a state of `stateVersion`.
  */
 export async function askNewcomer(
   fetch: Fetch,
@@ -21,6 +22,7 @@ export async function askNewcomer(
   cluster: string,
   expected: MemberId | null,
   stateVersion: number,
+  machine: string,
 ): Promise<MemberIdentity> {
   const identity = await askIdentity(fetch, url, CALL_MS);
   if (identity === null)
@@ -37,6 +39,7 @@ export async function askNewcomer(
       `The member at ${url} has the id ${identity.id}, not ${expected}.`,
     );
   }
+  requireMachine(identity, machine);
   requireStateVersion(url, identity, stateVersion);
   return identity;
 }

@@ -91,6 +91,8 @@ export interface Members {
 export interface MemberIdentity {
   readonly name: string;
   readonly id: MemberId;
+  /** The name of its state machine: `store`, or that of an application. */
+  readonly machine: string;
   /** Null until the member is bootstrapped. */
   readonly cluster: string | null;
   /** The newest version of the state that the member understands. */
@@ -128,6 +130,8 @@ export interface FoundingStatus {
 export interface Status {
   readonly name: string;
   readonly id: string;
+  /** The name of its state machine: `store`, or that of an application. */
+  readonly machine: string;
   /** Null until the member is bootstrapped. */
   readonly cluster: string | null;
   /** Where that cluster came from. */
@@ -141,7 +145,7 @@ export interface Status {
   /** Highest slot that this member knows to be chosen. */
   readonly chosen: number;
   readonly applied: number;
-  /** Null while a restarted member restores its snapshot and replays its log. */
+  /** Null while a restarted member restores its snapshot and replays its log. Only the store has revisions. */
   readonly revision: number | null;
   readonly health: Health;
   readonly configuration: { readonly voters: readonly MemberStatus[]; readonly learners: readonly MemberStatus[] };

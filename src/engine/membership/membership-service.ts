@@ -26,6 +26,8 @@ export interface MembershipDeps {
   member(): Member;
   /** The record of the running member. */
   readonly record: () => BootstrapRecord;
+  /** The name of the state machine that every new member must run. */
+  readonly machine: string;
   /** The state version that every new member must understand. */
   readonly stateVersion: () => number;
   /** Proves the cluster's keys to a new member, if the cluster has any. */
@@ -69,6 +71,7 @@ export class MembershipService implements Membership {
       cluster,
       newcomer.id ?? null,
       this.#deps.stateVersion(),
+      this.#deps.machine,
     );
     const address = newcomer.id === undefined ? this.#keptAddress(memberId, newcomer.address) : newcomer.address;
     const view = await this.#change({ type: "addLearner", member: { id: memberId, name, address } }, plan);

@@ -18,6 +18,7 @@ export const CLOSE = {
   copied: 4009,
   /** One side requires a key, and the other has not proved that it holds it. */
   unproven: 4010,
+  otherMachine: 4011,
 } as const;
 
 /** Why a hello was refused. */
@@ -68,6 +69,8 @@ function checkMember(
   if (hello.cluster !== local.cluster) {
     return { code: CLOSE.otherCluster, message: `cluster ${hello.cluster}, not ${local.cluster}`, hello };
   }
+  if (hello.machine !== local.machine)
+    return { code: CLOSE.otherMachine, message: `state machine ${hello.machine}, not ${local.machine}`, hello };
   if (hello.memberId === local.memberId)
     return { code: CLOSE.self, message: "this is the member itself or a copy of it", hello };
   if (expected !== null) {

@@ -6,6 +6,8 @@ import { type MemberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 /** How a member introduces itself, in the first frame of a link. */
 export interface Hello {
   readonly cluster: string;
+  /** The name of its state machine. */
+  readonly machine: string;
   readonly memberId: MemberId;
   /** The member's name, for display only. */
   readonly memberName: string;
@@ -42,7 +44,7 @@ export function encodeHello(hello: Hello, dialled: MemberId | null, route = NO_R
   writeMemberId(writer, dialled ?? NO_MEMBER_ID);
   writeMemberId(writer, hello.memberId);
   writer.text(route.from).text(route.to);
-  return writer.text(hello.cluster).text(hello.memberName).text(hello.boot).finish();
+  return writer.text(hello.cluster).text(hello.memberName).text(hello.boot).text(hello.machine).finish();
 }
 
 /** Decodes a hello of this or a later version. Throws `DecodeError`. */
@@ -62,6 +64,7 @@ export function decodeHello(frame: Uint8Array): HelloFrame {
     memberId,
     memberName: reader.text(),
     boot: reader.text(),
+    machine: reader.text(),
     version,
     oldestVersion,
   };

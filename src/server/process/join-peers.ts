@@ -14,6 +14,7 @@ import { waitReporter } from "./wait-reporter.ts";
 import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
 import { Gatherer } from "../../engine/founding/gatherer.ts";
 import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
+import { requireMachine } from "../../api/calls/attempt.ts";
 
 /** A change takes several syncs. A limit below the peer's own would hide its answer, and report a false failure. */
 const CHANGE_MS = 35_000;
@@ -44,17 +45,8 @@ export interface JoinParts {
 }
 
 /** Null unless this member brings the state of a new cluster. */
-export function createGatherer({
-  options,
-  settings,
-  fileSystem,
-  folder,
-  note,
-  service,
-  fetch,
-  log,
-  signal,
-}: JoinParts): Gatherer | null {
+export function createGatherer(parts: JoinParts): Gatherer | null {
+  const { options, settings, fileSystem, folder, note, service, log, signal } = parts;
   const record = folder.bootstrap;
   if (note === null || record === null) return null;
   const others = settings.peers?.filter(({ name }) => name !== folder.identity.name) ?? [];
@@ -64,7 +56,7 @@ export function createGatherer({
     listed: options.ignoredPeers ?? others.map(({ address }) => address),
     membership: service.membership,
     own: () => service.status(),
-    ask: (address) => peerCalls(`http://${address}`, fetch, signal).status(),
+    ask: (address) => peerCalls(`http://${address}`, parts).status(),
     begin: () => service.bootstrap(record, folder.identity.id),
     stopServing: (reason) => service.member?.fence({ kind: "usurper", reason }),
     wallMs: Date.now,
@@ -78,7 +70,7 @@ export function createGatherer({
 
 /** Gives a `Joiner` the real disk, network and clock. Null for a member without a list of peers. */
 export function createJoiner(parts: JoinParts): Joiner | null {
-  const { settings, folder, service, fetch, log, signal } = parts;
+  const { settings, folder, service, log, signal } = parts;
   const { peers, existing } = settings;
   if (peers === null) return null;
   const { id, name } = folder.identity;
@@ -98,7 +90,7 @@ export function createJoiner(parts: JoinParts): Joiner | null {
     record: () => folder.bootstrap,
     accept: (record) => service.bootstrap(record, id),
     wantsVote: () => !signal.aborted && service.status().role === "learner",
-    call: (address) => ({ ...peerCalls(`http://${address}`, fetch, signal), ...alone }),
+    call: (address) => ({ ...peerCalls(`http://${address}`, parts), ...alone }),
     drawClusterId,
     nowMs: () => systemClock.nowMs(),
     wallMs: Date.now,
@@ -108,10 +100,15 @@ export function createJoiner(parts: JoinParts): Joiner | null {
   });
 }
 
-function peerCalls(url: string, fetch: Fetch, signal: AbortSignal): PeerCalls {
+function peerCalls(url: string, { fetch, signal, service }: JoinParts): PeerCalls {
   const within = (timeoutMs: number): MemberClient => new MemberClient(url, { fetch, signal, timeoutMs });
   return {
-    status: () => within(QUESTION_MS).status(),
+    async status() {
+      const status = await within(QUESTION_MS).status();
+      // A peer with another state machine counts as missing, so nobody founds a cluster with it, or joins its cluster.
+      requireMachine(status, service.identity().machine);
+      return status;
+    },
     members: () => within(QUESTION_MS).members(),
     add: (address, plan) => within(CHANGE_MS).add(address, plan),
     promote: (id, plan) => within(CHANGE_MS).promote(id, plan),

@@ -57,6 +57,7 @@ export function createListener(
   return new Transport({
     hello: () => ({
       cluster: "",
+      machine: "",
       memberId: id,
       memberName: name,
       boot: "",
@@ -83,6 +84,7 @@ export function createTransport(parts: {
   readonly storage: Storage;
   readonly bootstrap: BootstrapRecord;
   readonly member: Member;
+  readonly machine: string;
   readonly codec: PeerCodec;
   readonly log: Logger;
   readonly gate: Pick<Gate, "refusedLink">;
@@ -102,6 +104,7 @@ export function createTransport(parts: {
   return new Transport({
     hello: () => ({
       cluster: bootstrap.cluster,
+      machine: parts.machine,
       memberId: storage.identity.id,
       memberName: storage.identity.name,
       boot,

@@ -22,7 +22,12 @@ export async function startStore(
 ): Promise<RunningMember<StoreService>> {
   const { historyMinutes } = options;
   const ms = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
-  return startMember(options, (parts) => new StoreService(parts, options.retention ?? { ms }), plugin);
+  return startMember(
+    options,
+    { name: "store" },
+    (parts) => new StoreService(parts, options.retention ?? { ms }),
+    plugin,
+  );
 }
 
 /** Returns the time in milliseconds. */

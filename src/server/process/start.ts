@@ -74,10 +74,11 @@ export interface RunningMember<S> {
  * Starts one member: opens its folder, listens, and joins its cluster if it was bootstrapped. Throws `SynodError`. A
  * member with a fenced folder starts too: it refuses all requests, but its status gives the reason.
  *
- * `createService` decides which state machine the member runs.
+ * `createService` makes a `MemberService`, or a subclass that adds the calls of `machine`.
  */
 export async function startMember<S extends MemberService>(
   options: MemberOptions,
+  machine: { readonly name: string },
   createService: (parts: ServiceParts) => S,
   plugin?: Plugin<S>,
 ): Promise<RunningMember<S>> {
@@ -92,7 +93,7 @@ export async function startMember<S extends MemberService>(
   // Every HTTP call to another member must use this, so that it is as safe as a link.
   const fetch = boundedFetch(plugin?.peerFetch(names) ?? fetchByName(names, settings.keys));
   const disk = new DeferredListener();
-  const parts = { options, plugin, settings, output, log, limits, fileSystem, names, fetch, disk };
+  const parts = { options, machine, plugin, settings, output, log, limits, fileSystem, names, fetch, disk };
   return limits.within(async () => {
     await plugin?.beforeFolderOpens(parts);
     const folder = await openFolder(options, fileSystem, disk, log);
@@ -109,6 +110,7 @@ export async function startMember<S extends MemberService>(
 
 interface ProcessParts<S> extends FolderParts {
   readonly options: MemberOptions;
+  readonly machine: { readonly name: string };
   readonly plugin: Plugin<S> | undefined;
   readonly output: LogOutput;
   readonly limits: LimitReports;
@@ -284,6 +286,7 @@ class MemberProcess<S extends MemberService> {
   #serviceParts(): ServiceParts {
     const { folder, note, settings, fileSystem, options, fetch, limits } = this.#parts;
     return {
+      machine: this.#parts.machine,
       storage: folder,
       files: { fileSystem, folder: options.data },
       version: VERSION,
@@ -423,6 +426,7 @@ class MemberProcess<S extends MemberService> {
       storage,
       bootstrap,
       member,
+      machine: this.#parts.machine.name,
       codec: this.#codec,
       log: this.#log,
       gate: this.#access,

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import type { Peer } from "../../engine/founding/peer-list.ts";
 import { writing } from "../../store/backup/local-files.ts";
-import { drawClusterId } from "../../api/cluster-id.ts";
+import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { Narrator, Progress } from "../../base/text/progress.ts";
 import { loadBackup } from "./checked-backup.ts";

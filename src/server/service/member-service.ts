@@ -55,6 +55,7 @@ import type { LimitReports } from "../metrics/limit-reports.ts";
 const NO_MEMBERS: Configuration = { voters: [], learners: [], removed: [] };
 
 export interface ServiceParts {
+  readonly machine: { readonly name: string };
   readonly storage: MemberFolder;
   /** Where the storage keeps its files. */
   readonly files: { readonly fileSystem: FileSystem; readonly folder: string };
@@ -111,6 +112,7 @@ export class MemberService implements Service {
     this.memberMetrics = new MemberMetrics(() => this.#sample());
     this.peerClocks = new PeerClocks(parts.fetch);
     this.membership = new MembershipService({
+      machine: parts.machine.name,
       member: () => this.runningMember(),
       record: () => this.record(),
       stateVersion: () => this.#storage.stateVersion,
@@ -289,18 +291,15 @@ export class MemberService implements Service {
   #noStore(): SynodError {
     return new SynodError(
       "SYNOD_ERR_OTHER_MACHINE",
-      "This member runs the state machine of an application, and has no keys, leases, watches or backups. Nothing was changed. Ask that application instead.",
+      `This member runs the state machine "${this.parts.machine.name}", so it has no keys, leases, watches or backups. Nothing was changed. Ask its application instead.`,
     );
   }
 
   status(): Status {
-    const { name, id } = this.#storage.identity;
     const core = this.#member?.status();
     const configuration = this.configuration;
     return {
-      name,
-      id,
-      cluster: this.#cluster,
+      ...this.identity(),
       origin: this.#storage.bootstrap?.origin,
       role: this.fence !== null ? "fenced" : (core?.role ?? "learner"),
       leader: core === undefined || core.leader === null ? null : memberName(configuration, core.leader),
@@ -324,13 +323,12 @@ export class MemberService implements Service {
       ...this.parts.pluginStatus(),
       version: this.parts.version,
       stateVersion: this.#member?.state.version ?? this.#storage.stateVersion,
-      newestStateVersion: this.parts.newestStateVersion,
     };
   }
 
   /** Only the store counts revisions. */
-  protected get revision(): number {
-    return 0;
+  protected get revision(): number | null {
+    return null;
   }
 
   /** This member's view of the cluster's membership. */
@@ -366,7 +364,8 @@ export class MemberService implements Service {
 
   identity(): MemberIdentity {
     const { name, id } = this.#storage.identity;
-    return { name, id, cluster: this.#cluster, newestStateVersion: this.parts.newestStateVersion };
+    const { machine, newestStateVersion } = this.parts;
+    return { name, id, machine: machine.name, cluster: this.#cluster, newestStateVersion };
   }
 
   /** Runs one bootstrap at a time. The storage refuses a second, different record. */

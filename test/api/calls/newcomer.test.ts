@@ -33,7 +33,7 @@ it("quotes the error of an added member that cannot store its record", async () 
   const fetch = (_: string, { method }: RequestInit): Promise<Response> =>
     Promise.resolve(
       method === "GET"
-        ? Response.json({ name: "n4", id: memberIdOf(4), cluster: null, newestStateVersion: 1 })
+        ? Response.json({ name: "n4", id: memberIdOf(4), cluster: null, machine: "store", newestStateVersion: 1 })
         : Response.json({ code: "SYNOD_ERR_NO_SPACE", message: "This member's disk is full" }, { status: 507 }),
     );
   await expect(sendBootstrapRecord(fetch, "http://h:1", memberIdOf(4), bootstrap)).rejects.toMatchObject({
@@ -45,16 +45,24 @@ it("quotes the error of an added member that cannot store its record", async () 
 
 it("refuses a newcomer whose release does not understand the state", async () => {
   const reports = (newestStateVersion: number) => (): Promise<Response> =>
-    Promise.resolve(Response.json({ name: "n4", id: memberIdOf(4), cluster: null, newestStateVersion }));
+    Promise.resolve(
+      Response.json({ name: "n4", id: memberIdOf(4), cluster: null, machine: "store", newestStateVersion }),
+    );
   const ask = (fetch: () => Promise<Response>, stateVersion: number): Promise<unknown> =>
-    askNewcomer(fetch, "http://h:1", "c".repeat(32), null, stateVersion);
+    askNewcomer(fetch, "http://h:1", "c".repeat(32), null, stateVersion, "store");
   await expect(ask(reports(1), 2)).rejects.toMatchObject({ code: "SYNOD_ERR_VERSION" });
-  await expect(ask(reports(1), 1)).resolves.toMatchObject({ name: "n4", newestStateVersion: 1 });
+  await expect(ask(reports(1), 1)).resolves.toMatchObject({ name: "n4", machine: "store", newestStateVersion: 1 });
   await expect(ask(reports(2), 2)).resolves.toMatchObject({ newestStateVersion: 2 });
 });
 
 it("refuses a newcomer whose name no member can have, because the name would go into the log", async () => {
-  const identity = { name: "n".repeat(70_000), id: memberIdOf(4), cluster: null, newestStateVersion: 1 };
-  const asked = askNewcomer(async () => Response.json(identity), "http://h:1", "c".repeat(32), null, 1);
+  const identity = {
+    name: "n".repeat(70_000),
+    id: memberIdOf(4),
+    cluster: null,
+    machine: "store",
+    newestStateVersion: 1,
+  };
+  const asked = askNewcomer(async () => Response.json(identity), "http://h:1", "c".repeat(32), null, 1, "store");
   await expect(asked.then(() => "accepted")).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
 });

@@ -49,6 +49,7 @@ function serviceThat(
     membersView: () => VIEW,
   } as unknown as Member;
   const service = new MembershipService({
+    machine: "store",
     member: () => member,
     record: () => beginCluster({ cluster: "c".repeat(32), voters: [], nowMs: 0 }),
     stateVersion: () => 1,
@@ -105,7 +106,7 @@ it("does not know how far a member is behind before that member has reported to 
 });
 
 it("changes the address of a member only if the request names its id", async () => {
-  const identity = { name: "b", id: memberIdOf(2), cluster: "c".repeat(32), newestStateVersion: 2 };
+  const identity = { name: "b", id: memberIdOf(2), cluster: "c".repeat(32), machine: "store", newestStateVersion: 2 };
   const { service, changes } = serviceThat(VIEW, async () => Response.json(identity));
   await service.add({ address: "localhost:7400" }, {});
   await service.add({ address: "new:2", id: memberIdOf(2) }, {});

@@ -11,6 +11,7 @@ const LOCAL: Hello = {
   memberId: idOf(1),
   memberName: "m1",
   boot: "b",
+  machine: "store",
   version: 3,
   oldestVersion: 2,
 };
@@ -22,6 +23,7 @@ describe("a hello", () => {
       cluster: fc.string({ maxLength: 100 }),
       memberId: fc.integer({ min: 1 }).map(idOf),
       memberName: fc.string({ maxLength: 100 }),
+      machine: fc.string({ maxLength: 100 }),
       boot: fc.string({ maxLength: 100 }),
       version: fc.integer({ min: 1_000, max: 0xffffffff }),
       oldestVersion: fc.integer({ min: 0, max: 1_000 }),

@@ -67,6 +67,7 @@ export class Member {
       boot: `boot-${boots}`,
       version: 1,
       oldestVersion: 1,
+      machine: "store",
       ...options.hello,
     };
     this.server = createServer((_, response) => response.writeHead(404).end());
@@ -188,5 +189,6 @@ export function rawHello(number: number, boot = "raw"): Hello {
     boot,
     version: 1,
     oldestVersion: 1,
+    machine: "store",
   };
 }

@@ -196,12 +196,13 @@ export class FakeService implements Service {
       cpuThrottled: 0,
       version: "0.1.0",
       stateVersion: 2,
+      machine: "store",
       newestStateVersion: 2,
     };
   }
 
   identity(): MemberIdentity {
-    return { name: "m1", id: MEMBER_ID, cluster: this.cluster, newestStateVersion: 2 };
+    return { name: "m1", id: MEMBER_ID, cluster: this.cluster, machine: "store", newestStateVersion: 2 };
   }
 
   async bootstrap(bootstrap: BootstrapRecord, named: string): Promise<void> {

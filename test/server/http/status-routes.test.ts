@@ -18,7 +18,7 @@ function post(url: string, body: unknown): Promise<Response> {
 describe("bootstrap", () => {
   it("accepts a bootstrap record, and the same one again, and shows the cluster", async () => {
     const { url } = await startApi();
-    const identity = { name: "m1", id: MEMBER_ID, newestStateVersion: 2 };
+    const identity = { name: "m1", id: MEMBER_ID, machine: "store", newestStateVersion: 2 };
     expect((await json(fetch(`${url}/v1/bootstrap`))).body).toEqual({ ...identity, cluster: null });
     for (let time = 0; time < 2; time++) {
       const bootstrapped = await json(post(`${url}/v1/bootstrap`, { memberId: MEMBER_ID, bootstrap: BOOTSTRAP }));

@@ -17,7 +17,7 @@ import { number, orNull, shape } from "./shape.ts";
 import { readOrigin } from "../../../engine/storage/folder/origin.ts";
 
 const MEMBER = { name: text, id: readMemberId, address: text };
-const IDENTITY = { name: text, id: readMemberId, cluster: orNull(text), newestStateVersion: integer };
+const IDENTITY = { name: text, id: readMemberId, machine: text, cluster: orNull(text), newestStateVersion: integer };
 
 export const identity = titled("Identity", shape<MemberIdentity>(IDENTITY));
 export const health = titled("Health", shape<Health>({ works: boolean, ready: boolean, reason: text }));

@@ -38,6 +38,7 @@ export function simulatedCalls(site: Surroundings, from: Host, to: string): Peer
 /** The real service, except that `add` takes its steps without HTTP. */
 export function membershipOf(site: Surroundings, via: Host): Membership {
   const service = new MembershipService({
+    machine: "store",
     member: () => via.member,
     record: () => via.record,
     stateVersion: () => via.member.state.version,
