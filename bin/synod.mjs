@@ -65,7 +65,7 @@ function findNode() {
  */
 function runWith(node) {
   process.env.SYNOD_LAUNCHER_PID = String(process.pid);
-  // The function `spawn` would damage variables that are not UTF-8.
+  // In an old Node.js, the function `spawn` drops variables whose names are numbers.
   const { ChildProcess } = require("child_process");
   const child = new ChildProcess();
   child.spawn({ file: node, args: [node].concat(process.argv.slice(1)), stdio: "inherit" });

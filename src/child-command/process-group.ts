@@ -1,7 +1,7 @@
-import type { ChildProcess } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { spawnInGivenEnvironment } from "./environment.ts";
+import { commandEnvironment } from "./environment.ts";
 import { exitCodeOf, onStopSignal, onUserSignal } from "./signals.ts";
 import { statOf } from "./process-stat.ts";
 import { findProcesses, isInForeground, markVariable, type Terminal } from "./terminal.ts";
@@ -32,13 +32,14 @@ export class ProcessGroup {
     terminal: Terminal | null = null,
   ) {
     this.#terminal = terminal;
-    const variables = { ...additions, ...(terminal && markVariable(terminal)) };
+    const [program = "", ...args] = command;
+    const env = { ...commandEnvironment(), ...additions, ...(terminal && markVariable(terminal)) };
     this.exitCode = new Promise<number>((resolve, reject) => {
-      this.#child = spawnInGivenEnvironment(command, variables, terminal === null);
+      this.#child = spawn(program, args, { env, detached: terminal === null, stdio: "inherit" });
       this.#child.once("exit", (code, signal) => resolve(code ?? exitCodeOf(signal ?? "SIGKILL")));
       this.#child.once("error", reject);
     }).catch((error: NodeJS.ErrnoException) => {
-      process.stderr.write(`synod: cannot run ${command[0]}: ${error.message}\n`);
+      process.stderr.write(`synod: cannot run ${program}: ${error.message}\n`);
       return error.code === "ENOENT" ? NOT_FOUND : NOT_EXECUTABLE;
     });
   }

@@ -26,13 +26,11 @@ const VARIABLES = [
   "OPTIND=7",
   "PWD=/elsewhere",
   "go=on",
+  "city=Köln",
   "SYNOD_CREDENTIALS=",
   "http_proxy=http://127.0.0.1:1",
   "PATH=/usr/bin:/bin",
 ];
-
-/** Node.js cannot pass bytes that are not UTF-8, so a shell adds that variable. */
-const WITH_LATIN_1 = ["-c", String.raw`exec env -i "city=$(printf 'K\366ln')" "$@"`, "sh"];
 
 const NODES = [process.execPath, findOldNode()].filter((node) => node !== null);
 
@@ -47,15 +45,12 @@ describe.each(NODES)("started by %s", (node) => {
   it.each(RUNNERS)("synod $name passes on its environment unchanged", async ({ name, args, adds }) => {
     const { url } = await startApi();
     const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "env", "-0"];
-    const { stdout } = await promisify(execFile)("/bin/sh", [...WITH_LATIN_1, ...VARIABLES, ...command], {
-      encoding: "latin1",
-    });
+    const { stdout } = await promisify(execFile)("env", ["-i", ...VARIABLES, ...command]);
     const arrived = stdout.split("\0").slice(0, -1);
-    const given = [...VARIABLES, "city=Köln"];
-    expect(arrived).toEqual(expect.arrayContaining(given));
+    expect(arrived).toEqual(expect.arrayContaining(VARIABLES));
     // macOS itself sets this variable in every Node.js process.
     const added = arrived.filter(
-      (variable) => !given.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
+      (variable) => !VARIABLES.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
     );
     expect(added.map((variable) => variable.split("=")[0]).sort()).toEqual(
       findTerminal() === null ? adds : [...adds, "SYNOD_RUN_ID"],

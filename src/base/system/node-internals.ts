@@ -1,6 +1,5 @@
 // All that synod takes from Node.js beyond its documented, stable API. Any release may change these, so each has a test
 // in node-internals.test.ts. The functions load Node's modules on demand, because short commands import this file too.
-import type { ChildProcess } from "node:child_process";
 import type { Server, Socket } from "node:net";
 import type { SecureContext, Server as TlsServer, TLSSocket } from "node:tls";
 
@@ -29,17 +28,6 @@ export function socketBelow(secure: TLSSocket): Socket {
 /** Node's server drops `allowPartialTrustChain`, and has no option that takes a finished context. */
 export function withSecureContext(server: TlsServer, context: SecureContext): TlsServer {
   return Object.assign(server, { _sharedCreds: context });
-}
-
-/**
- * Starts a command that inherits the standard streams and the bytes of the environment. `spawn` copies the environment
- * as text, and so damages values that are not UTF-8. bin/synod.mjs does the same, because it can import nothing.
- */
-export function spawnInheriting(command: readonly string[], detached: boolean): ChildProcess {
-  const { ChildProcess } = process.getBuiltinModule("node:child_process");
-  const child = new ChildProcess() as ChildProcess & { spawn(options: object): void };
-  child.spawn({ file: command[0], args: command, detached, stdio: "inherit" });
-  return child;
 }
 
 /** V8's flag for a size of the heap. Node.js documents only the two upper limits. */

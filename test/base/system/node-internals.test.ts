@@ -80,13 +80,6 @@ it("a server trusts an intermediate CA without its root only through `withSecure
   expect(await trusts(plain())).toBe(false);
 });
 
-it.skipIf(process.platform === "win32")("`spawnInheriting` passes on a variable that is not UTF-8", () => {
-  const program = `import { spawnInheriting } from ${JSON.stringify(join(ROOT, MODULE))};
-    spawnInheriting(["printenv", "BYTES"], false);`;
-  const script = `BYTES=$(printf '\\377') exec "$0" --input-type=module -e "$1"`;
-  expect([...spawnSync("sh", ["-c", script, process.execPath, program]).stdout]).toEqual([0xff, 0x0a]);
-});
-
 it("V8 knows each `heapFlag`, and takes it in MiB", () => {
   const young = [heapFlag("min-semi", 4 * MIB), heapFlag("max-semi", 4 * MIB)];
   const old = [heapFlag("initial-old", 64 * MIB), heapFlag("max-old", 100 * MIB)];
