@@ -7,7 +7,7 @@ import { offerOf } from "../client/coordination/recipe-names.ts";
 import { leaseIdOf } from "../client/values/entry.ts";
 import { connect } from "./connect.ts";
 import { clientEndpoints } from "./endpoint.ts";
-import { companionsIn, type Queue, queuesIn } from "../client/coordination/queues.ts";
+import { companionsIn, type Queue, queuesIn } from "../client/coordination/lock-listing.ts";
 import { printableJson, showBytes } from "../base/text/printable.ts";
 import type { Report } from "../base/text/progress.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
@@ -40,24 +40,24 @@ async function showLocks(prefix: string, { endpoint, json }: EndpointFlags & { r
 }
 
 function documentOf(
-  { lock, part, limit, contenders }: Queue<Contender>,
+  { lock, part, limit, holders, waiters }: Queue<Contender>,
   companionsOf: ReturnType<typeof companionsIn>,
 ) {
-  const queue = contenders.map(({ key, createRevision: token, lease, value }) => ({
+  const describe = ({ key, createRevision: token, lease, value }: Contender) => ({
     key,
     token,
     lease: leaseToText(lease),
     value,
     ...(part?.kind === "worker" && offerOf(value)),
     with: companionsOf(lock, lease),
-  }));
+  });
   return {
     name: part?.name ?? lock,
     kind: part?.kind === "limit" ? "semaphore" : (part?.kind ?? "lock"),
     ...(part?.kind === "limit" && { limit }),
     ...(part?.kind === "partition" && { partition: part.id }),
-    holders: queue.slice(0, limit),
-    waiters: queue.slice(limit),
+    holders: holders.map(describe),
+    waiters: waiters.map(describe),
   };
 }
 

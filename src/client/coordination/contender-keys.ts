@@ -5,12 +5,14 @@ import { ownKey } from "../own-keys.ts";
 
 /**
  * The lock that a key holds or waits for; null for any other key. A contender's key is the name, a slash and the id of
- * its own lease. Ours end with synod's mark. etcd's clients write that id with a sign, and some in decimal.
+ * its own lease. Ours end with synod's mark. etcd's clients write that id with a sign, and some in decimal. Without
+ * `lease`, as for a guard, the form of the key decides.
  */
-export function lockNameOf(key: Uint8Array | string, lease: LeaseId): string | null {
+export function lockNameOf(key: Uint8Array | string, lease?: LeaseId): string | null {
   if (lease === NO_LEASE) return null;
   const text = typeof key === "string" ? key : (keyToText(key) ?? "");
   const [, name = null, id] = /^(.+)\/(-?[0-9a-f]+)(?:(?:-\d+)?~synod)?$/s.exec(text) ?? [];
+  if (lease === undefined) return name;
   return id === leaseToText(lease) || id === lease.toString(16) || id === String(lease) ? name : null;
 }
 

@@ -4,8 +4,8 @@ import { pause } from "../../base/time/clock.ts";
 import type { WithLeaseId } from "../option-checks.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../signals.ts";
-import { keyText } from "../values/key-text.ts";
 import { Term, type TermOptions, type Work } from "./term.ts";
+import { lockNameOf } from "./contender-keys.ts";
 
 /** The pause before a deposed leader campaigns again. */
 const AGAIN_MS = 100;
@@ -62,7 +62,7 @@ export async function whileLeading<V, T>(
 function newTerm<V>(scope: Scope<V>, name: string, options: WithLeaseId<TermOptions>): Term<V> {
   const { lease, value = processName(), ...rest } = options;
   const fullName = scope.namespace.prefix + name;
-  if (scope.guards.some(({ key }) => keyText(key).replace(/\/[^/]*$/, "") === fullName))
+  if (scope.guards.some(({ key }) => lockNameOf(key) === fullName))
     throw badRequest(`This client is fenced by the lock ${JSON.stringify(name)}, so it would wait for itself.`);
   scope.ended.throwIfAborted();
   const shared = lease === undefined ? {} : { lease: scope.coordination.keptLease(lease) };

@@ -7,7 +7,7 @@ import type { Contender, Lock, Locks, WorkerGroup } from "../../console/answers.
 import { type ByteString, byteStringOf } from "../../store/key.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { type Found, MAX_LEASES, MAX_SCANNED, scanForLeases, statusOf } from "./leases.ts";
-import { companionsIn, type Queue, queuesIn } from "../../client/coordination/queues.ts";
+import { companionsIn, type Queue, queueOf, queuesIn } from "../../client/coordination/lock-listing.ts";
 import type { Reader } from "./reader.ts";
 
 const MAX_LOCKS = 50;
@@ -52,11 +52,10 @@ function groupNameOf({ part }: Queue<RangeItem>): string | null {
 }
 
 function lockOf(
-  { lock, part, limit, contenders }: Queue<RangeItem>,
+  { lock, part, limit, contenders, holders, waiters }: Queue<RangeItem>,
   known: Known,
   companionsOf: ReturnType<typeof companionsIn>,
 ): Lock {
-  const holders = Math.min(limit, contenders.length);
   const queue = contenders.slice(0, MAX_SHOWN_CONTENDERS).map((item) => ({
     ...contenderOf(item, known),
     companions: companionsOf(lock, item.lease).map(asBytes),
@@ -65,17 +64,17 @@ function lockOf(
     name: asBytes(part?.name ?? lock),
     limit: part && limit,
     queue,
-    holders,
-    waiters: contenders.length - holders,
+    holders: holders.length,
+    waiters: waiters.length,
   };
 }
 
 /** All keys of one worker have the same lease. */
 function groupOf(name: string, queues: readonly Queue<RangeItem>[], known: Known, isWhole: boolean): WorkerGroup {
-  const places = queues.flatMap(({ part, contenders }) =>
-    contenders.map((item, place) => ({
+  const places = queues.flatMap(({ part, contenders, holders }) =>
+    contenders.map((item) => ({
       item,
-      holds: place === 0,
+      holds: holders.includes(item),
       partition: part?.kind === "partition" ? asBytes(part.id) : null,
     })),
   );
@@ -123,7 +122,7 @@ async function readAgain(reader: Reader, queues: readonly Queue<RangeItem>[]): P
     const { items, more } = await reader.range(queueRange(lock), { limit: MAX_SCANNED, only: "keys" });
     return more ? [] : contendersIn(items, lock);
   });
-  return queues.map((queue, index) => ({ ...queue, contenders: read[index] ?? [] }));
+  return queues.map(({ lock }, index) => queueOf(lock, read[index] ?? []));
 }
 
 function contenderOf(item: RangeItem, known: Known): Contender {

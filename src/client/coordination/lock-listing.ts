@@ -17,9 +17,12 @@ export interface Queue<T> {
   readonly lock: string;
   /** Set if the lock belongs to a semaphore or to a group of workers. */
   readonly part: RecipePart | null;
-  /** The first this many contenders hold it. */
+  /** How many may hold it at once. */
   readonly limit: number;
+  /** The holders, and then the waiters. */
   readonly contenders: readonly T[];
+  readonly holders: readonly T[];
+  readonly waiters: readonly T[];
 }
 
 /**
@@ -27,13 +30,18 @@ export interface Queue<T> {
  * holder, a waiter would seem to hold the lock.
  */
 export function queuesIn<T extends Leased>(items: readonly T[], isCovered: (prefix: string) => boolean): Queue<T>[] {
-  const queues = [...Map.groupBy(items, ({ key, lease }) => lockNameOf(key, lease))].flatMap(([lock, contenders]) => {
-    if (lock === null || !isCovered(`${lock}/`)) return [];
-    const part = partOf(lock);
-    const limit = part?.kind === "limit" ? Number(part.id) : 1;
-    return { lock, part, limit, contenders: contenders.sort((a, b) => a.createRevision - b.createRevision) };
-  });
+  const queues = [...Map.groupBy(items, ({ key, lease }) => lockNameOf(key, lease))].flatMap(([lock, contenders]) =>
+    lock !== null && isCovered(`${lock}/`) ? queueOf(lock, contenders) : [],
+  );
   return queues.sort((a, b) => inNaturalOrder(a.lock, b.lock));
+}
+
+/** Splits all contenders of one lock into its holders and its waiters. */
+export function queueOf<T extends Leased>(lock: string, items: readonly T[]): Queue<T> {
+  const part = partOf(lock);
+  const limit = part?.kind === "limit" ? Number(part.id) : 1;
+  const contenders = items.toSorted((a, b) => a.createRevision - b.createRevision);
+  return { lock, part, limit, contenders, holders: contenders.slice(0, limit), waiters: contenders.slice(limit) };
 }
 
 /** Finds the first other plain locks that have the lease of a contender, as those of `withLocks` do. */
