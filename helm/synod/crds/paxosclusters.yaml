@@ -184,26 +184,8 @@ spec:
                   description: CPU and memory for each member. All data is kept in memory, so provide twice the size of the data plus 150Mi. The member with the least memory decides how much the cluster can hold. Without a request or a limit for them, a member requests 100m of CPU and 256Mi of memory.
                   type: object
                   properties:
-                    limits:
-                      description: The most that a member may use.
-                      type: object
-                      additionalProperties:
-                        x-kubernetes-int-or-string: true
-                        anyOf:
-                          - type: integer
-                          - type: string
-                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                    requests:
-                      description: What each member is guaranteed.
-                      type: object
-                      additionalProperties:
-                        x-kubernetes-int-or-string: true
-                        anyOf:
-                          - type: integer
-                          - type: string
-                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     claims:
-                      description: Resource claims that the members use.
+                      description: Claims lists the names of resources, defined in spec.resourceClaims, that are used by this container. This field depends on the DynamicResourceAllocation feature gate.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -214,11 +196,29 @@ spec:
                           - name
                         properties:
                           name:
-                            description: The name of one of the pod's resource claims.
+                            description: Name must match the name of one entry in pod.spec.resourceClaims of the Pod where this field is used. It makes that resource available inside a container.
                             type: string
                           request:
-                            description: The name of one of the claim's requests.
+                            description: Request is the name chosen for a request in the referenced claim. If empty, everything from the claim is made available, otherwise only the result of this request.
                             type: string
+                    limits:
+                      description: Limits describes the maximum amount of compute resources allowed.
+                      type: object
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf:
+                          - type: integer
+                          - type: string
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    requests:
+                      description: Requests describes the minimum amount of compute resources required. If Requests is omitted for a container, it defaults to Limits if that is explicitly specified, otherwise to an implementation-defined value.
+                      type: object
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf:
+                          - type: integer
+                          - type: string
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 pause:
                   description: Whether to pause the controller for this cluster. While true, the controller does not scale, update, replace or repair anything. It still reports the status and the leader, and the members keep serving requests.
                   type: boolean
@@ -234,18 +234,83 @@ spec:
                   type: object
                   properties:
                     nodeAffinity:
-                      description: Rules for the nodes that members run on.
+                      description: Node affinity is a group of node affinity scheduling rules.
                       type: object
                       properties:
+                        preferredDuringSchedulingIgnoredDuringExecution:
+                          description: The scheduler will prefer to schedule pods to nodes that satisfy the affinity expressions specified by this field, but it may choose a node that violates one or more of the expressions. The node that is most preferred is the one with the greatest sum of weights, i.e. for each node that meets all of the scheduling requirements (resource request, requiredDuringScheduling affinity expressions, etc.), compute a sum by iterating through the elements of this field and adding "weight" to the sum if the node matches the corresponding matchExpressions; the node(s) with the highest sum are the most preferred.
+                          x-kubernetes-list-type: atomic
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - preference
+                              - weight
+                            properties:
+                              preference:
+                                description: A null or empty node selector term matches no objects. The requirements of them are ANDed.
+                                type: object
+                                x-kubernetes-map-type: atomic
+                                properties:
+                                  matchExpressions:
+                                    description: A list of node selector requirements by node's labels.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: object
+                                      required:
+                                        - key
+                                        - operator
+                                      properties:
+                                        key:
+                                          description: The label key that the selector applies to.
+                                          type: string
+                                        operator:
+                                          description: Represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists, DoesNotExist.
+                                          type: string
+                                        values:
+                                          description: An array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                          x-kubernetes-list-type: atomic
+                                          type: array
+                                          items:
+                                            type: string
+                                  matchFields:
+                                    description: A list of node selector requirements by node's fields.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: object
+                                      required:
+                                        - key
+                                        - operator
+                                      properties:
+                                        key:
+                                          description: The label key that the selector applies to.
+                                          type: string
+                                        operator:
+                                          description: Represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists, DoesNotExist.
+                                          type: string
+                                        values:
+                                          description: An array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                          x-kubernetes-list-type: atomic
+                                          type: array
+                                          items:
+                                            type: string
+                              weight:
+                                description: Weight associated with matching the corresponding nodeSelectorTerm, in the range 1-100.
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 100
                         requiredDuringSchedulingIgnoredDuringExecution:
-                          description: Nodes must match one of these terms.
+                          description: A node selector represents the union of the results of one or more label queries over a set of nodes; that is, it represents the OR of the selectors represented by the node selector terms.
                           type: object
                           x-kubernetes-map-type: atomic
                           required:
                             - nodeSelectorTerms
                           properties:
                             nodeSelectorTerms:
-                              description: Terms, of which one must match.
+                              description: Required. A list of node selector terms.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -253,7 +318,7 @@ spec:
                                 x-kubernetes-map-type: atomic
                                 properties:
                                   matchExpressions:
-                                    description: Conditions for the node's labels.
+                                    description: A list of node selector requirements by node's labels.
                                     x-kubernetes-list-type: atomic
                                     type: array
                                     items:
@@ -263,19 +328,19 @@ spec:
                                         - operator
                                       properties:
                                         key:
-                                          description: The label or field.
+                                          description: The label key that the selector applies to.
                                           type: string
                                         operator:
-                                          description: In, NotIn, Exists, DoesNotExist, Gt or Lt.
+                                          description: Represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists, DoesNotExist.
                                           type: string
                                         values:
-                                          description: The values to compare with.
+                                          description: An array of string values. If the operator is In or NotIn, the values array must be non-empty.
                                           x-kubernetes-list-type: atomic
                                           type: array
                                           items:
                                             type: string
                                   matchFields:
-                                    description: Conditions for the node's fields.
+                                    description: A list of node selector requirements by node's fields.
                                     x-kubernetes-list-type: atomic
                                     type: array
                                     items:
@@ -285,88 +350,130 @@ spec:
                                         - operator
                                       properties:
                                         key:
-                                          description: The label or field.
+                                          description: The label key that the selector applies to.
                                           type: string
                                         operator:
-                                          description: In, NotIn, Exists, DoesNotExist, Gt or Lt.
+                                          description: Represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists, DoesNotExist.
                                           type: string
                                         values:
-                                          description: The values to compare with.
-                                          x-kubernetes-list-type: atomic
-                                          type: array
-                                          items:
-                                            type: string
-                        preferredDuringSchedulingIgnoredDuringExecution:
-                          description: Preferences by weight.
-                          x-kubernetes-list-type: atomic
-                          type: array
-                          items:
-                            type: object
-                            required:
-                              - weight
-                              - preference
-                            properties:
-                              weight:
-                                description: The weight of this rule.
-                                type: integer
-                                format: int32
-                                minimum: 1
-                                maximum: 100
-                              preference:
-                                description: The preferred location.
-                                type: object
-                                x-kubernetes-map-type: atomic
-                                properties:
-                                  matchExpressions:
-                                    description: Conditions for the node's labels.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
-                                      type: object
-                                      required:
-                                        - key
-                                        - operator
-                                      properties:
-                                        key:
-                                          description: The label or field.
-                                          type: string
-                                        operator:
-                                          description: In, NotIn, Exists, DoesNotExist, Gt or Lt.
-                                          type: string
-                                        values:
-                                          description: The values to compare with.
-                                          x-kubernetes-list-type: atomic
-                                          type: array
-                                          items:
-                                            type: string
-                                  matchFields:
-                                    description: Conditions for the node's fields.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
-                                      type: object
-                                      required:
-                                        - key
-                                        - operator
-                                      properties:
-                                        key:
-                                          description: The label or field.
-                                          type: string
-                                        operator:
-                                          description: In, NotIn, Exists, DoesNotExist, Gt or Lt.
-                                          type: string
-                                        values:
-                                          description: The values to compare with.
+                                          description: An array of string values. If the operator is In or NotIn, the values array must be non-empty.
                                           x-kubernetes-list-type: atomic
                                           type: array
                                           items:
                                             type: string
                     podAffinity:
-                      description: Pods that members run close to.
+                      description: Pod affinity is a group of inter pod affinity scheduling rules.
                       type: object
                       properties:
+                        preferredDuringSchedulingIgnoredDuringExecution:
+                          description: The scheduler will prefer to schedule pods to nodes that satisfy the affinity expressions specified by this field, but it may choose a node that violates one or more of the expressions. The node that is most preferred is the one with the greatest sum of weights, i.e. for each node that meets all of the scheduling requirements (resource request, requiredDuringScheduling affinity expressions, etc.), compute a sum by iterating through the elements of this field and adding "weight" to the sum if the node has pods which matches the corresponding podAffinityTerm; the node(s) with the highest sum are the most preferred.
+                          x-kubernetes-list-type: atomic
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - podAffinityTerm
+                              - weight
+                            properties:
+                              podAffinityTerm:
+                                description: Defines a set of pods (namely those matching the labelSelector relative to the given namespace(s)) that this pod should be co-located (affinity) or not co-located (anti-affinity) with, where co-located is defined as running on a node whose value of the label with key <topologyKey> matches that of any node on which a pod of the set of pods is running
+                                type: object
+                                required:
+                                  - topologyKey
+                                properties:
+                                  labelSelector:
+                                    description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    properties:
+                                      matchExpressions:
+                                        description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                        x-kubernetes-list-type: atomic
+                                        type: array
+                                        items:
+                                          type: object
+                                          required:
+                                            - key
+                                            - operator
+                                          properties:
+                                            key:
+                                              description: key is the label key that the selector applies to.
+                                              type: string
+                                            operator:
+                                              description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
+                                              type: string
+                                            values:
+                                              description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                              x-kubernetes-list-type: atomic
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchLabels:
+                                        description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                  matchLabelKeys:
+                                    description: MatchLabelKeys is a set of pod label keys to select which pods will be taken into consideration. The keys are used to lookup values from the incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)` to select the group of existing pods which pods will be taken into consideration for the incoming pod's pod (anti) affinity.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: string
+                                  mismatchLabelKeys:
+                                    description: MismatchLabelKeys is a set of pod label keys to select which pods will be taken into consideration. The keys are used to lookup values from the incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)` to select the group of existing pods which pods will be taken into consideration for the incoming pod's pod (anti) affinity.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: string
+                                  namespaceSelector:
+                                    description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    properties:
+                                      matchExpressions:
+                                        description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                        x-kubernetes-list-type: atomic
+                                        type: array
+                                        items:
+                                          type: object
+                                          required:
+                                            - key
+                                            - operator
+                                          properties:
+                                            key:
+                                              description: key is the label key that the selector applies to.
+                                              type: string
+                                            operator:
+                                              description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
+                                              type: string
+                                            values:
+                                              description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                              x-kubernetes-list-type: atomic
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchLabels:
+                                        description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                  namespaces:
+                                    description: namespaces specifies a static list of namespace names that the term applies to. The term is applied to the union of the namespaces listed in this field and the ones selected by namespaceSelector. null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: string
+                                  topologyKey:
+                                    description: This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching the labelSelector in the specified namespaces, where co-located is defined as running on a node whose value of the label with key topologyKey matches that of any node on which any of the selected pods is running. Empty topologyKey is not allowed.
+                                    type: string
+                              weight:
+                                description: weight associated with matching the corresponding podAffinityTerm, in the range 1-100.
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 100
                         requiredDuringSchedulingIgnoredDuringExecution:
-                          description: Rules that must all be met.
+                          description: If the affinity requirements specified by this field are not met at scheduling time, the pod will not be scheduled onto the node. If the affinity requirements specified by this field cease to be met at some point during pod execution (e.g. due to a pod label update), the system may or may not try to eventually evict the pod from its node.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -375,17 +482,12 @@ spec:
                               - topologyKey
                             properties:
                               labelSelector:
-                                description: Selects the pods.
+                                description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
                                 type: object
                                 x-kubernetes-map-type: atomic
                                 properties:
-                                  matchLabels:
-                                    description: Labels that must have exactly these values.
-                                    type: object
-                                    additionalProperties:
-                                      type: string
                                   matchExpressions:
-                                    description: Additional conditions, which must all be met.
+                                    description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
                                     x-kubernetes-list-type: atomic
                                     type: array
                                     items:
@@ -395,183 +497,188 @@ spec:
                                         - operator
                                       properties:
                                         key:
-                                          description: The label.
+                                          description: key is the label key that the selector applies to.
                                           type: string
                                         operator:
-                                          description: In, NotIn, Exists or DoesNotExist.
+                                          description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
                                           type: string
                                         values:
-                                          description: The values for In and NotIn.
+                                          description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
                                           x-kubernetes-list-type: atomic
                                           type: array
                                           items:
                                             type: string
-                              namespaceSelector:
-                                description: Selects the pods' namespaces by label.
-                                type: object
-                                x-kubernetes-map-type: atomic
-                                properties:
                                   matchLabels:
-                                    description: Labels that must have exactly these values.
+                                    description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
                                     type: object
                                     additionalProperties:
                                       type: string
-                                  matchExpressions:
-                                    description: Additional conditions, which must all be met.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
-                                      type: object
-                                      required:
-                                        - key
-                                        - operator
-                                      properties:
-                                        key:
-                                          description: The label.
-                                          type: string
-                                        operator:
-                                          description: In, NotIn, Exists or DoesNotExist.
-                                          type: string
-                                        values:
-                                          description: The values for In and NotIn.
-                                          x-kubernetes-list-type: atomic
-                                          type: array
-                                          items:
-                                            type: string
-                              namespaces:
-                                description: The pods' namespaces by name. By default, only the cluster's own namespace.
-                                x-kubernetes-list-type: atomic
-                                type: array
-                                items:
-                                  type: string
-                              topologyKey:
-                                description: The node label that defines a location, such as kubernetes.io/hostname.
-                                type: string
                               matchLabelKeys:
-                                description: Labels that the pods must share with the new pod.
+                                description: MatchLabelKeys is a set of pod label keys to select which pods will be taken into consideration. The keys are used to lookup values from the incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)` to select the group of existing pods which pods will be taken into consideration for the incoming pod's pod (anti) affinity.
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
                                   type: string
                               mismatchLabelKeys:
-                                description: Labels whose value must differ from that of the new pod.
+                                description: MismatchLabelKeys is a set of pod label keys to select which pods will be taken into consideration. The keys are used to lookup values from the incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)` to select the group of existing pods which pods will be taken into consideration for the incoming pod's pod (anti) affinity.
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
                                   type: string
-                        preferredDuringSchedulingIgnoredDuringExecution:
-                          description: Preferences by weight.
-                          x-kubernetes-list-type: atomic
-                          type: array
-                          items:
-                            type: object
-                            required:
-                              - weight
-                              - podAffinityTerm
-                            properties:
-                              weight:
-                                description: The weight of this rule.
-                                type: integer
-                                format: int32
-                                minimum: 1
-                                maximum: 100
-                              podAffinityTerm:
-                                description: The preferred location.
+                              namespaceSelector:
+                                description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
                                 type: object
-                                required:
-                                  - topologyKey
+                                x-kubernetes-map-type: atomic
                                 properties:
-                                  labelSelector:
-                                    description: Selects the pods.
-                                    type: object
-                                    x-kubernetes-map-type: atomic
-                                    properties:
-                                      matchLabels:
-                                        description: Labels that must have exactly these values.
-                                        type: object
-                                        additionalProperties:
+                                  matchExpressions:
+                                    description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: object
+                                      required:
+                                        - key
+                                        - operator
+                                      properties:
+                                        key:
+                                          description: key is the label key that the selector applies to.
                                           type: string
-                                      matchExpressions:
-                                        description: Additional conditions, which must all be met.
-                                        x-kubernetes-list-type: atomic
-                                        type: array
-                                        items:
-                                          type: object
-                                          required:
-                                            - key
-                                            - operator
-                                          properties:
-                                            key:
-                                              description: The label.
-                                              type: string
-                                            operator:
-                                              description: In, NotIn, Exists or DoesNotExist.
-                                              type: string
-                                            values:
-                                              description: The values for In and NotIn.
-                                              x-kubernetes-list-type: atomic
-                                              type: array
-                                              items:
-                                                type: string
-                                  namespaceSelector:
-                                    description: Selects the pods' namespaces by label.
-                                    type: object
-                                    x-kubernetes-map-type: atomic
-                                    properties:
-                                      matchLabels:
-                                        description: Labels that must have exactly these values.
-                                        type: object
-                                        additionalProperties:
+                                        operator:
+                                          description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
                                           type: string
-                                      matchExpressions:
-                                        description: Additional conditions, which must all be met.
-                                        x-kubernetes-list-type: atomic
-                                        type: array
-                                        items:
-                                          type: object
-                                          required:
-                                            - key
-                                            - operator
-                                          properties:
-                                            key:
-                                              description: The label.
-                                              type: string
-                                            operator:
-                                              description: In, NotIn, Exists or DoesNotExist.
-                                              type: string
-                                            values:
-                                              description: The values for In and NotIn.
-                                              x-kubernetes-list-type: atomic
-                                              type: array
-                                              items:
-                                                type: string
-                                  namespaces:
-                                    description: The pods' namespaces by name. By default, only the cluster's own namespace.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
+                                        values:
+                                          description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                          x-kubernetes-list-type: atomic
+                                          type: array
+                                          items:
+                                            type: string
+                                  matchLabels:
+                                    description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                    type: object
+                                    additionalProperties:
                                       type: string
-                                  topologyKey:
-                                    description: The node label that defines a location, such as kubernetes.io/hostname.
-                                    type: string
-                                  matchLabelKeys:
-                                    description: Labels that the pods must share with the new pod.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
-                                      type: string
-                                  mismatchLabelKeys:
-                                    description: Labels whose value must differ from that of the new pod.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
-                                      type: string
+                              namespaces:
+                                description: namespaces specifies a static list of namespace names that the term applies to. The term is applied to the union of the namespaces listed in this field and the ones selected by namespaceSelector. null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  type: string
+                              topologyKey:
+                                description: This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching the labelSelector in the specified namespaces, where co-located is defined as running on a node whose value of the label with key topologyKey matches that of any node on which any of the selected pods is running. Empty topologyKey is not allowed.
+                                type: string
                     podAntiAffinity:
-                      description: Pods that members stay away from.
+                      description: Pod anti affinity is a group of inter pod anti affinity scheduling rules.
                       type: object
                       properties:
+                        preferredDuringSchedulingIgnoredDuringExecution:
+                          description: The scheduler will prefer to schedule pods to nodes that satisfy the anti-affinity expressions specified by this field, but it may choose a node that violates one or more of the expressions. The node that is most preferred is the one with the greatest sum of weights, i.e. for each node that meets all of the scheduling requirements (resource request, requiredDuringScheduling anti-affinity expressions, etc.), compute a sum by iterating through the elements of this field and subtracting "weight" from the sum if the node has pods which matches the corresponding podAffinityTerm; the node(s) with the highest sum are the most preferred.
+                          x-kubernetes-list-type: atomic
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - podAffinityTerm
+                              - weight
+                            properties:
+                              podAffinityTerm:
+                                description: Defines a set of pods (namely those matching the labelSelector relative to the given namespace(s)) that this pod should be co-located (affinity) or not co-located (anti-affinity) with, where co-located is defined as running on a node whose value of the label with key <topologyKey> matches that of any node on which a pod of the set of pods is running
+                                type: object
+                                required:
+                                  - topologyKey
+                                properties:
+                                  labelSelector:
+                                    description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    properties:
+                                      matchExpressions:
+                                        description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                        x-kubernetes-list-type: atomic
+                                        type: array
+                                        items:
+                                          type: object
+                                          required:
+                                            - key
+                                            - operator
+                                          properties:
+                                            key:
+                                              description: key is the label key that the selector applies to.
+                                              type: string
+                                            operator:
+                                              description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
+                                              type: string
+                                            values:
+                                              description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                              x-kubernetes-list-type: atomic
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchLabels:
+                                        description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                  matchLabelKeys:
+                                    description: MatchLabelKeys is a set of pod label keys to select which pods will be taken into consideration. The keys are used to lookup values from the incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)` to select the group of existing pods which pods will be taken into consideration for the incoming pod's pod (anti) affinity.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: string
+                                  mismatchLabelKeys:
+                                    description: MismatchLabelKeys is a set of pod label keys to select which pods will be taken into consideration. The keys are used to lookup values from the incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)` to select the group of existing pods which pods will be taken into consideration for the incoming pod's pod (anti) affinity.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: string
+                                  namespaceSelector:
+                                    description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                    properties:
+                                      matchExpressions:
+                                        description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                        x-kubernetes-list-type: atomic
+                                        type: array
+                                        items:
+                                          type: object
+                                          required:
+                                            - key
+                                            - operator
+                                          properties:
+                                            key:
+                                              description: key is the label key that the selector applies to.
+                                              type: string
+                                            operator:
+                                              description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
+                                              type: string
+                                            values:
+                                              description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                              x-kubernetes-list-type: atomic
+                                              type: array
+                                              items:
+                                                type: string
+                                      matchLabels:
+                                        description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                        type: object
+                                        additionalProperties:
+                                          type: string
+                                  namespaces:
+                                    description: namespaces specifies a static list of namespace names that the term applies to. The term is applied to the union of the namespaces listed in this field and the ones selected by namespaceSelector. null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: string
+                                  topologyKey:
+                                    description: This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching the labelSelector in the specified namespaces, where co-located is defined as running on a node whose value of the label with key topologyKey matches that of any node on which any of the selected pods is running. Empty topologyKey is not allowed.
+                                    type: string
+                              weight:
+                                description: weight associated with matching the corresponding podAffinityTerm, in the range 1-100.
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 100
                         requiredDuringSchedulingIgnoredDuringExecution:
-                          description: Rules that must all be met.
+                          description: If the anti-affinity requirements specified by this field are not met at scheduling time, the pod will not be scheduled onto the node. If the anti-affinity requirements specified by this field cease to be met at some point during pod execution (e.g. due to a pod label update), the system may or may not try to eventually evict the pod from its node.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -580,17 +687,12 @@ spec:
                               - topologyKey
                             properties:
                               labelSelector:
-                                description: Selects the pods.
+                                description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
                                 type: object
                                 x-kubernetes-map-type: atomic
                                 properties:
-                                  matchLabels:
-                                    description: Labels that must have exactly these values.
-                                    type: object
-                                    additionalProperties:
-                                      type: string
                                   matchExpressions:
-                                    description: Additional conditions, which must all be met.
+                                    description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
                                     x-kubernetes-list-type: atomic
                                     type: array
                                     items:
@@ -600,177 +702,75 @@ spec:
                                         - operator
                                       properties:
                                         key:
-                                          description: The label.
+                                          description: key is the label key that the selector applies to.
                                           type: string
                                         operator:
-                                          description: In, NotIn, Exists or DoesNotExist.
+                                          description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
                                           type: string
                                         values:
-                                          description: The values for In and NotIn.
+                                          description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
                                           x-kubernetes-list-type: atomic
                                           type: array
                                           items:
                                             type: string
-                              namespaceSelector:
-                                description: Selects the pods' namespaces by label.
-                                type: object
-                                x-kubernetes-map-type: atomic
-                                properties:
                                   matchLabels:
-                                    description: Labels that must have exactly these values.
+                                    description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
                                     type: object
                                     additionalProperties:
                                       type: string
-                                  matchExpressions:
-                                    description: Additional conditions, which must all be met.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
-                                      type: object
-                                      required:
-                                        - key
-                                        - operator
-                                      properties:
-                                        key:
-                                          description: The label.
-                                          type: string
-                                        operator:
-                                          description: In, NotIn, Exists or DoesNotExist.
-                                          type: string
-                                        values:
-                                          description: The values for In and NotIn.
-                                          x-kubernetes-list-type: atomic
-                                          type: array
-                                          items:
-                                            type: string
-                              namespaces:
-                                description: The pods' namespaces by name. By default, only the cluster's own namespace.
-                                x-kubernetes-list-type: atomic
-                                type: array
-                                items:
-                                  type: string
-                              topologyKey:
-                                description: The node label that defines a location, such as kubernetes.io/hostname.
-                                type: string
                               matchLabelKeys:
-                                description: Labels that the pods must share with the new pod.
+                                description: MatchLabelKeys is a set of pod label keys to select which pods will be taken into consideration. The keys are used to lookup values from the incoming pod labels, those key-value labels are merged with `labelSelector` as `key in (value)` to select the group of existing pods which pods will be taken into consideration for the incoming pod's pod (anti) affinity.
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
                                   type: string
                               mismatchLabelKeys:
-                                description: Labels whose value must differ from that of the new pod.
+                                description: MismatchLabelKeys is a set of pod label keys to select which pods will be taken into consideration. The keys are used to lookup values from the incoming pod labels, those key-value labels are merged with `labelSelector` as `key notin (value)` to select the group of existing pods which pods will be taken into consideration for the incoming pod's pod (anti) affinity.
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
                                   type: string
-                        preferredDuringSchedulingIgnoredDuringExecution:
-                          description: Preferences by weight.
-                          x-kubernetes-list-type: atomic
-                          type: array
-                          items:
-                            type: object
-                            required:
-                              - weight
-                              - podAffinityTerm
-                            properties:
-                              weight:
-                                description: The weight of this rule.
-                                type: integer
-                                format: int32
-                                minimum: 1
-                                maximum: 100
-                              podAffinityTerm:
-                                description: The preferred location.
+                              namespaceSelector:
+                                description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
                                 type: object
-                                required:
-                                  - topologyKey
+                                x-kubernetes-map-type: atomic
                                 properties:
-                                  labelSelector:
-                                    description: Selects the pods.
-                                    type: object
-                                    x-kubernetes-map-type: atomic
-                                    properties:
-                                      matchLabels:
-                                        description: Labels that must have exactly these values.
-                                        type: object
-                                        additionalProperties:
+                                  matchExpressions:
+                                    description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                    x-kubernetes-list-type: atomic
+                                    type: array
+                                    items:
+                                      type: object
+                                      required:
+                                        - key
+                                        - operator
+                                      properties:
+                                        key:
+                                          description: key is the label key that the selector applies to.
                                           type: string
-                                      matchExpressions:
-                                        description: Additional conditions, which must all be met.
-                                        x-kubernetes-list-type: atomic
-                                        type: array
-                                        items:
-                                          type: object
-                                          required:
-                                            - key
-                                            - operator
-                                          properties:
-                                            key:
-                                              description: The label.
-                                              type: string
-                                            operator:
-                                              description: In, NotIn, Exists or DoesNotExist.
-                                              type: string
-                                            values:
-                                              description: The values for In and NotIn.
-                                              x-kubernetes-list-type: atomic
-                                              type: array
-                                              items:
-                                                type: string
-                                  namespaceSelector:
-                                    description: Selects the pods' namespaces by label.
-                                    type: object
-                                    x-kubernetes-map-type: atomic
-                                    properties:
-                                      matchLabels:
-                                        description: Labels that must have exactly these values.
-                                        type: object
-                                        additionalProperties:
+                                        operator:
+                                          description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
                                           type: string
-                                      matchExpressions:
-                                        description: Additional conditions, which must all be met.
-                                        x-kubernetes-list-type: atomic
-                                        type: array
-                                        items:
-                                          type: object
-                                          required:
-                                            - key
-                                            - operator
-                                          properties:
-                                            key:
-                                              description: The label.
-                                              type: string
-                                            operator:
-                                              description: In, NotIn, Exists or DoesNotExist.
-                                              type: string
-                                            values:
-                                              description: The values for In and NotIn.
-                                              x-kubernetes-list-type: atomic
-                                              type: array
-                                              items:
-                                                type: string
-                                  namespaces:
-                                    description: The pods' namespaces by name. By default, only the cluster's own namespace.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
+                                        values:
+                                          description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                          x-kubernetes-list-type: atomic
+                                          type: array
+                                          items:
+                                            type: string
+                                  matchLabels:
+                                    description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                    type: object
+                                    additionalProperties:
                                       type: string
-                                  topologyKey:
-                                    description: The node label that defines a location, such as kubernetes.io/hostname.
-                                    type: string
-                                  matchLabelKeys:
-                                    description: Labels that the pods must share with the new pod.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
-                                      type: string
-                                  mismatchLabelKeys:
-                                    description: Labels whose value must differ from that of the new pod.
-                                    x-kubernetes-list-type: atomic
-                                    type: array
-                                    items:
-                                      type: string
+                              namespaces:
+                                description: namespaces specifies a static list of namespace names that the term applies to. The term is applied to the union of the namespaces listed in this field and the ones selected by namespaceSelector. null or empty namespaces list and null namespaceSelector means "this pod's namespace".
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  type: string
+                              topologyKey:
+                                description: This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching the labelSelector in the specified namespaces, where co-located is defined as running on a node whose value of the label with key topologyKey matches that of any node on which any of the selected pods is running. Empty topologyKey is not allowed.
+                                type: string
                 tolerations:
                   description: Node taints that the members tolerate, as in a pod.
                   x-kubernetes-list-type: atomic
@@ -779,22 +779,22 @@ spec:
                   items:
                     type: object
                     properties:
+                      effect:
+                        description: Effect indicates the taint effect to match. Empty means match all taint effects.
+                        type: string
                       key:
-                        description: The key of the taint. Leave it empty with the operator Exists to match all taints.
+                        description: Key is the taint key that the toleration applies to. Empty means match all taint keys.
                         type: string
                       operator:
-                        description: Exists or Equal.
-                        type: string
-                      value:
-                        description: The value of the taint.
-                        type: string
-                      effect:
-                        description: NoSchedule, PreferNoSchedule or NoExecute. Leave it empty to match all effects.
+                        description: Operator represents a key's relationship to the value. Valid operators are Exists, Equal, Lt, and Gt.
                         type: string
                       tolerationSeconds:
-                        description: How long to tolerate a NoExecute taint. The default is forever.
+                        description: TolerationSeconds represents the period of time the toleration (which must be of effect NoExecute, otherwise this field is ignored) tolerates the taint. By default, it is not set, which means tolerate the taint forever (do not evict).
                         type: integer
                         format: int64
+                      value:
+                        description: Value is the taint value the toleration matches to. If the operator is Exists, the value should be empty, otherwise just a regular string.
+                        type: string
                 nodeSelector:
                   description: Labels that a node must have to run a member, besides kubernetes.io/os=linux.
                   type: object
@@ -813,46 +813,13 @@ spec:
                       - topologyKey
                       - whenUnsatisfiable
                     properties:
-                      maxSkew:
-                        description: The largest allowed difference in the number of members between two locations.
-                        type: integer
-                        format: int32
-                        minimum: 1
-                      topologyKey:
-                        description: The node label that defines a location, such as topology.kubernetes.io/zone.
-                        type: string
-                      whenUnsatisfiable:
-                        description: DoNotSchedule or ScheduleAnyway.
-                        type: string
-                      minDomains:
-                        description: The minimum number of locations.
-                        type: integer
-                        format: int32
-                        minimum: 1
-                      nodeAffinityPolicy:
-                        description: Honor or Ignore.
-                        type: string
-                      nodeTaintsPolicy:
-                        description: Honor or Ignore.
-                        type: string
-                      matchLabelKeys:
-                        description: Pod labels. Only pods with the same values are counted.
-                        x-kubernetes-list-type: atomic
-                        type: array
-                        items:
-                          type: string
                       labelSelector:
-                        description: Selects the pods to count. By default, the members of this cluster.
+                        description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
                         type: object
                         x-kubernetes-map-type: atomic
                         properties:
-                          matchLabels:
-                            description: Labels that must have exactly these values.
-                            type: object
-                            additionalProperties:
-                              type: string
                           matchExpressions:
-                            description: Additional conditions, which must all be met.
+                            description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
                             x-kubernetes-list-type: atomic
                             type: array
                             items:
@@ -862,17 +829,50 @@ spec:
                                 - operator
                               properties:
                                 key:
-                                  description: The label.
+                                  description: key is the label key that the selector applies to.
                                   type: string
                                 operator:
-                                  description: In, NotIn, Exists or DoesNotExist.
+                                  description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
                                   type: string
                                 values:
-                                  description: The values for In and NotIn.
+                                  description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
                                     type: string
+                          matchLabels:
+                            description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                            type: object
+                            additionalProperties:
+                              type: string
+                      matchLabelKeys:
+                        description: MatchLabelKeys is a set of pod label keys to select the pods over which spreading will be calculated. The keys are used to lookup values from the incoming pod labels, those key-value labels are ANDed with labelSelector to select the group of existing pods over which spreading will be calculated for the incoming pod.
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          type: string
+                      maxSkew:
+                        description: MaxSkew describes the degree to which pods may be unevenly distributed. When `whenUnsatisfiable=DoNotSchedule`, it is the maximum permitted difference between the number of matching pods in the target topology and the global minimum.
+                        type: integer
+                        format: int32
+                        minimum: 1
+                      minDomains:
+                        description: MinDomains indicates a minimum number of eligible domains. When the number of eligible domains with matching topology keys is less than minDomains, Pod Topology Spread treats "global minimum" as 0, and then the calculation of Skew is performed.
+                        type: integer
+                        format: int32
+                        minimum: 1
+                      nodeAffinityPolicy:
+                        description: 'NodeAffinityPolicy indicates how we will treat Pod''s nodeAffinity/nodeSelector when calculating pod topology spread skew. Options are: - Honor: only nodes matching nodeAffinity/nodeSelector are included in the calculations. - Ignore: nodeAffinity/nodeSelector are ignored.'
+                        type: string
+                      nodeTaintsPolicy:
+                        description: 'NodeTaintsPolicy indicates how we will treat node taints when calculating pod topology spread skew. Options are: - Honor: nodes without taints, along with tainted nodes for which the incoming pod has a toleration, are included. - Ignore: node taints are ignored.'
+                        type: string
+                      topologyKey:
+                        description: TopologyKey is the key of node labels. Nodes that have a label with this key and identical values are considered to be in the same topology.
+                        type: string
+                      whenUnsatisfiable:
+                        description: WhenUnsatisfiable indicates how to deal with a pod if it doesn't satisfy the spread constraint. - DoNotSchedule (default) tells the scheduler not to schedule it. - ScheduleAnyway tells the scheduler to schedule the pod in any location,   but giving higher precedence to topologies that would help reduce the   skew. A constraint is considered "Unsatisfiable" for an incoming pod if and only if every possible node assignment for that pod would violate "MaxSkew" on some topology.
+                        type: string
                 priorityClassName:
                   description: The priority class of the members.
                   type: string
@@ -931,80 +931,81 @@ spec:
                       - name
                     properties:
                       name:
-                        description: The name of the variable.
+                        description: Name of the environment variable. May consist of any printable ASCII characters except '='.
                         type: string
                         maxLength: 253
                       value:
-                        description: Its value. $(NAME) stands for the value of an earlier variable.
+                        description: Variable references $(VAR_NAME) are expanded using the previously defined environment variables in the container and any service environment variables. If a variable cannot be resolved, the reference in the input string will be unchanged.
                         type: string
                       valueFrom:
-                        description: Where the value comes from, instead of value.
+                        description: EnvVarSource represents a source for the value of an EnvVar.
                         type: object
                         properties:
                           configMapKeyRef:
-                            description: An entry of a ConfigMap in this namespace.
+                            description: Selects a key from a ConfigMap.
                             type: object
                             x-kubernetes-map-type: atomic
                             required:
                               - key
                             properties:
-                              name:
-                                description: The name of the ConfigMap.
-                                type: string
                               key:
-                                description: The name of the entry.
+                                description: The key to select.
+                                type: string
+                              name:
+                                description: Name of the referent. This field is effectively required, but due to backwards compatibility is allowed to be empty.
                                 type: string
                               optional:
-                                description: Whether the member may start without it.
-                                type: boolean
-                          secretKeyRef:
-                            description: An entry of a Secret in this namespace.
-                            type: object
-                            x-kubernetes-map-type: atomic
-                            required:
-                              - key
-                            properties:
-                              name:
-                                description: The name of the Secret.
-                                type: string
-                              key:
-                                description: The name of the entry.
-                                type: string
-                              optional:
-                                description: Whether the member may start without it.
+                                description: Specify whether the ConfigMap or its key must be defined
                                 type: boolean
                           fieldRef:
-                            description: A field of the pod.
+                            description: ObjectFieldSelector selects an APIVersioned field of an object.
                             type: object
                             x-kubernetes-map-type: atomic
                             required:
                               - fieldPath
                             properties:
                               apiVersion:
-                                description: The API version of the path. The default is v1.
+                                description: Version of the schema the FieldPath is written in terms of, defaults to "v1".
                                 type: string
                               fieldPath:
-                                description: The path of the field, such as status.hostIP.
+                                description: Path of the field to select in the specified API version.
                                 type: string
                           resourceFieldRef:
-                            description: A limit or request of the container.
+                            description: ResourceFieldSelector represents container resources (cpu, memory) and their output format
                             type: object
                             x-kubernetes-map-type: atomic
                             required:
                               - resource
                             properties:
                               containerName:
-                                description: The name of the container.
-                                type: string
-                              resource:
-                                description: The resource, such as limits.memory.
+                                description: 'Container name: required for volumes, optional for env vars'
                                 type: string
                               divisor:
-                                description: The unit of the value, such as 1Mi.
+                                description: Specifies the output format of the exposed resources, defaults to "1"
                                 x-kubernetes-int-or-string: true
                                 anyOf:
                                   - type: integer
                                   - type: string
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              resource:
+                                description: 'Required: resource to select'
+                                type: string
+                          secretKeyRef:
+                            description: SecretKeySelector selects a key of a Secret.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required:
+                              - key
+                            properties:
+                              key:
+                                description: The key of the secret to select from. Must be a valid secret key.
+                                type: string
+                              name:
+                                description: Name of the referent. This field is effectively required, but due to backwards compatibility is allowed to be empty.
+                                type: string
+                              optional:
+                                description: Specify whether the Secret or its key must be defined
+                                type: boolean
                 extraEnvFrom:
                   description: ConfigMaps and Secrets whose entries become environment variables of the members, as in a container.
                   x-kubernetes-list-type: atomic
@@ -1013,30 +1014,30 @@ spec:
                   items:
                     type: object
                     properties:
-                      prefix:
-                        description: A prefix for each name.
-                        type: string
                       configMapRef:
-                        description: A ConfigMap in this namespace.
+                        description: ConfigMapEnvSource selects a ConfigMap to populate the environment variables with. The contents of the target ConfigMap's Data field will represent the key-value pairs as environment variables.
                         type: object
                         x-kubernetes-map-type: atomic
                         properties:
                           name:
-                            description: The name of the ConfigMap.
+                            description: Name of the referent. This field is effectively required, but due to backwards compatibility is allowed to be empty.
                             type: string
                           optional:
-                            description: Whether the member may start without it.
+                            description: Specify whether the ConfigMap must be defined
                             type: boolean
+                      prefix:
+                        description: Optional text to prepend to the name of each environment variable. May consist of any printable ASCII characters except '='.
+                        type: string
                       secretRef:
-                        description: A Secret in this namespace.
+                        description: SecretEnvSource selects a Secret to populate the environment variables with. The contents of the target Secret's Data field will represent the key-value pairs as environment variables.
                         type: object
                         x-kubernetes-map-type: atomic
                         properties:
                           name:
-                            description: The name of the Secret.
+                            description: Name of the referent. This field is effectively required, but due to backwards compatibility is allowed to be empty.
                             type: string
                           optional:
-                            description: Whether the member may start without it.
+                            description: Specify whether the Secret must be defined
                             type: boolean
                 extraVolumes:
                   description: Additional volumes for the members' pods, as in a pod. The condition Degraded reports it if Kubernetes refuses one. Types that reach outside the namespace, such as hostPath, need the chart's controller.allow.
@@ -1055,7 +1056,7 @@ spec:
                       - name
                     properties:
                       name:
-                        description: The name that extraVolumeMounts refer to.
+                        description: name of the volume. Must be a DNS_LABEL and unique within the pod.
                         type: string
                         maxLength: 63
                 extraVolumeMounts:
@@ -1071,111 +1072,111 @@ spec:
                   items:
                     type: object
                     required:
-                      - name
                       - mountPath
+                      - name
                     properties:
-                      name:
-                        description: The name of the volume.
-                        type: string
                       mountPath:
-                        description: The path in the container.
+                        description: Path within the container at which the volume should be mounted. Must not contain ':'.
                         type: string
                         maxLength: 1024
-                      subPath:
-                        description: The path inside the volume. The default is its root.
+                      mountPropagation:
+                        description: mountPropagation determines how mounts are propagated from the host to container and the other way around. When not set, MountPropagationNone is used.
                         type: string
-                      subPathExpr:
-                        description: The same, with $(NAME) for the value of an environment variable.
+                      name:
+                        description: This must match the Name of a Volume.
                         type: string
                       readOnly:
-                        description: Whether the member may only read it.
+                        description: Mounted read-only if true, read-write otherwise (false or unspecified). Defaults to false.
                         type: boolean
                       recursiveReadOnly:
-                        description: Disabled, IfPossible or Enabled.
+                        description: RecursiveReadOnly specifies whether read-only mounts should be handled recursively. If ReadOnly is false, this field has no meaning and must be unspecified.
                         type: string
-                      mountPropagation:
-                        description: None, HostToContainer or Bidirectional.
+                      subPath:
+                        description: Path within the volume from which the container's volume should be mounted. Defaults to "" (volume's root).
+                        type: string
+                      subPathExpr:
+                        description: Expanded path within the volume from which the container's volume should be mounted. Behaves similarly to SubPath but environment variable references $(VAR_NAME) are expanded using the container's environment.
                         type: string
                 podSecurityContext:
                   description: Fields that replace those of the default security context of the members' pods. Privileges need the chart's controller.allow.
                   type: object
                   properties:
-                    runAsUser:
-                      description: The user id.
-                      type: integer
-                      format: int64
-                      minimum: 0
-                    runAsGroup:
-                      description: The group id.
-                      type: integer
-                      format: int64
-                      minimum: 0
-                    runAsNonRoot:
-                      description: Whether to refuse to run as root.
-                      type: boolean
-                    seccompProfile:
-                      description: The seccomp profile.
-                      type: object
-                      required:
-                        - type
-                      properties:
-                        type:
-                          description: RuntimeDefault, Localhost or Unconfined.
-                          type: string
-                        localhostProfile:
-                          description: The profile on the node for the type Localhost.
-                          type: string
                     appArmorProfile:
-                      description: The AppArmor profile.
+                      description: AppArmorProfile defines a pod or container's AppArmor settings.
                       type: object
                       required:
                         - type
                       properties:
-                        type:
-                          description: RuntimeDefault, Localhost or Unconfined.
-                          type: string
                         localhostProfile:
-                          description: The profile on the node for the type Localhost.
-                          type: string
-                    seLinuxOptions:
-                      description: The SELinux context.
-                      type: object
-                      properties:
-                        user:
-                          description: The SELinux user.
-                          type: string
-                        role:
-                          description: The SELinux role.
+                          description: localhostProfile indicates a profile loaded on the node that should be used. The profile must be preconfigured on the node to work.
                           type: string
                         type:
-                          description: The SELinux type.
-                          type: string
-                        level:
-                          description: The SELinux level.
+                          description: 'type indicates which kind of AppArmor profile will be applied. Valid options are:   Localhost - a profile pre-loaded on the node.'
                           type: string
                     fsGroup:
-                      description: The group that owns the files on the volumes.
+                      description: 'A special supplemental group that applies to all containers in a pod. Some volume types allow the Kubelet to change the ownership of that volume to be owned by the pod:  1.'
                       type: integer
                       format: int64
                       minimum: 0
                     fsGroupChangePolicy:
-                      description: OnRootMismatch or Always.
+                      description: fsGroupChangePolicy defines behavior of changing ownership and permission of the volume before being exposed inside Pod. This field will only apply to volume types which support fsGroup based ownership(and permissions).
                       type: string
+                    runAsGroup:
+                      description: The GID to run the entrypoint of the container process. Uses runtime default if unset.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    runAsNonRoot:
+                      description: Indicates that the container must run as a non-root user. If true, the Kubelet will validate the image at runtime to ensure that it does not run as UID 0 (root) and fail to start the container if it does.
+                      type: boolean
+                    runAsUser:
+                      description: The UID to run the entrypoint of the container process. Defaults to user specified in image metadata if unspecified.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    seLinuxChangePolicy:
+                      description: seLinuxChangePolicy defines how the container's SELinux label is applied to all volumes used by the Pod. It has no effect on nodes that do not support SELinux or to volumes does not support SELinux.
+                      type: string
+                    seLinuxOptions:
+                      description: SELinuxOptions are the labels to be applied to the container
+                      type: object
+                      properties:
+                        level:
+                          description: Level is SELinux level label that applies to the container.
+                          type: string
+                        role:
+                          description: Role is a SELinux role label that applies to the container.
+                          type: string
+                        type:
+                          description: Type is a SELinux type label that applies to the container.
+                          type: string
+                        user:
+                          description: User is a SELinux user label that applies to the container.
+                          type: string
+                    seccompProfile:
+                      description: SeccompProfile defines a pod/container's seccomp profile settings. Only one profile source may be set.
+                      type: object
+                      required:
+                        - type
+                      properties:
+                        localhostProfile:
+                          description: localhostProfile indicates a profile defined in a file on the node should be used. The profile must be preconfigured on the node to work.
+                          type: string
+                        type:
+                          description: 'type indicates which kind of seccomp profile will be applied. Valid options are:  Localhost - a profile defined in a file on the node should be used.'
+                          type: string
                     supplementalGroups:
-                      description: Additional group ids.
+                      description: A list of groups applied to the first process run in each container, in addition to the container's primary GID and fsGroup (if specified). If the SupplementalGroupsPolicy feature is enabled, the supplementalGroupsPolicy field determines whether these are in addition to or instead of any group memberships defined in the container image.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
                         type: integer
                         format: int64
                     supplementalGroupsPolicy:
-                      description: Merge or Strict.
-                      type: string
-                    seLinuxChangePolicy:
-                      description: MountOption or Recursive.
+                      description: Defines how supplemental groups of the first container processes are calculated. Valid values are "Merge" and "Strict".
                       type: string
                     sysctls:
-                      description: Kernel parameters.
+                      description: Sysctls hold a list of namespaced sysctls used for the pod. Pods with unsupported sysctls (by the container runtime) might fail to launch.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1185,96 +1186,96 @@ spec:
                           - value
                         properties:
                           name:
-                            description: The name of the parameter.
+                            description: Name of a property to set
                             type: string
                           value:
-                            description: Its value.
+                            description: Value of a property to set
                             type: string
                 securityContext:
                   description: Fields that replace those of the default security context of the members' container. Privileges need the chart's controller.allow.
                   type: object
                   properties:
-                    runAsUser:
-                      description: The user id.
-                      type: integer
-                      format: int64
-                      minimum: 0
-                    runAsGroup:
-                      description: The group id.
-                      type: integer
-                      format: int64
-                      minimum: 0
-                    runAsNonRoot:
-                      description: Whether to refuse to run as root.
-                      type: boolean
-                    seccompProfile:
-                      description: The seccomp profile.
-                      type: object
-                      required:
-                        - type
-                      properties:
-                        type:
-                          description: RuntimeDefault, Localhost or Unconfined.
-                          type: string
-                        localhostProfile:
-                          description: The profile on the node for the type Localhost.
-                          type: string
-                    appArmorProfile:
-                      description: The AppArmor profile.
-                      type: object
-                      required:
-                        - type
-                      properties:
-                        type:
-                          description: RuntimeDefault, Localhost or Unconfined.
-                          type: string
-                        localhostProfile:
-                          description: The profile on the node for the type Localhost.
-                          type: string
-                    seLinuxOptions:
-                      description: The SELinux context.
-                      type: object
-                      properties:
-                        user:
-                          description: The SELinux user.
-                          type: string
-                        role:
-                          description: The SELinux role.
-                          type: string
-                        type:
-                          description: The SELinux type.
-                          type: string
-                        level:
-                          description: The SELinux level.
-                          type: string
                     allowPrivilegeEscalation:
-                      description: Whether processes may gain more privileges than their parent.
+                      description: AllowPrivilegeEscalation controls whether a process can gain more privileges than its parent process. This bool directly controls if the no_new_privs flag will be set on the container process.
                       type: boolean
-                    privileged:
-                      description: Whether the container runs in privileged mode.
-                      type: boolean
-                    readOnlyRootFilesystem:
-                      description: Whether the image's files cannot be changed.
-                      type: boolean
-                    procMount:
-                      description: Default or Unmasked.
-                      type: string
+                    appArmorProfile:
+                      description: AppArmorProfile defines a pod or container's AppArmor settings.
+                      type: object
+                      required:
+                        - type
+                      properties:
+                        localhostProfile:
+                          description: localhostProfile indicates a profile loaded on the node that should be used. The profile must be preconfigured on the node to work.
+                          type: string
+                        type:
+                          description: 'type indicates which kind of AppArmor profile will be applied. Valid options are:   Localhost - a profile pre-loaded on the node.'
+                          type: string
                     capabilities:
-                      description: Linux capabilities.
+                      description: Adds and removes POSIX capabilities from running containers.
                       type: object
                       properties:
                         add:
-                          description: Capabilities to add.
+                          description: Added capabilities
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
                             type: string
                         drop:
-                          description: Capabilities to drop.
+                          description: Removed capabilities
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
                             type: string
+                    privileged:
+                      description: Run container in privileged mode. Processes in privileged containers are essentially equivalent to root on the host.
+                      type: boolean
+                    procMount:
+                      description: procMount denotes the type of proc mount to use for the containers. The default value is Default which uses the container runtime defaults for readonly paths and masked paths.
+                      type: string
+                    readOnlyRootFilesystem:
+                      description: Whether this container has a read-only root filesystem. Default is false.
+                      type: boolean
+                    runAsGroup:
+                      description: The GID to run the entrypoint of the container process. Uses runtime default if unset.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    runAsNonRoot:
+                      description: Indicates that the container must run as a non-root user. If true, the Kubelet will validate the image at runtime to ensure that it does not run as UID 0 (root) and fail to start the container if it does.
+                      type: boolean
+                    runAsUser:
+                      description: The UID to run the entrypoint of the container process. Defaults to user specified in image metadata if unspecified.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    seLinuxOptions:
+                      description: SELinuxOptions are the labels to be applied to the container
+                      type: object
+                      properties:
+                        level:
+                          description: Level is SELinux level label that applies to the container.
+                          type: string
+                        role:
+                          description: Role is a SELinux role label that applies to the container.
+                          type: string
+                        type:
+                          description: Type is a SELinux type label that applies to the container.
+                          type: string
+                        user:
+                          description: User is a SELinux user label that applies to the container.
+                          type: string
+                    seccompProfile:
+                      description: SeccompProfile defines a pod/container's seccomp profile settings. Only one profile source may be set.
+                      type: object
+                      required:
+                        - type
+                      properties:
+                        localhostProfile:
+                          description: localhostProfile indicates a profile defined in a file on the node should be used. The profile must be preconfigured on the node to work.
+                          type: string
+                        type:
+                          description: 'type indicates which kind of seccomp profile will be applied. Valid options are:  Localhost - a profile defined in a file on the node should be used.'
+                          type: string
                 clusterDomain:
                   description: The DNS domain of the Kubernetes cluster. By default, the controller detects it.
                   type: string
@@ -1385,84 +1386,84 @@ spec:
                       items:
                         type: object
                         properties:
-                          podSelector:
-                            description: Selects pods, in the cluster's namespace unless namespaceSelector is set.
-                            type: object
-                            x-kubernetes-map-type: atomic
-                            properties:
-                              matchLabels:
-                                description: Labels that must have exactly these values.
-                                type: object
-                                additionalProperties:
-                                  type: string
-                              matchExpressions:
-                                description: Additional conditions, which must all be met.
-                                x-kubernetes-list-type: atomic
-                                type: array
-                                items:
-                                  type: object
-                                  required:
-                                    - key
-                                    - operator
-                                  properties:
-                                    key:
-                                      description: The label.
-                                      type: string
-                                    operator:
-                                      description: In, NotIn, Exists or DoesNotExist.
-                                      type: string
-                                    values:
-                                      description: The values for In and NotIn.
-                                      x-kubernetes-list-type: atomic
-                                      type: array
-                                      items:
-                                        type: string
-                          namespaceSelector:
-                            description: Selects namespaces.
-                            type: object
-                            x-kubernetes-map-type: atomic
-                            properties:
-                              matchLabels:
-                                description: Labels that must have exactly these values.
-                                type: object
-                                additionalProperties:
-                                  type: string
-                              matchExpressions:
-                                description: Additional conditions, which must all be met.
-                                x-kubernetes-list-type: atomic
-                                type: array
-                                items:
-                                  type: object
-                                  required:
-                                    - key
-                                    - operator
-                                  properties:
-                                    key:
-                                      description: The label.
-                                      type: string
-                                    operator:
-                                      description: In, NotIn, Exists or DoesNotExist.
-                                      type: string
-                                    values:
-                                      description: The values for In and NotIn.
-                                      x-kubernetes-list-type: atomic
-                                      type: array
-                                      items:
-                                        type: string
                           ipBlock:
-                            description: A range of IP addresses outside the Kubernetes cluster.
+                            description: IPBlock describes a particular CIDR (Ex. "192.168.1.0/24","2001:db8::/64") that is allowed to the pods matched by a NetworkPolicySpec's podSelector. The except entry describes CIDRs that should not be included within this rule.
                             type: object
                             required:
                               - cidr
                             properties:
                               cidr:
-                                description: The range, such as 192.0.2.0/24.
+                                description: cidr is a string representing the IPBlock Valid examples are "192.168.1.0/24" or "2001:db8::/64"
                                 type: string
                               except:
-                                description: Parts of the range to exclude.
+                                description: except is a slice of CIDRs that should not be included within an IPBlock Valid examples are "192.168.1.0/24" or "2001:db8::/64" Except values will be rejected if they are outside the cidr range
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
+                                  type: string
+                          namespaceSelector:
+                            description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            properties:
+                              matchExpressions:
+                                description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  properties:
+                                    key:
+                                      description: key is the label key that the selector applies to.
+                                      type: string
+                                    operator:
+                                      description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
+                                      type: string
+                                    values:
+                                      description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                      x-kubernetes-list-type: atomic
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                type: object
+                                additionalProperties:
+                                  type: string
+                          podSelector:
+                            description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            properties:
+                              matchExpressions:
+                                description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  properties:
+                                    key:
+                                      description: key is the label key that the selector applies to.
+                                      type: string
+                                    operator:
+                                      description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
+                                      type: string
+                                    values:
+                                      description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                      x-kubernetes-list-type: atomic
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                type: object
+                                additionalProperties:
                                   type: string
                     monitoring:
                       description: Pods that may read metrics, as NetworkPolicy peers. By default, pods with the label app.kubernetes.io/name=prometheus in this namespace, in the controller's, and in the chart's metrics.namespaces. Metrics use the same port as clients, so these pods can connect as clients, too. An empty list allows none.
@@ -1472,84 +1473,84 @@ spec:
                       items:
                         type: object
                         properties:
-                          podSelector:
-                            description: Selects pods, in the cluster's namespace unless namespaceSelector is set.
-                            type: object
-                            x-kubernetes-map-type: atomic
-                            properties:
-                              matchLabels:
-                                description: Labels that must have exactly these values.
-                                type: object
-                                additionalProperties:
-                                  type: string
-                              matchExpressions:
-                                description: Additional conditions, which must all be met.
-                                x-kubernetes-list-type: atomic
-                                type: array
-                                items:
-                                  type: object
-                                  required:
-                                    - key
-                                    - operator
-                                  properties:
-                                    key:
-                                      description: The label.
-                                      type: string
-                                    operator:
-                                      description: In, NotIn, Exists or DoesNotExist.
-                                      type: string
-                                    values:
-                                      description: The values for In and NotIn.
-                                      x-kubernetes-list-type: atomic
-                                      type: array
-                                      items:
-                                        type: string
-                          namespaceSelector:
-                            description: Selects namespaces.
-                            type: object
-                            x-kubernetes-map-type: atomic
-                            properties:
-                              matchLabels:
-                                description: Labels that must have exactly these values.
-                                type: object
-                                additionalProperties:
-                                  type: string
-                              matchExpressions:
-                                description: Additional conditions, which must all be met.
-                                x-kubernetes-list-type: atomic
-                                type: array
-                                items:
-                                  type: object
-                                  required:
-                                    - key
-                                    - operator
-                                  properties:
-                                    key:
-                                      description: The label.
-                                      type: string
-                                    operator:
-                                      description: In, NotIn, Exists or DoesNotExist.
-                                      type: string
-                                    values:
-                                      description: The values for In and NotIn.
-                                      x-kubernetes-list-type: atomic
-                                      type: array
-                                      items:
-                                        type: string
                           ipBlock:
-                            description: A range of IP addresses outside the Kubernetes cluster.
+                            description: IPBlock describes a particular CIDR (Ex. "192.168.1.0/24","2001:db8::/64") that is allowed to the pods matched by a NetworkPolicySpec's podSelector. The except entry describes CIDRs that should not be included within this rule.
                             type: object
                             required:
                               - cidr
                             properties:
                               cidr:
-                                description: The range, such as 192.0.2.0/24.
+                                description: cidr is a string representing the IPBlock Valid examples are "192.168.1.0/24" or "2001:db8::/64"
                                 type: string
                               except:
-                                description: Parts of the range to exclude.
+                                description: except is a slice of CIDRs that should not be included within an IPBlock Valid examples are "192.168.1.0/24" or "2001:db8::/64" Except values will be rejected if they are outside the cidr range
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
+                                  type: string
+                          namespaceSelector:
+                            description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            properties:
+                              matchExpressions:
+                                description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  properties:
+                                    key:
+                                      description: key is the label key that the selector applies to.
+                                      type: string
+                                    operator:
+                                      description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
+                                      type: string
+                                    values:
+                                      description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                      x-kubernetes-list-type: atomic
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                type: object
+                                additionalProperties:
+                                  type: string
+                          podSelector:
+                            description: A label selector is a label query over a set of resources. The result of matchLabels and matchExpressions are ANDed.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            properties:
+                              matchExpressions:
+                                description: matchExpressions is a list of label selector requirements. The requirements are ANDed.
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  properties:
+                                    key:
+                                      description: key is the label key that the selector applies to.
+                                      type: string
+                                    operator:
+                                      description: operator represents a key's relationship to a set of values. Valid operators are In, NotIn, Exists and DoesNotExist.
+                                      type: string
+                                    values:
+                                      description: values is an array of string values. If the operator is In or NotIn, the values array must be non-empty.
+                                      x-kubernetes-list-type: atomic
+                                      type: array
+                                      items:
+                                        type: string
+                              matchLabels:
+                                description: matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels map is equivalent to an element of matchExpressions, whose key field is "key", the operator is "In", and the values array contains only "value".
+                                type: object
+                                additionalProperties:
                                   type: string
                 etcd:
                   description: Serves etcd's v3 API on port 2379, either to clients with a certificate or to clients with a password. The members restart one at a time when anything but the names of the clients changes.

@@ -77,7 +77,7 @@ export function object<F extends Fields>(
   return { description, type: "object", ...options, properties: fields };
 }
 
-/** A type of Kubernetes that the controller passes on. `tools/k8s/crd/kubernetes-types.ts` lists its fields. */
+/** A type of Kubernetes that the controller passes on. `tools/k8s/crd/kubernetes-types.ts` finds its fields. */
 export function kubernetes<T>(name: string, description = ""): Schema<T> {
   return { description, type: "object", kubernetes: name };
 }

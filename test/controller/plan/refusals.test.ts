@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { KUBERNETES_TYPES } from "../../../tools/k8s/crd/kubernetes-types.ts";
+import { kubernetesType } from "../../../tools/k8s/crd/kubernetes-types.ts";
 import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { privilegesOf } from "../../../src/controller/resource/privileges.ts";
 import {
@@ -38,7 +38,8 @@ const VALUES: Readonly<Record<string, readonly unknown[]>> = {
   capabilities: [{ drop: ["ALL"], add: ["NET_BIND_SERVICE"] }, {}, { drop: ["ALL"], add: ["SYS_ADMIN"] }],
 };
 const FIELDS = Object.entries({ podSecurityContext: "PodSecurityContext", securityContext: "SecurityContext" }).flatMap(
-  ([context, type]) => Object.keys(KUBERNETES_TYPES[type]?.properties ?? {}).map((field) => [context, field] as const),
+  ([context, type]) =>
+    Object.keys(kubernetesType(`V1${type}`).properties ?? {}).map((field) => [context, field] as const),
 );
 const UNCONFINED = { "container.apparmor.security.beta.kubernetes.io/backup": "unconfined" };
 const HARMFUL: Case[] = [

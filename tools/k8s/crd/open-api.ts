@@ -1,5 +1,5 @@
 import type { Fields, Schema } from "../../../src/controller/resource/schema.ts";
-import { KUBERNETES_TYPES } from "./kubernetes-types.ts";
+import { kubernetesType } from "./kubernetes-types.ts";
 
 /** Long texts span several lines in the source. */
 export const oneLine = (text: string): string => text.replaceAll(/\s*\n\s*/g, " ");
@@ -8,11 +8,7 @@ export const mustBeSet = (field: Schema): boolean => field.required === true && 
 
 /** The schema as a CRD spells it. Throws if it names an unknown type of Kubernetes. */
 export function openApi({ kubernetes, ...schema }: Schema): object {
-  if (kubernetes !== undefined) {
-    const type = KUBERNETES_TYPES[kubernetes];
-    if (type === undefined) throw new Error(`tools/k8s/crd/kubernetes-types.ts has no type ${kubernetes}`);
-    return openApi({ ...type, ...schema });
-  }
+  if (kubernetes !== undefined) return openApi({ ...kubernetesType(`V1${kubernetes}`), ...schema });
   const { description, properties, additionalProperties, items, key, rules, required: _, ...keywords } = schema;
   const validations = rules?.map((one) => ({ ...one, rule: oneLine(one.rule), message: oneLine(one.message) }));
   return {
