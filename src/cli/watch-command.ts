@@ -7,11 +7,19 @@ import { keyBytes } from "../client/values/key-text.ts";
 import type { Change } from "../client/watches/change.ts";
 import type { WatchedRevision } from "../client/watches/watch.ts";
 import { printable, printableJson } from "../base/text/printable.ts";
+import type { Client } from "../client/scoped-client.ts";
+import { pause } from "../base/time/clock.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { systemClock } from "../base/system/system-clock.ts";
 import { reportOnce } from "./connect.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { reportOutages } from "./outages.ts";
 import { parseCount } from "./values.ts";
+
+/**
+ * How long the cluster may take to respond before it counts as unavailable, and how long to wait between two probes.
+ */
+const OUTAGE_CHECK_MS = 3_000;
 
 interface WatchFlags extends EndpointFlags {
   readonly from?: number;
@@ -101,4 +109,28 @@ function readable(key: string): string {
 function quoted(value: Uint8Array): string {
   const document = keyDocument(value);
   return "key" in document ? printableJson(document.key) : `(${value.length} bytes)`;
+}
+
+/**
+ * Reports on standard error when the cluster becomes unavailable and when it is back, until `signal` is aborted.
+ * Otherwise, in a command that waits for changes, an outage would look like a period without changes.
+ */
+async function reportOutages(client: Pick<Client<unknown>, "get">, signal: AbortSignal): Promise<void> {
+  let isAway = false;
+  while (!signal.aborted) {
+    // It does not matter whether the key exists: a linearizable read needs a leader with a majority.
+    const failure = await client.get("synod", { timeoutMs: OUTAGE_CHECK_MS }).then(
+      () => null,
+      (error: unknown) => error,
+    );
+    if (signal.aborted) return;
+    if (failure !== null && !isAway) process.stderr.write(`synod: still trying. ${textOf(failure)}\n`);
+    if (failure === null && isAway) process.stderr.write("synod: the cluster answers again.\n");
+    isAway = failure !== null;
+    await pause(systemClock, OUTAGE_CHECK_MS, signal);
+  }
+}
+
+function textOf(error: unknown): string {
+  return error instanceof SynodError ? `${error.code}: ${error.message}` : String(error);
 }

@@ -4,7 +4,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { type HealthServer, serveHealth } from "./health-server.ts";
 import { KubeClient, type SentRequest } from "./kube/client.ts";
 import type { Clock } from "../base/time/clock.ts";
-import { EventRecorder } from "./kube/event-recorder.ts";
+import { EventRecorder, type EventText } from "./kube/event-recorder.ts";
 import { LeaseElection } from "./kube/lease-election.ts";
 import { isOutcome } from "./kube/kube-error.ts";
 import { WorkQueue } from "./kube/work-queue.ts";
@@ -14,7 +14,6 @@ import { podUrl } from "./member-api/member-calls.ts";
 import { ControllerMetrics, type ErrorSource } from "./metrics.ts";
 import type { Plan } from "./plan/actions.ts";
 import type { Observed } from "./plan/observed.ts";
-import { electionEvent } from "./reconcile/election-event.ts";
 import { fetchKeyRing } from "./reconcile/key-secret.ts";
 import { LeaderConfigMap } from "./reconcile/leader-config-map.ts";
 import { LeaderPublisher, type WatchedPod } from "./reconcile/leader-publisher.ts";
@@ -24,7 +23,17 @@ import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
 import { Informers } from "./informers.ts";
 import { systemClock } from "../base/system/system-clock.ts";
+import type { ElectionReason } from "../paxos/interface.ts";
 import type { Installation } from "./resource/installation.ts";
+
+const CAUSES: Readonly<Record<string, string>> = {
+  start: "it found no leader after its start",
+  handover: "the previous leader handed over",
+  leaderDisconnected: "the connection to the previous leader closed",
+  leaderSilent: "the previous leader stopped responding",
+  leaderStuck: "the previous leader could not commit writes",
+  steppedDown: "it had stepped down, and no other member took over",
+} satisfies Record<ElectionReason, string>;
 
 export interface ControllerOptions {
   readonly config: KubeConfig;
@@ -267,5 +276,17 @@ function describe(error: unknown): object {
   return {
     code: "SYNOD_ERR_INTERNAL",
     reason: error instanceof Error ? (error.stack ?? error.message) : String(error),
+  };
+}
+
+function electionEvent({ leader, round, reason, atMs }: WonElection): EventText {
+  // A member of a later release may know more reasons.
+  const cause = Object.hasOwn(CAUSES, reason) ? CAUSES[reason] : `of ${reason}`;
+  return {
+    type: "Normal",
+    reason: "LeaderElected",
+    action: "Elect",
+    message: `${leader} was elected leader with the ballot ${round}.${leader}, because ${cause}.`,
+    once: { id: `-ballot-${round}`, atMs },
   };
 }

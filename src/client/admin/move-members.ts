@@ -6,7 +6,6 @@ import type { RetryOptions } from "../../api/calls/retry.ts";
 import type { Members } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
-import { addressOf } from "./address-of.ts";
 import { askIdentity } from "../../api/calls/attempt.ts";
 import { introduce, requireReach } from "./reach.ts";
 
@@ -83,4 +82,10 @@ function newName(url: string, urls: readonly string[]): SynodError {
 
 function noAnswer(url: string): never {
   throw new SynodError("SYNOD_ERR_UNREACHABLE", `No response from ${url}. Start that member, or leave it out.`);
+}
+
+/** The host:port of a member's URL, in the form used in the configuration. */
+function addressOf(url: string): string {
+  const { hostname, port, protocol } = new URL(url);
+  return `${hostname}:${port === "" ? (protocol === "https:" ? "443" : "80") : port}`;
 }

@@ -1,11 +1,18 @@
-import type { V1CronJob } from "@kubernetes/client-node";
+import type { V1CronJob, V1EnvVar, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
 import { clientHost, MEMBER_PORT, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { DEFAULTS } from "../resource/spec.ts";
+import { audienceOf } from "../resource/access.ts";
 import { locationIn } from "./backup-place.ts";
 import { backupPod } from "./backup-pod.ts";
-import { CREDENTIALS_ENV, CREDENTIALS_MOUNT, credentialsVolume } from "./credentials-volume.ts";
 import { ownedMetadata } from "./owner.ts";
+
+export const CREDENTIALS_MOUNT: Readonly<V1VolumeMount> = {
+  name: "synod",
+  mountPath: "/var/run/synod",
+  readOnly: true,
+};
+export const CREDENTIALS_ENV: Readonly<V1EnvVar> = { name: "SYNOD_CREDENTIALS", value: CREDENTIALS_MOUNT.mountPath };
 
 /** A member takes at most ten minutes to produce a backup, and the job may make two attempts. */
 const DEADLINE_SECONDS = 1_800;
@@ -47,6 +54,22 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
           }),
         },
       },
+    },
+  };
+}
+
+/**
+ * A client's credentials volume: the cluster's CA, and a token for this cluster only. The kubelet keeps both up to
+ * date.
+ */
+export function credentialsVolume(cluster: string, namespace: string): V1Volume {
+  return {
+    name: CREDENTIALS_MOUNT.name,
+    projected: {
+      sources: [
+        { configMap: { name: namesOf(cluster).connectConfigMap } },
+        { serviceAccountToken: { audience: audienceOf(cluster, namespace), path: "token" } },
+      ],
     },
   };
 }

@@ -21,8 +21,9 @@ import { type Observation, observe } from "./observe-cluster.ts";
 import type { UrlOf } from "./observe-members.ts";
 import { NodeReader } from "./observe-nodes.ts";
 import { type Reader, ReadMemory } from "./read-memory.ts";
-import { NoticeMemory } from "./notice-memory.ts";
 import type { Installation } from "../resource/installation.ts";
+
+const MAX_NOTICED_CLUSTERS = 1_000;
 
 /** Identifies a cluster: "namespace/name". */
 export type ClusterKey = string;
@@ -359,4 +360,30 @@ export function keyOf({ namespace, name }: { readonly namespace: string; readonl
 export function splitKey(key: ClusterKey): { readonly namespace: string; readonly name: string } {
   const [namespace = "", name = ""] = key.split("/", 2);
   return { namespace, name };
+}
+
+/**
+ * Remembers the notices of each cluster's last pass, so that a persistent problem is reported once. It is reported
+ * again only if it went away in between.
+ */
+class NoticeMemory {
+  readonly #reported = new Map<string, ReadonlySet<string>>();
+
+  /** The notices that were not part of the last pass. */
+  newOnes(uid: string, notices: readonly Notice[]): readonly Notice[] {
+    const before = this.#reported.get(uid) ?? new Set();
+    this.#reported.delete(uid);
+    if (notices.length > 0) this.#reported.set(uid, new Set(notices.map(textOf)));
+    const [oldest] = this.#reported.keys();
+    if (this.#reported.size > MAX_NOTICED_CLUSTERS && oldest !== undefined) this.#reported.delete(oldest);
+    return notices.filter((notice) => !before.has(textOf(notice)));
+  }
+
+  forget(uid: string): void {
+    this.#reported.delete(uid);
+  }
+}
+
+function textOf({ type, reason, message }: Notice): string {
+  return JSON.stringify([type, reason, message]);
 }

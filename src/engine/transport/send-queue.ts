@@ -1,7 +1,8 @@
 import { assert } from "../../base/codec/assert.ts";
-import { Fifo } from "./fifo.ts";
 import { FrameBuffers } from "./frame-buffers.ts";
 import { FIRST, ITEM_HEADER_BYTES, REST, TOTAL_BYTES, WHOLE, itemHeader } from "./frame-format.ts";
+
+const COMPACT_AT = 1_024;
 
 /** A message is split only if at least 1 / `MIN_FRAGMENT_SHARE` of the frame is free for the fragment. */
 const MIN_FRAGMENT_SHARE = 4;
@@ -151,4 +152,41 @@ function writeFrame(items: readonly Item[], bytes: Buffer): Frame {
   }
   assert(at === bytes.length, "a frame has exactly the length that was reserved for it");
   return { bytes, messages, messageBytes };
+}
+
+/** A first-in, first-out queue without the cost of `Array.shift`. */
+class Fifo<T> {
+  #items: (T | undefined)[] = [];
+  #head = 0;
+
+  get length(): number {
+    return this.#items.length - this.#head;
+  }
+
+  push(item: T): void {
+    this.#items.push(item);
+  }
+
+  peek(): T | undefined {
+    return this.#items[this.#head];
+  }
+
+  shift(): T | undefined {
+    if (this.length === 0) return undefined;
+    const item = this.#items[this.#head];
+    this.#items[this.#head] = undefined;
+    this.#head += 1;
+    this.#compact();
+    return item;
+  }
+
+  #compact(): void {
+    if (this.#head === this.#items.length) {
+      this.#items = [];
+      this.#head = 0;
+    } else if (this.#head >= COMPACT_AT && this.#head * 2 >= this.#items.length) {
+      this.#items = this.#items.slice(this.#head);
+      this.#head = 0;
+    }
+  }
 }

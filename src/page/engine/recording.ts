@@ -8,11 +8,20 @@ import type { Note } from "../../simulation/scenario/notes.ts";
 import { Player } from "../../simulation/scenario/player.ts";
 import { type Command, ScenarioError, type Script } from "../../simulation/scenario/script.ts";
 import { BoxOffice, type Person } from "./box-office.ts";
-import { captionOf } from "./captions.ts";
 import { clientText } from "../words/client-text.ts";
 import { commandText } from "../words/command-text.ts";
 import { type MemberView, viewMember } from "./member-view.ts";
 import { type Fate, ofTime, why } from "../words/why.ts";
+
+/** Setup commands, shown as a single step. */
+const QUICK: readonly string[] = ["elect", "enrol"];
+const CAPTION_MARK = "> ";
+
+/** One sentence that stands for all steps since the command `from`. */
+interface Caption {
+  readonly from: number;
+  readonly text: string;
+}
 
 /** A message that is in flight at the end of a frame. */
 export interface UnderWay {
@@ -275,4 +284,14 @@ class Recorder {
       chosen.push(valueName(checker.decided(chosen.length + 1) as ValueBytes));
     return chosen;
   }
+}
+
+/** The caption of a command, or null. A `#>` comment covers the commands up to the next comment or empty line. */
+function captionOf(commands: readonly Command[], index: number): Caption | null {
+  const command = commands[index] as Command;
+  const from = commands.findLastIndex(({ name }, at) => at <= index && name === "#");
+  const { line = 0, words: [text = ""] = [] } = commands[from] ?? {};
+  if (text.startsWith(CAPTION_MARK) && command.line - line === index - from)
+    return { from, text: text.slice(CAPTION_MARK.length) };
+  return QUICK.includes(command.name) ? { from: index, text: commandText(command) } : null;
 }

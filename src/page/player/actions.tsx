@@ -1,5 +1,5 @@
-import type { ComponentChildren } from "preact";
-import { useRef } from "preact/hooks";
+import type { ComponentChildren, RefObject } from "preact";
+import { useRef, useState } from "preact/hooks";
 import { isHeartbeat } from "../../simulation/scenario/network.ts";
 import { ignoreSecondClick } from "../app/double-click.ts";
 import { selectorOf } from "../engine/edit.ts";
@@ -7,7 +7,7 @@ import { messageText } from "../words/message-text.ts";
 import type { MemberView } from "../engine/member-view.ts";
 import type { Frame, UnderWay } from "../engine/recording.ts";
 import { OwlIcon } from "../pictures/owl.tsx";
-import { useMoveKeys } from "./use-move-keys.ts";
+import { useKeys } from "./use-keys.ts";
 
 interface Props {
   frame: Frame;
@@ -216,4 +216,22 @@ function Do({ command, act, shortcut, children }: DoProps) {
 
 function othersOf(frame: Frame, member: number): number[] {
   return frame.members.map(({ number }) => number).filter((number) => number !== member);
+}
+
+/**
+ * Shortcuts for the moves. A letter presses the button that has it as its `data-key`, so a key can do only what a
+ * button can. Returns the member that a digit has selected, or null.
+ */
+function useMoveKeys(root: RefObject<HTMLElement | null>, members: number): number | null {
+  const [selected, select] = useState<number | null>(null);
+  const press = (selector: string) => () => root.current?.querySelector<HTMLElement>(selector)?.click();
+  const digits = Array.from({ length: members }, (_, index) => [index + 1, () => select(index + 1)] as const);
+  useKeys(root, {
+    ...Object.fromEntries(digits),
+    k: press('.selected [data-key="k"]'),
+    w: press('.selected [data-key="w"]'),
+    d: press(':scope > .under-way-list [data-key="d"]'),
+    h: press(':scope > .under-way-list [data-key="h"]'),
+  });
+  return selected;
 }

@@ -1,5 +1,5 @@
-import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import type { ComponentChildren, RefObject } from "preact";
+import { useContext, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { Actions, ToMoves } from "./actions.tsx";
 import { Controls } from "./controls.tsx";
 import { continueFrom, unusedValue } from "../engine/edit.ts";
@@ -7,15 +7,16 @@ import { KeyHelp } from "./key-help.tsx";
 import { lessonOf } from "../words/lesson.ts";
 import { LessonView } from "./lesson-view.tsx";
 import type { Engine } from "../engine/load-engine.ts";
-import { useMirrored } from "../talk/mirror.ts";
+import { Mirror, useMirrored } from "../talk/mirror.ts";
 import { type Attempt, Outcome } from "./outcome.tsx";
 import type { Frame } from "../engine/recording.ts";
 import type { Place } from "../app/share.ts";
 import { type Labels, labelsOf } from "../words/labels.ts";
 import { Stage } from "./stage.tsx";
-import { useFocusRecovery } from "./use-focus.ts";
-import { useNewTextInView } from "./use-new-text.ts";
 import { END, useTime } from "./use-time.ts";
+
+/** The elements that can receive the focus, in order of preference. */
+const FOCUS_TARGETS = [".failure", ".question.open", ".actions h2", ".main:not(:disabled)"];
 
 /** Hears of each step. `isFinished` says that the lesson is over, or the mission is won. */
 export type OnMove = (position: Omit<Place, "path">, isFinished: boolean) => void;
@@ -109,4 +110,34 @@ function ScriptText({ text }: { text: string }) {
       <pre>{text}</pre>
     </details>
   );
+}
+
+/** Moves the focus when a render removes or disables the focused button, so that keyboard users keep their place. */
+function useFocusRecovery(main: RefObject<HTMLElement | null>): void {
+  const focused = document.activeElement;
+  useLayoutEffect(() => {
+    if (!(focused instanceof HTMLButtonElement) || (focused.isConnected && !focused.disabled)) return;
+    const screen = main.current?.parentElement;
+    const target = FOCUS_TARGETS.map((selector) => screen?.querySelector<HTMLElement>(selector)).find(Boolean);
+    // The list of moves must not scroll away under the pointer.
+    target?.focus({ preventScroll: target.localName === "h2" });
+  });
+}
+
+/** Scrolls to the start of a lesson's text when it changes. Otherwise, a reader who has scrolled down would miss it. */
+function useNewTextInView(main: RefObject<HTMLElement | null>): void {
+  const isOnSlide = useContext(Mirror) !== null;
+  const known = useRef<string | null>(null);
+  useLayoutEffect(() => {
+    const text = main.current?.querySelector(".words:has(.lesson)")?.textContent ?? null;
+    if (isOnSlide || text === known.current) return;
+    scrollTo(0, 0);
+    // A lesson opens with the header in view. Later, the header makes room for a long text.
+    if (known.current !== null) main.current?.querySelector(".words")?.scrollIntoView({ block: "nearest" });
+    known.current = text;
+  });
+  // On a phone, the end of a mission would appear behind the picture.
+  useLayoutEffect(() => {
+    if (!isOnSlide) main.current?.querySelector(".failure")?.scrollIntoView({ block: "nearest" });
+  });
 }

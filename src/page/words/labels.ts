@@ -3,8 +3,12 @@ import { type Envelope, isHeartbeat, type Payload } from "../../simulation/scena
 import type { MemberView } from "../engine/member-view.ts";
 import type { Recording } from "../engine/recording.ts";
 import { messageText } from "./message-text.ts";
-import { type Term, termsAt } from "./terms.ts";
 import { isRequest, requestsIn, valueText } from "./value-text.ts";
+
+/** The terms on which the pictures depend, in the order in which the lessons explain them. */
+const TERMS = ["member", "majority", "leader", "accept", "chosen", "log", "heartbeat", "ballot", "promise"] as const;
+
+type Term = (typeof TERMS)[number];
 
 /** Every word that a picture prints. A picture leaves out whatever has an empty label. */
 export interface Labels {
@@ -100,4 +104,17 @@ function shortList(names: readonly string[]): string {
 
 function phrase(...words: string[]): string {
   return words.filter((word) => word !== "").join(" ");
+}
+
+/**
+ * The terms that the reader knows at frame `at`. A lesson writes a term in `**bold**` where it explains it, and earlier
+ * lessons have explained the terms before it. A script that explains none of them may use them all.
+ */
+function termsAt({ script, frames }: Recording, at: number): ReadonlySet<Term> {
+  const places = TERMS.map((term) => script.commands.findIndex(({ words }) => words[0]?.includes(`**${term}**`)));
+  const unread = frames[at + 1]?.command ?? Infinity;
+  const next = places.findIndex((place) => place > unread);
+  const last = places.findLastIndex((place) => place >= 0);
+  if (last === -1) return new Set(TERMS);
+  return new Set(TERMS.slice(0, next === -1 ? last + 1 : next));
 }

@@ -7,7 +7,8 @@ import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { decodeOrCorrupt } from "../errors.ts";
 import type { FileHandle } from "../interface.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
-import { correctFlippedBit } from "./flipped-bit.ts";
+
+const CRC32_POLYNOMIAL = 0xedb88320;
 
 const MAGIC = 0x534e5953;
 const VERSION = 1;
@@ -142,4 +143,23 @@ export async function readChunks(
 /** The checksum of a chunk. It also covers the slot and the index of the chunk. */
 export function chunkChecksum(chunk: Uint8Array, slot: number, index: number): number {
   return crc32(chunk, crc32(new ByteWriter(16).u53(slot).u53(index).view()));
+}
+
+/**
+ * Corrects `bytes` in place if one flipped bit explains why their CRC-32 is `found` instead of `stored`. Returns
+ * whether it does. Each bit changes the checksum in its own way, whatever the other bits are.
+ *
+ * In 64 KiB, about one in 8,000 larger damages looks like one bit. So only a salvage may use this.
+ */
+function correctFlippedBit(bytes: Uint8Array, found: number, stored: number): boolean {
+  const difference = found ^ stored;
+  // The bit is in the stored checksum itself.
+  if ((difference & (difference - 1)) === 0) return true;
+  for (let bit = 8 * bytes.length - 1, effect = 1; bit >= 0; bit--) {
+    effect = (effect >>> 1) ^ (effect % 2 === 0 ? 0 : CRC32_POLYNOMIAL);
+    if (effect !== difference) continue;
+    bytes[bit >>> 3] = (bytes[bit >>> 3] as number) ^ (1 << (bit % 8));
+    return true;
+  }
+  return false;
 }
