@@ -143,7 +143,7 @@ Promise(a) == \E b \in Ballots :
   /\ UNCHANGED <<log, acks, phase, first, accepts, initial, change, chosen, turn>>
 
 (* The leader of b stops, and its acceptor a promises the successor's       *)
-(* ballot unasked (rule 12; Transfer.expectedPrepare in transfer.ts). The   *)
+(* ballot unasked (rule 12; Transfer.expectedPrepare in src/paxos). The     *)
 (* successor may never open that ballot. Nobody named a first slot, so the  *)
 (* report leaves out what the leader knows to be chosen. The planted        *)
 (* mistake sends the promise, but does not keep it.                         *)

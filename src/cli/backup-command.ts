@@ -10,14 +10,14 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { checkBackup, saveChecked, type ScratchFlags } from "../server/recovery/checked-backup.ts";
 import { writeRules } from "../server/recovery/restored-rules.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";
-import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
+import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./shared-options.ts";
 import { requireNoTerminal, writeOutput } from "./output.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
 import { count } from "../base/text/printable.ts";
 import { countBytes } from "../base/text/progress.ts";
 import { restoreMember, type RestoreOptions } from "../server/recovery/restore-member.ts";
 import { formatTable } from "./table.ts";
-import { parsePositive } from "./values.ts";
+import { parsePositive } from "./value-parsers.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
 

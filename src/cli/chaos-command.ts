@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { useCredentials } from "./credentials.ts";
 import { withKubernetesOptions } from "./kubernetes-option.ts";
-import { parseKubernetesName, parsePositive, parseSeconds } from "./values.ts";
+import { parseKubernetesName, parsePositive, parseSeconds } from "./value-parsers.ts";
 import { type ChaosFlags, MAX_SECONDS } from "../chaos/options.ts";
 
 const EXIT_CODES = `

@@ -1,7 +1,7 @@
 // The commands of the Helm chart's jobs.
 import { Command, InvalidArgumentError } from "commander";
 import type { Job } from "../controller/chart-jobs/poll.ts";
-import { parseKubernetesName, parseMs } from "./values.ts";
+import { parseKubernetesName, parseMs } from "./value-parsers.ts";
 
 interface Flags {
   readonly timeout: number;

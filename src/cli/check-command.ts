@@ -10,8 +10,8 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { findingsIn } from "../client/admin/describe-health.ts";
 import { toMs } from "../base/time/clock.ts";
 import { chooseEndpoint } from "./endpoint.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { parseSeconds } from "./values.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
+import { parseSeconds } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
 
 /** How long one request for the list of members may take, and the pause before the next. */

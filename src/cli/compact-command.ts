@@ -1,8 +1,8 @@
 import { Command } from "commander";
 import { send } from "../api/calls/http-call.ts";
 import { chooseEndpoint } from "./endpoint.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { parseCount } from "./values.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
+import { parseCount } from "./value-parsers.ts";
 
 /** Longer than the member's own timeout for finding a leader. */
 const CALL_MS = 30_000;

@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { type RunningNode, runNodeProcess } from "../server/process/run.ts";
-import { logLevelOption } from "./options.ts";
-import { parseAddress, parseKubernetesName } from "./values.ts";
+import { logLevelOption } from "./shared-options.ts";
+import { parseAddress, parseKubernetesName } from "./value-parsers.ts";
 import type { StartOptions } from "../controller/start.ts";
 
 /** Covers the step in progress, a renewal of the Lease and its release, at 5 s a request. The pod has 30 s. */

@@ -2,9 +2,9 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import { defaultCredentials, endpointsIn, setDefaultCredentials } from "../security/credentials/credentials.ts";
 import { callKeys, isSecureLocalCluster } from "./endpoint.ts";
-import type { EndpointFlags, KeyFlags } from "./options.ts";
+import type { EndpointFlags, KeyFlags } from "./shared-options.ts";
 import { addVariable } from "../child-command/environment.ts";
-import { parseEndpoints } from "./values.ts";
+import { parseEndpoints } from "./value-parsers.ts";
 
 /** Chooses the credentials for all connections of a command: a credentials folder, or else the cluster key. */
 export async function useCredentials(command: Command): Promise<void> {

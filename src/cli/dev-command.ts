@@ -2,13 +2,13 @@ import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { ETCD_PORT, MEMBER_PORT } from "../controller/resource/names.ts";
 import type { LocalNode } from "../local/local-node.ts";
-import { logLevelOption } from "./options.ts";
+import { logLevelOption } from "./shared-options.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
 import { DEFAULT_DEV_FOLDER } from "../local/cluster-file.ts";
 import { callManager, NODE_ACTIONS, type NodeAction } from "../dev/manager-client.ts";
 import { agrees } from "./question.ts";
 import { formatTable } from "./table.ts";
-import { parseFirstPort, parseNodeCount } from "./values.ts";
+import { parseFirstPort, parseNodeCount } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
 
 /** Longer than the manager takes to add or remove a node. */

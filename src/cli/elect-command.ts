@@ -1,18 +1,18 @@
 import { Command, Option } from "commander";
 import type { Coordination } from "../client/coordination/coordination.ts";
-import { processName, whileLeading } from "../client/coordination/hold.ts";
+import { processName, whileLeading } from "../client/coordination/with-lock.ts";
 import type { Leader } from "../client/coordination/leader.ts";
 import type { Lock } from "../client/coordination/lock.ts";
 import type { Work } from "../client/coordination/term.ts";
-import { EitherSignal, untilAborted } from "../client/signals.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { type Contest, ELECT_EXIT_HELP, refuseOwnLock, runContest } from "./contest.ts";
+import { EitherSignal, untilAborted } from "../client/abort-signals.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
+import { type Contest, ELECT_EXIT_HELP, refuseOwnLock, runContest } from "./holding-commands.ts";
 import { healthCheck } from "../child-command/health-check.ts";
 import { type Outcome, runWhileHeld } from "../child-command/run-while-held.ts";
 import { requireSeparator } from "./separator.ts";
 import { serveStatus } from "../child-command/status-server.ts";
 import { toMs } from "../base/time/clock.ts";
-import { parseAddress, parsePageUrl, parsePeriod } from "./values.ts";
+import { parseAddress, parsePageUrl, parsePeriod } from "./value-parsers.ts";
 
 interface ElectFlags extends EndpointFlags {
   readonly ttl: number;

@@ -3,7 +3,7 @@ import { keyPaths, readCallKeys, warningsAboutKeys } from "../security/cluster-k
 import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import type { KeyFlags } from "./options.ts";
+import type { KeyFlags } from "./shared-options.ts";
 import { DEFAULT_DEV_FOLDER, localKeyFolder, readClusterFile } from "../local/cluster-file.ts";
 import { chooseAmong } from "../client/admin/choose-member.ts";
 

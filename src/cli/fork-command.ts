@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { AdminClient } from "../client/admin/admin.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";
-import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
+import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./shared-options.ts";
 
 const RETRY_MS = 10_000;
 

@@ -1,6 +1,6 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { ImportFlags } from "../etcd/import/import-snapshot.ts";
-import { parseUrl } from "./values.ts";
+import { parseUrl } from "./value-parsers.ts";
 import { withNewMember } from "./new-member.ts";
 
 const HELP = `

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
 import { takesEndpoint } from "./early-endpoint.ts";
-import { parseKubernetesName } from "./values.ts";
+import { parseKubernetesName } from "./value-parsers.ts";
 
 /** Adds the options that go with --kubernetes. */
 export function withKubernetesOptions(command: Command): Command {

@@ -1,10 +1,10 @@
 import { Command, Option } from "commander";
-import { EXIT_CODES_HELP } from "./failure.ts";
+import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get, list } from "./kv/read.ts";
 import { txn } from "./kv/transaction.ts";
 import { del, put } from "./kv/write.ts";
-import { withEndpoint } from "./options.ts";
-import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./values.ts";
+import { withEndpoint } from "./shared-options.ts";
+import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
 const TRANSACTION_HELP = `
 Example: take a seat if it is free, or else see who has it

@@ -5,9 +5,9 @@ import { leaseToText } from "../api/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
 import { toMs } from "../base/time/clock.ts";
 import { clientEndpoints } from "./endpoint.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { formatTable } from "./table.ts";
-import { parseLease, parsePeriod } from "./values.ts";
+import { parseLease, parsePeriod } from "./value-parsers.ts";
 
 export function leaseCommand(): Command {
   const lease = new Command("lease").description("grant, renew, end and list leases");

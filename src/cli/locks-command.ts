@@ -10,7 +10,7 @@ import { clientEndpoints } from "./endpoint.ts";
 import { companionsIn, type Queue, queuesIn } from "../client/coordination/lock-listing.ts";
 import { printableJson, showBytes } from "../base/text/printable.ts";
 import type { Report } from "../base/text/progress.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { withProgress } from "./progress.ts";
 import { formatTable } from "./table.ts";
 

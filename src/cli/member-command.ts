@@ -8,9 +8,9 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
 import { count } from "../base/text/printable.ts";
 import { callKeys, chooseEndpoint, givenKeys } from "./endpoint.ts";
-import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
+import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./shared-options.ts";
 import { formatTable } from "./table.ts";
-import { parseMemberAddress, parseCount, parseUrls, parseMs } from "./values.ts";
+import { parseMemberAddress, parseCount, parseUrls, parseMs } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
 
 /** How long to retry a change whose outcome is unknown, in milliseconds. */

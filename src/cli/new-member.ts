@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { formatPeers, parsePeers } from "../engine/founding/peer-list.ts";
 import type { NewMember } from "../server/recovery/restore-member.ts";
-import { parseMemberAddress, parseMemberName } from "./values.ts";
+import { parseMemberAddress, parseMemberName } from "./value-parsers.ts";
 
 export function peersOption(): Option {
   return new Option(

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { readPlace } from "../server/process/place.ts";
 import { runNodeProcess } from "../server/process/run.ts";
-import { logLevelOption } from "./options.ts";
+import { logLevelOption } from "./shared-options.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
 import {
   parseAddress,
@@ -11,7 +11,7 @@ import {
   parseEtcdListen,
   parseEtcdUrls,
   parsePositive,
-} from "./values.ts";
+} from "./value-parsers.ts";
 import type { NodeOptions } from "../node/start.ts";
 
 const NEEDS_KEY = `--peers needs the cluster's key, or anybody who reaches a member could take over the cluster. Make one:

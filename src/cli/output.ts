@@ -1,5 +1,5 @@
 import { SynodError } from "../base/errors/synod-error.ts";
-import { reportFailure } from "./failure.ts";
+import { reportFailure } from "./exit-codes.ts";
 
 /**
  * Exits if the output cannot be written, for example to a full disk. The process keeps running if the output is closed:

@@ -8,12 +8,12 @@ import { risksOf } from "../server/recovery/risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
 import { withProgress } from "./progress.ts";
-import { parseMemberAddress } from "./values.ts";
+import { parseMemberAddress } from "./value-parsers.ts";
 import { growth, peersOption } from "./new-member.ts";
 import { refuseIfServing } from "../server/recovery/old-cluster.ts";
 import type { NewMember } from "../server/recovery/restore-member.ts";
 import { unixFetch } from "../etcd/peer-port/peer-fetch.ts";
-import { SLOWEST_CONNECTION_MS } from "../client/patience.ts";
+import { SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
 
 const ANSWER = "recover";
 

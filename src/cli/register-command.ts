@@ -1,13 +1,13 @@
 import { Command } from "commander";
 import { writable } from "../client/own-keys.ts";
-import { untilAborted } from "../client/signals.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { type Contest, runContest } from "./contest.ts";
+import { untilAborted } from "../client/abort-signals.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
+import { type Contest, runContest } from "./holding-commands.ts";
 import { healthCheck } from "../child-command/health-check.ts";
 import { runCommand } from "../child-command/run-command.ts";
 import { toMs } from "../base/time/clock.ts";
 import { requireSeparator } from "./separator.ts";
-import { parsePageUrl, parsePeriod } from "./values.ts";
+import { parsePageUrl, parsePeriod } from "./value-parsers.ts";
 
 interface RegisterFlags extends EndpointFlags {
   readonly ttl: number;

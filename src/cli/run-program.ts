@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { reportFailure } from "./failure.ts";
+import { reportFailure } from "./exit-codes.ts";
 import { stopWithLauncher } from "./launcher.ts";
 import { endWhenOutputFails } from "./output.ts";
 import { forgetEmptyVariables, requireReadableArguments } from "./process-input.ts";

@@ -6,11 +6,11 @@ import { explainLostVoters } from "../api/cluster/lost-voters.ts";
 import { fetchStatus, MemberClient } from "../api/calls/member-client.ts";
 import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { explainOldCopies } from "../api/cluster/old-copies.ts";
 import { formatPeers } from "../engine/founding/peer-list.ts";
 import { formatTable } from "./table.ts";
-import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/patience.ts";
+import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
 
 /** Timeout for querying each of the other members on a fast link. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;

@@ -8,7 +8,7 @@ import { clientEndpoints } from "./endpoint.ts";
 import { folderOf } from "../console/server/folders.ts";
 import { loadOf, ratesOf, SAMPLE_SECONDS } from "../console/server/load.ts";
 import type { Report } from "../base/text/progress.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { formatTable } from "./table.ts";
 import { withProgress } from "./progress.ts";
 

@@ -3,7 +3,7 @@ import { shellLine } from "../console/commands.ts";
 import { programAnywhere } from "../dev/program-anywhere.ts";
 import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
 import { withKubernetesOptions } from "./kubernetes-option.ts";
-import { parseKubernetesName } from "./values.ts";
+import { parseKubernetesName } from "./value-parsers.ts";
 
 /** Shows a cluster running on Kubernetes in a local browser. */
 export function viewCommand(): Command {

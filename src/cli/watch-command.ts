@@ -13,8 +13,8 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import { reportOnce } from "./connect.ts";
 import { clientEndpoints } from "./endpoint.ts";
-import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { parseCount } from "./values.ts";
+import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
+import { parseCount } from "./value-parsers.ts";
 
 /**
  * How long the cluster may take to respond before it counts as unavailable, and how long to wait between two probes.

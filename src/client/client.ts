@@ -9,8 +9,8 @@ import { isOwnKey } from "./own-keys.ts";
 import { RawClient } from "./raw-client.ts";
 import { closeScope, rootScope, type Scope } from "./scope.ts";
 import { Client } from "./scoped-client.ts";
-import { onAbort } from "./signals.ts";
-import { traceCall } from "./trace.ts";
+import { onAbort } from "./abort-signals.ts";
+import { traceCall } from "./error-context.ts";
 import { keyText } from "./values/key-text.ts";
 
 export type { ClientOptions } from "./options.ts";

@@ -5,7 +5,7 @@ import type { Events } from "./events.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Credentials } from "../security/credentials/credentials.ts";
 import { backOffMs, nextLimitMs } from "../base/time/back-off.ts";
-import { connectLimitMs } from "./patience.ts";
+import { connectLimitMs } from "./connect-timeouts.ts";
 
 /** The pause after a connection has failed. If all endpoints are slow, it grows with their limits. */
 const BACK_OFF = { firstMs: 20, mostMs: 500 };

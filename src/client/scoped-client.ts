@@ -7,13 +7,13 @@ import { isOneKey, rangeAfter } from "../store/key-range.ts";
 import { getQuery } from "../store/queries.ts";
 import { NO_LEASE } from "../store/records.ts";
 import { type LockHandle, lockHandle, type Registration, registrationHandle } from "./coordination/handles.ts";
-import { whileLeading, withLock } from "./coordination/hold.ts";
+import { whileLeading, withLock } from "./coordination/with-lock.ts";
 import type { Leader } from "./coordination/leader.ts";
 import type { Lock } from "./coordination/lock.ts";
 import { PartitionWorker } from "./coordination/partitions.ts";
 import { type LocksHandle, withLocks } from "./coordination/several-locks.ts";
 import type { HeldScope, Work } from "./coordination/term.ts";
-import { type Job, oncePerTick } from "./coordination/ticks.ts";
+import { type Job, oncePerTick } from "./coordination/once-per-tick.ts";
 import * as check from "./option-checks.ts";
 import type {
   CallOptions,
@@ -34,7 +34,7 @@ import type {
 } from "./options.ts";
 import { writable } from "./own-keys.ts";
 import { type Scope, scopeOfCall } from "./scope.ts";
-import { trace, traceCall } from "./trace.ts";
+import { trace, traceCall } from "./error-context.ts";
 import { type Entry, entryOf, type Page, pageOf } from "./values/entry.ts";
 import { ANY_JSON, BYTES, type Format, jsonFormat, type Schema, TEXT } from "./values/format.ts";
 import { keyBytes } from "./values/key-text.ts";

@@ -4,7 +4,7 @@ import { EventOrder } from "./event-order.ts";
 import { followStream } from "../client/admin/event-stream.ts";
 import type { LiveNodes, LocalNode } from "../local/local-node.ts";
 import { fetchStatus } from "../api/calls/member-client.ts";
-import { connectLimitMs } from "../client/patience.ts";
+import { connectLimitMs } from "../client/connect-timeouts.ts";
 
 const REFRESH_MS = 1_000;
 /** A node that does not respond in time is shown without numbers, so that a paused one does not stall the view. */

@@ -9,7 +9,7 @@ import { ELECTION_METHODS } from "./concurrency/election.ts";
 import { LOCK_METHODS } from "./concurrency/lock.ts";
 import { EtcdError, hasCode } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
-import { EXPORT_METHODS } from "./export.ts";
+import { EXPORT_METHODS } from "./snapshot-and-hash.ts";
 import { KV_METHODS } from "./kv/methods.ts";
 import { requiresLeader } from "./leader-monitor.ts";
 import { LEASE_METHODS } from "./lease.ts";

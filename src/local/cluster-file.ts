@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { KEY_FOLDER } from "./dev-folder.ts";
-import { readJson } from "./write-json.ts";
+import { readJson } from "./json-file.ts";
 
 /** The local cluster's folder unless `--data` is given. */
 export const DEFAULT_DEV_FOLDER = ".synod/dev";

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } fr
 import { dirname, join, resolve } from "node:path";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { isMemberFile, isMemberFolder } from "../engine/storage/folder/folder-layout.ts";
-import { readJson, writeJson } from "./write-json.ts";
+import { readJson, writeJson } from "./json-file.ts";
 
 /** The manager's settings, kept in dev.json between runs. */
 export interface DevSettings {

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { DevFolder } from "./dev-folder.ts";
-import { readJson } from "./write-json.ts";
+import { readJson } from "./json-file.ts";
 
 const EXIT_TIMEOUT_MS = 5_000;
 const POLL_MS = 10;

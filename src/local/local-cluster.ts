@@ -10,7 +10,7 @@ import { endLeftovers } from "./leftovers.ts";
 import { joinCluster, leaveCluster, type MembershipTask } from "./membership.ts";
 import { NodeProcesses, type NodeProcessesOptions } from "./node-processes.ts";
 import { claimPorts, findPorts, HOST } from "./ports.ts";
-import { writeJson } from "./write-json.ts";
+import { writeJson } from "./json-file.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { keptForkError, readFence } from "../engine/storage/folder/fence-file.ts";
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { HOST } from "./ports.ts";
-import { writeJson } from "./write-json.ts";
+import { writeJson } from "./json-file.ts";
 
 /**
  * Starts the proxy through which the node `from` reaches the node `to`, and resolves with its port. `target` returns

@@ -51,7 +51,7 @@ import type { LogRecord, RecoveredState, SnapshotHandle } from "./records.ts";
 import { type LogEntry, ReplicaLog } from "./replica-log.ts";
 import { Timeouts } from "./timeouts.ts";
 import { TransferBackOff } from "./transfer-back-off.ts";
-import { Transfer } from "./transfer.ts";
+import { Transfer } from "./leadership-transfer.ts";
 
 /**
  * A leader that is being removed, or whose disk lags, asks a voter to take over. If that fails, it does not ask the

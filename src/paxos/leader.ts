@@ -18,7 +18,7 @@ import type {
   PromiseReply,
   ValueBytes,
 } from "./messages.ts";
-import { Progress } from "./progress.ts";
+import { Progress } from "./follower-progress.ts";
 import type { Proposals } from "./proposals.ts";
 import { type LeaderView, Reconfiguration } from "./reconfiguration.ts";
 import { bytesEqual } from "./replica-log.ts";

@@ -9,7 +9,7 @@ import type { Learner } from "./learner.ts";
 import { changeConfiguration } from "./configuration-change.ts";
 import type { PromiseNeedsSnapshot, PromiseReply, ValueBytes } from "./messages.ts";
 import { PhaseOne } from "./phase-one.ts";
-import type { Progress } from "./progress.ts";
+import type { Progress } from "./follower-progress.ts";
 
 /** A learner can be promoted if it is at most this many slots behind (rule 17, learner first). */
 const MAX_LEARNER_LAG_SLOTS = bound("learnerLagSlots", 1_000, 8);

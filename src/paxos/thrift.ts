@@ -1,7 +1,7 @@
 import { isVoter, quorumSize } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { Slot } from "./ids.ts";
-import type { Progress } from "./progress.ts";
+import type { Progress } from "./follower-progress.ts";
 
 /**
  * A thrifty leader sends a new entry at once only to the followers that it needs for a quorum. The others get several

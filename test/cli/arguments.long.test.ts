@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { reportFailure } from "../../src/cli/failure.ts";
+import { reportFailure } from "../../src/cli/exit-codes.ts";
 import { buildProgram } from "../../src/cli/program.ts";
-import { parseMs, parseSeconds } from "../../src/cli/values.ts";
+import { parseMs, parseSeconds } from "../../src/cli/value-parsers.ts";
 import { findPorts } from "../../src/local/ports.ts";
 import { Program, Scratch } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/paths.ts";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { WebSocketServer, type WebSocket } from "ws";
 import { ClientConnection, PROBES_PER_PING } from "../../src/client/connection.ts";
-import { parseUrl } from "../../src/cli/values.ts";
+import { parseUrl } from "../../src/cli/value-parsers.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
 import { MAX_OUTSTANDING } from "../../src/api/protocol.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest";
 import { PeerProxies } from "../../src/local/peer-proxies.ts";
-import { readJson } from "../../src/local/write-json.ts";
+import { readJson } from "../../src/local/json-file.ts";
 import { Scratch } from "../../tools/harness/program.ts";
 
 const scratch = new Scratch();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { slot } from "../../src/paxos/ids.ts";
-import { Progress } from "../../src/paxos/progress.ts";
+import { Progress } from "../../src/paxos/follower-progress.ts";
 import { ReplicaLog } from "../../src/paxos/replica-log.ts";
 import { Thrift } from "../../src/paxos/thrift.ts";
 import { memberIdOf } from "../../src/simulation/scenario/names.ts";

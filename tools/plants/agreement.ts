@@ -157,7 +157,7 @@ export const AGREEMENT: readonly Plant[] = [
         by: "      if (start > latestStart + 1_000_000) {",
       },
       {
-        file: "paxos/progress.ts",
+        file: "paxos/follower-progress.ts",
         replace: "    return this.from <= slot && slot <= this.through;",
         by: "    return slot <= this.through;",
       },

@@ -289,7 +289,7 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "Leadership is handed to a member that does not have all proposals yet.",
     patches: [
       {
-        file: "paxos/transfer.ts",
+        file: "paxos/leadership-transfer.ts",
         replace: "    if (this.#leader.hasAcknowledgedAll(this.target)) {",
         by: "    if (!this.#sent) {",
       },
@@ -299,6 +299,6 @@ export const LEADERSHIP: readonly Plant[] = [
     name: "failed-transfer-blocks-proposals",
     rule: "12",
     mistake: "Proposals that waited for a transfer keep waiting after it has failed.",
-    patches: [{ file: "paxos/transfer.ts", replace: "      this.#leader.paused = false;\n", by: "" }],
+    patches: [{ file: "paxos/leadership-transfer.ts", replace: "      this.#leader.paused = false;\n", by: "" }],
   },
 ];

@@ -4,7 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { quickFetch } from "../../security/credentials/fetch-with.ts";
 import { chooseEndpoint } from "../endpoint.ts";
-import type { EndpointFlags } from "../options.ts";
+import type { EndpointFlags } from "../shared-options.ts";
 
 /** Longer than the member's own timeout for finding a leader. */
 const CALL_MS = 30_000;

@@ -2,7 +2,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyBytes } from "../../client/values/key-text.ts";
 import { connect } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
-import type { EndpointFlags } from "../options.ts";
+import type { EndpointFlags } from "../shared-options.ts";
 import { writeOutput } from "../output.ts";
 import { withProgress } from "../progress.ts";
 import { endLine, pairLine } from "../../export-file/format.ts";

@@ -1,7 +1,7 @@
 import { reading } from "../../store/backup/local-files.ts";
 import { connect } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
-import { reportPartialFailure } from "../failure.ts";
+import { reportPartialFailure } from "../exit-codes.ts";
 import { withProgress } from "../progress.ts";
 import { type GuardFlags, guardOf } from "./calls.ts";
 import { count } from "../../base/text/printable.ts";

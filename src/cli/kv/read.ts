@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { chooseEndpoint } from "../endpoint.ts";
-import type { EndpointFlags } from "../options.ts";
+import type { EndpointFlags } from "../shared-options.ts";
 import { requireNoTerminal, writeOutput } from "../output.ts";
 import { formatTable } from "../table.ts";
 import { printable, printableJson, showBytes } from "../../base/text/printable.ts";

@@ -4,7 +4,7 @@ import { LIMITS } from "../../base/errors/limits.ts";
 import { anyObject, badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 import { reading } from "../../store/backup/local-files.ts";
-import { CONDITION_FAILED } from "../failure.ts";
+import { CONDITION_FAILED } from "../exit-codes.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 import { callForJson, guardOf, type WriteFlags } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";

@@ -6,7 +6,7 @@ import { NO_LEASE } from "../../store/records.ts";
 import { ownKey } from "../own-keys.ts";
 import { untilSuccess } from "../until-success.ts";
 import { jsonFormat } from "../values/format.ts";
-import { processName } from "./hold.ts";
+import { processName } from "./with-lock.ts";
 import type { Lock } from "./lock.ts";
 import type { HeldScope } from "./term.ts";
 

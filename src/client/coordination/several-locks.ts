@@ -3,7 +3,7 @@ import type { WithLeaseId } from "../option-checks.ts";
 import type { LockOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { type LockHandle, lockHandle } from "./handles.ts";
-import { withLock } from "./hold.ts";
+import { withLock } from "./with-lock.ts";
 import type { Work } from "./term.ts";
 
 /** Several locks that this process holds. If one is lost, the signal is aborted and the state is `lost`. */

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { send } from "../../api/calls/http-call.ts";
 import type { ClientLoad } from "../../api/types.ts";
-import { SLOWEST_CONNECTION_MS } from "../../client/patience.ts";
+import { SLOWEST_CONNECTION_MS } from "../../client/connect-timeouts.ts";
 
 /** The time between the two samples from which the rates follow. */
 export const SAMPLE_SECONDS = 2;

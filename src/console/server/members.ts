@@ -3,8 +3,8 @@ import type { MemberEntry, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Cluster, Coverage, Member } from "../../console/answers.ts";
 import { describeHealth } from "../../client/admin/describe-health.ts";
-import { patience, SLOWEST_CONNECTION_MS } from "../../client/patience.ts";
-import { orAborted } from "../../client/signals.ts";
+import { patience, SLOWEST_CONNECTION_MS } from "../../client/connect-timeouts.ts";
+import { orAborted } from "../../client/abort-signals.ts";
 
 /** On a fast link, a slower member is shown without numbers, so that a paused one does not stall the view. */
 const CALL_MS = 3_000;

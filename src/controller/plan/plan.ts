@@ -6,7 +6,7 @@ import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.t
 import { replaceOutdatedPod, restartFenced } from "./broken-pods.ts";
 import { doomedPods } from "./doomed-volumes.ts";
 import { removeStaleLearner, retryInterruptedJoin } from "./joining.ts";
-import { awaitKey, planKeys } from "./keys.ts";
+import { awaitKey, planKeys } from "./key-rotation.ts";
 import { abandonLostVolume } from "./lost-nodes.ts";
 import { type ObjectsPlan, planObjects } from "./objects.ts";
 import type { Observed } from "./observed.ts";
@@ -21,7 +21,7 @@ import { planStatus } from "./status.ts";
 import { AWAIT_MS, type Reason, type Step, wait } from "./step.ts";
 import { awaitStop } from "./stop.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
-import { refusalsOf } from "./refusals.ts";
+import { refusalsOf } from "./refused-privileges.ts";
 
 /**
  * Time between passes while nothing is in progress. Kubernetes does not report members' state, so a fenced member is

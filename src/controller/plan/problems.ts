@@ -20,7 +20,7 @@ import {
 import type { Reason } from "./step.ts";
 import { unmetFields } from "./unmet-fields.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
-import { refusalsOf } from "./refusals.ts";
+import { refusalsOf } from "./refused-privileges.ts";
 import { forkedHistory, restoredVolumes } from "./forks.ts";
 
 /** The kubelet's reasons for a missing image. */

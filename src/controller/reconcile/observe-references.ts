@@ -6,7 +6,7 @@ import { clientNamespacesOf } from "../resource/access.ts";
 import { sharedConnectName } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { type Reference, referencesOf } from "../resource/references.ts";
-import type { Reader } from "./read-memory.ts";
+import type { Reader } from "./read-cache.ts";
 
 /** No object can have another name. In a URL, a name such as ".." would even mean another path. */
 const OBJECT_NAME = /^[a-z0-9][-a-z0-9.]{0,252}$/;

@@ -20,7 +20,7 @@ import type { LeaderConfigMap } from "./leader-config-map.ts";
 import { type Observation, observe } from "./observe-cluster.ts";
 import type { UrlOf } from "./observe-members.ts";
 import { NodeReader } from "./observe-nodes.ts";
-import { type Reader, ReadMemory } from "./read-memory.ts";
+import { type Reader, ReadMemory } from "./read-cache.ts";
 import type { Installation } from "../resource/installation.ts";
 
 const MAX_NOTICED_CLUSTERS = 1_000;

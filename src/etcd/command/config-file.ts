@@ -3,7 +3,7 @@ import { loadAll } from "js-yaml";
 import { badRequest } from "../../base/input/checks.ts";
 import { findOption, Given, misspelledSecurity, suggestion } from "./given.ts";
 import { isAboutSecurity } from "./option.ts";
-import { type OptionName, OPTIONS } from "./table.ts";
+import { type OptionName, OPTIONS } from "./option-table.ts";
 
 /** The sections of the file, and the flag for each key in them. */
 const SECTIONS = new Map<string, (key: string) => string>([

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { OPTIONS } from "./table.ts";
+import { OPTIONS } from "./option-table.ts";
 
 const EXAMPLES = `
 Each flag is also a variable, such as ETCD_DATA_DIR for --data-dir.

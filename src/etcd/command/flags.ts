@@ -1,6 +1,6 @@
 import { badRequest } from "../../base/input/checks.ts";
 import { findOption, Given, suggestion } from "./given.ts";
-import { OPTIONS } from "./table.ts";
+import { OPTIONS } from "./option-table.ts";
 
 /** Go's syntax: one or two dashes, and a switch takes a value only after `=`. */
 export function readFlags(args: readonly string[]): Given {

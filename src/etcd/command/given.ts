@@ -2,7 +2,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { editDistance, nearest } from "../../base/input/nearest.ts";
 import { describeKind, parseValue } from "./go-values.ts";
 import { isAboutSecurity } from "./option.ts";
-import { type OptionName, OPTIONS } from "./table.ts";
+import { type OptionName, OPTIONS } from "./option-table.ts";
 
 /** Undefined for an unknown name. Many options had the prefix `experimental-` until etcd 3.6. */
 export function findOption(name: string): OptionName | undefined {

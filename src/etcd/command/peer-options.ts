@@ -1,7 +1,7 @@
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../node/start.ts";
 import { defined, type Given } from "./given.ts";
-import type { OptionName } from "./table.ts";
+import type { OptionName } from "./option-table.ts";
 import { listenAddress } from "./urls.ts";
 
 const DEFAULT_URLS = ["http://localhost:2380"];

@@ -4,7 +4,7 @@ import { readConfigFile } from "./config-file.ts";
 import { readFlags } from "./flags.ts";
 import type { Given } from "./given.ts";
 import { isAboutSecurity } from "./option.ts";
-import { OPTIONS } from "./table.ts";
+import { OPTIONS } from "./option-table.ts";
 import { addVariables } from "./variables.ts";
 
 /** The options that etcd lacks. No file for etcd has them, so they count beside such a file. */

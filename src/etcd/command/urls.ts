@@ -1,6 +1,6 @@
 import { badRequest } from "../../base/input/checks.ts";
 import { parseHostPort } from "../../base/system/host-port.ts";
-import type { OptionName } from "./table.ts";
+import type { OptionName } from "./option-table.ts";
 
 /** As in etcd, the name of a peer's socket file looks like host:port. URLs would change other characters in it. */
 const UNIX_URL = /^unixs?:\/\/([a-z][a-z\d._-]*:[1-9]\d*)$/;

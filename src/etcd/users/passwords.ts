@@ -4,7 +4,7 @@ import { LIMITS } from "../../base/errors/limits.ts";
 import { BCRYPT_COST, isUsableHash } from "../../store/users/password-hash.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { EtcdError } from "../errors.ts";
-import { type Asker, Turns } from "./turns.ts";
+import { type Asker, Turns } from "./thread-pool-queue.ts";
 
 /** bcrypt ignores all further bytes. */
 export const MAX_NEW_PASSWORD_BYTES = LIMITS.newPasswordBytes.value;

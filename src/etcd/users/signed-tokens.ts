@@ -7,7 +7,7 @@ import { MAX_TOKENS } from "../../store/users/token-table.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { EtcdError } from "../errors.ts";
 import { hashToken, type Tokens } from "./tokens.ts";
-import { type Asker, Turns } from "./turns.ts";
+import { type Asker, Turns } from "./thread-pool-queue.ts";
 
 export interface JwtSettings {
   readonly algorithm: string;

@@ -3,7 +3,7 @@ import type { Command } from "../../store/commands.ts";
 import type { StateMachine } from "../../store/state-machine.ts";
 import type { UserCaller } from "../../store/users/caller.ts";
 import type { Token } from "../../store/users/token-table.ts";
-import type { Asker } from "./turns.ts";
+import type { Asker } from "./thread-pool-queue.ts";
 
 const TOKEN_BYTES = 24;
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ReadMemory } from "../../../src/controller/reconcile/read-memory.ts";
+import { ReadMemory } from "../../../src/controller/reconcile/read-cache.ts";
 import type { Reconciler } from "../../../src/controller/reconcile/reconciler.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { CLUSTERS, CORE, Fixture } from "./fixture.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { ReadMemory } from "../../../src/controller/reconcile/read-memory.ts";
+import { ReadMemory } from "../../../src/controller/reconcile/read-cache.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 it("reads an idle cluster's Secret again in time, however many Secrets another namespace has", async () => {

@@ -7,7 +7,7 @@ import { findOption } from "../../../src/etcd/command/given.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { isAboutSecurity } from "../../../src/etcd/command/option.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
-import { OPTIONS } from "../../../src/etcd/command/table.ts";
+import { OPTIONS } from "../../../src/etcd/command/option-table.ts";
 import { readJwtOption } from "../../../src/etcd/users/jwt-option.ts";
 import type { NodeOptions } from "../../../src/node/start.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Job } from "../../../src/net/scheduler/job.ts";
 import { Lane } from "../../../src/net/scheduler/lane.ts";
-import { Turns } from "../../../src/etcd/users/turns.ts";
+import { Turns } from "../../../src/etcd/users/thread-pool-queue.ts";
 
 test("a cancelled login gives up its place at once, but running work keeps its seat", async () => {
   const turns = new Turns(1, "waitingPasswords");

@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { reportFailure } from "../../../src/cli/failure.ts";
+import { reportFailure } from "../../../src/cli/exit-codes.ts";
 import { writeBolt } from "../../../src/etcd/snapshot/bolt-writer.ts";
 import { readSnapshot } from "../../../src/etcd/snapshot/read-snapshot.ts";
 import { encodeLease, encodeRevision, encodeVersion } from "../../../src/etcd/snapshot/records.ts";

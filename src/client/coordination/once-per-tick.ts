@@ -1,8 +1,8 @@
 import { atMost } from "../../base/time/clock.ts";
 import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
-import { EitherSignal, orAborted } from "../signals.ts";
-import { whileLeading } from "./hold.ts";
+import { EitherSignal, orAborted } from "../abort-signals.ts";
+import { whileLeading } from "./with-lock.ts";
 import { type Attempt, isLater, LastTick, skippedTick, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";
 import type { HeldScope } from "./term.ts";

@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { reportFailure } from "../../src/cli/failure.ts";
+import { reportFailure } from "../../src/cli/exit-codes.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../src/base/errors/table.ts";
 

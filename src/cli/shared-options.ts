@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { parseEndpoints } from "./values.ts";
+import { parseEndpoints } from "./value-parsers.ts";
 
 export interface EndpointFlags {
   /** URLs, separated by commas. */
