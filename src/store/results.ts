@@ -1,7 +1,7 @@
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { ERRORS, type ErrorCode } from "../base/errors/table.ts";
-import { mix, mixInteger } from "./digest.ts";
+import { mix, mixInteger } from "../base/codec/digest.ts";
 import type { LeaseStatus } from "./queries.ts";
 import type { LeaseId } from "./records.ts";
 import { readTransactionResult, writeTransactionResult } from "./transactions/result-codec.ts";

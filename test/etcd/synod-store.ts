@@ -1,12 +1,12 @@
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { type Command, encodeCommand, NO_RETRY, validateCommand } from "../../src/store/commands.ts";
 import type { Query } from "../../src/store/queries.ts";
-import { StateMachine } from "../../src/store/state-machine.ts";
+import { StoreState } from "../../src/store/store-state.ts";
 import { type Answer, compareIds, refused, type Request } from "./requests.ts";
 
 /** Answers requests with synod's state machine alone, checked as a member checks them before it proposes. */
 export class SynodStore {
-  readonly state = new StateMachine();
+  readonly state = new StoreState();
 
   get compactRevision(): number {
     return this.state.compactRevision;

@@ -3,7 +3,7 @@ import { COMMANDS, isClientCommand, isSafeToRetry } from "../../src/store/comman
 import { growsState } from "../../src/store/growth.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../../src/store/limits.ts";
-import { END, HEADER } from "../../src/store/snapshot-format.ts";
+import { END, HEADER } from "../../src/engine/state/snapshot-format.ts";
 import { createTables, listTables } from "../../src/store/all-tables.ts";
 import { del, inSession, put, withKey, TIME_BALLOT } from "./helpers.ts";
 

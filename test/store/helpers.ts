@@ -4,10 +4,10 @@ import { keyFromText, keyToText } from "../../src/store/key.ts";
 import { keysWithPrefix, rangeAfter } from "../../src/store/key-range.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../src/store/limits.ts";
 import type { LeaseId, RangeResult } from "../../src/store/records.ts";
-import { StateRestorer } from "../../src/store/restorer.ts";
+import { StateRestorer } from "../../src/engine/state/restorer.ts";
 import type { Result } from "../../src/store/results.ts";
-import type { StateSnapshot } from "../../src/store/snapshot.ts";
-import { StateMachine } from "../../src/store/state-machine.ts";
+import type { StateSnapshot } from "../../src/engine/state/snapshot.ts";
+import { StoreState } from "../../src/store/store-state.ts";
 
 /** A ballot for `advanceTime` commands. No leader has a lower one. */
 export const TIME_BALLOT = new Uint8Array(23);
@@ -42,10 +42,10 @@ export function transaction(request: RawRequest, { retry = NONE }: WriteOptions 
 
 /** A state machine that applies each command in its own slot. */
 export class Machine {
-  state: StateMachine;
+  state: StoreState;
 
   constructor(limits: Partial<StateLimits> = {}) {
-    this.state = new StateMachine({ ...DEFAULT_STATE_LIMITS, ...limits });
+    this.state = new StoreState({ ...DEFAULT_STATE_LIMITS, ...limits });
   }
 
   apply(command: Uint8Array): Result {
@@ -100,20 +100,20 @@ export function bytesOfSnapshot(snapshot: StateSnapshot): Buffer {
 }
 
 /** Restores from `bytes` in pieces of `pieceBytes`. */
-export function restore(bytes: Uint8Array, pieceBytes = 1000, limits: Partial<StateLimits> = {}): StateMachine {
+export function restore(bytes: Uint8Array, pieceBytes = 1000, limits: Partial<StateLimits> = {}): StoreState {
   const restorer = new StateRestorer({ ...DEFAULT_STATE_LIMITS, ...limits });
   for (let at = 0; at < bytes.length; at += pieceBytes) restorer.push(bytes.subarray(at, at + pieceBytes));
   return restorer.finish();
 }
 
 /** The keys with a prefix, after one of them if that is given. */
-export function listKeys(state: StateMachine, prefix = "", limit = 1_000_000, after?: string): RangeResult {
+export function listKeys(state: StoreState, prefix = "", limit = 1_000_000, after?: string): RangeResult {
   const range = rangeAfter(keysWithPrefix(keyFromText(prefix)), after === undefined ? undefined : keyFromText(after));
   return state.answer({ type: "range", ...range, revision: 0, limit }) as RangeResult & { readonly type: "range" };
 }
 
 /** Every key with its record, as plain text. */
-export function contents(state: StateMachine): unknown[] {
+export function contents(state: StoreState): unknown[] {
   const { items } = listKeys(state);
   const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
   return items.map(({ key, value, lease, ...rest }) => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { DecodeError } from "../../src/base/codec/byte-reader.ts";
-import { StateRestorer } from "../../src/store/restorer.ts";
+import { StateRestorer } from "../../src/engine/state/restorer.ts";
 import { bytesOfSnapshot, contents, del, inSession, Machine, put, restore, withKey } from "./helpers.ts";
 
 /** A state machine with keys, sessions and idempotency keys. */

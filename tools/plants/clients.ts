@@ -62,7 +62,7 @@ export const CLIENTS: readonly Plant[] = [
     test: "store/retries/exactly-once.test.ts",
     patches: [
       {
-        file: "store/retries/session-table.ts",
+        file: "engine/state/session-table.ts",
         replace: "[...this.#byId.values()].toSorted((left, right) => left.lastUse - right.lastUse)",
         by: "[...this.#byId.values()]",
       },
@@ -86,7 +86,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A session remembers only the result of its highest sequence number, although lower ones may be retried.",
     patches: [
       {
-        file: "store/retries/session.ts",
+        file: "engine/state/session.ts",
         replace: "return this.#results.get(sequence);",
         by: "return Math.max(...this.#results.keys()) === sequence ? this.#results.get(sequence) : undefined;",
       },

@@ -20,7 +20,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A watch whose reader was slow continues after the changes that the reader could not take.",
     patches: [
       {
-        file: "engine/member/watches/scan.ts",
+        file: "store/member/watches/scan.ts",
         replace: "else this.remove(watcher);",
         by: "else {\n          this.remove(watcher);\n          watcher.position = batch.next;\n        }",
       },
@@ -32,7 +32,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A watch that resumes on a member that is behind gets changes again that its reader has seen.",
     patches: [
       {
-        file: "engine/member/watches/scan.ts",
+        file: "store/member/watches/scan.ts",
         replace: "if (waiting !== undefined && !isBefore(this.position, waiting.position)) {",
         by: "if (waiting !== undefined && waiting.position.revision > 0) {",
       },
@@ -44,12 +44,12 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A member that has not heard from a leader for long keeps its watches, and looks like one that is quiet.",
     patches: [
       {
-        file: "engine/member/watches/member-watches.ts",
+        file: "store/member/watches/member-watches.ts",
         replace: 'else if (awake.awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
         by: "",
       },
     ],
-    test: "engine/member/watches/member-watches.test.ts",
+    test: "store/member/watches/member-watches.test.ts",
   },
   {
     name: "lease-is-judged-by-old-time",
@@ -91,7 +91,7 @@ export const COORDINATION: readonly Plant[] = [
     name: "time-of-a-deposed-leader-counts",
     rule: "25",
     mistake: "An entry that a deposed leader left behind sets log time after entries of its successor.",
-    patches: [{ file: "store/state-machine.ts", replace: "if (order < 0) return TIME_ADVANCED;", by: "" }],
+    patches: [{ file: "store/store-state.ts", replace: "if (order < 0) return TIME_ADVANCED;", by: "" }],
     test: "store/leases/leases.test.ts",
   },
   {
@@ -100,7 +100,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "Renewals that share a command are all refused if one of their leases has ended.",
     patches: [
       {
-        file: "store/state-machine.ts",
+        file: "store/store-state.ts",
         replace: "leasesOf(command).map((id) => this.#renewLease(id))",
         by: 'leasesOf(command).map((id, _, ids) => ids.every((each) => this.#tables.leases.has(each)) ? this.#renewLease(id) : refused("SYNOD_ERR_NO_SUCH_LEASE"))',
       },
@@ -112,7 +112,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "Renewals that share a command get each other's answers.",
     patches: [
       {
-        file: "engine/member/writes/joined-renewals.ts",
+        file: "store/leases/joined-renewals.ts",
         replace: "writes: [...others, ...renewals]",
         by: "writes: [...others, ...renewals.toReversed()]",
       },

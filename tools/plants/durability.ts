@@ -189,7 +189,7 @@ export const DURABILITY: readonly Plant[] = [
         by: "    if (reader.size < 0) throw",
       },
       {
-        file: "store/snapshot-check.ts",
+        file: "engine/state/snapshot-check.ts",
         replace: "if (this.#position?.checksum !== checksum)",
         by: "if (this.#position === null || checksum < 0)",
       },

@@ -2,7 +2,7 @@ import type { Plant } from "./plant.ts";
 
 const JOINER = "engine/founding/joiner.ts";
 const GUARD = "engine/member/forks/fork-guard.ts";
-const STATE = "store/state-machine.ts";
+const STATE = "store/store-state.ts";
 const INHERIT = "this.#tables.leases.inherit(this.#logTimeMs);";
 
 /** Beginnings, damage and repair. These bugs run in the simulation of a lifetime. */
@@ -29,7 +29,7 @@ export const LIFETIMES: readonly Plant[] = [
     name: "restore-reuses-numbers",
     rule: "22",
     mistake: "A restored cluster continues with the next revision and the next session id of its state.",
-    patches: [{ file: "store/new-cluster-numbers.ts", replace: "return byClock;", by: "return last + 1;" }],
+    patches: [{ file: "engine/state/new-cluster-numbers.ts", replace: "return byClock;", by: "return last + 1;" }],
   },
   {
     name: "new-cluster-ends-leases",

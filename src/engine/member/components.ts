@@ -10,7 +10,7 @@ import { MemberRequests } from "./membership/member-requests.ts";
 import { LogServer } from "./peers/log-server.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import { ReadRouter } from "./reads/read-router.ts";
-import { HistoryKeeper } from "./memory/history-keeper.ts";
+import { HistoryKeeper } from "../../store/member/history-keeper.ts";
 import { MemoryGuard } from "./memory/memory-guard.ts";
 import { MemberSnapshots } from "./snapshots/member-snapshots.ts";
 import { MemberHealth } from "./health/member-health.ts";
@@ -19,7 +19,7 @@ import { ForkGuard } from "./forks/fork-guard.ts";
 import { VersionUpgrade } from "./membership/version-upgrade.ts";
 import { WriteRouter } from "./writes/write-router.ts";
 import type { Context } from "./context.ts";
-import { MemberWatches } from "./watches/member-watches.ts";
+import { MemberWatches } from "../../store/member/watches/member-watches.ts";
 
 /** The components of one member. Each gets the shared context, and the components that it calls. */
 export class Components {

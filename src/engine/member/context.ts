@@ -4,7 +4,7 @@ import { isMember, type MemberInfo } from "../../paxos/configuration.ts";
 import { PaxosCore } from "../../paxos/core.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Input } from "../../paxos/interface.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
 import { Applier } from "./apply/applier.ts";
 import { AwakeTime } from "./awake-time.ts";
@@ -110,7 +110,7 @@ export class Context {
     return { type: "tick", nowMs: this.awake.advance(nowMs), random: this.clock.random() };
   }
 
-  get state(): StateMachine {
+  get state(): StoreState {
     return this.applier.state;
   }
 

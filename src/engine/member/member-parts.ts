@@ -2,7 +2,7 @@ import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Limits, PaxosEvent, Timings } from "../../paxos/interface.ts";
 import type { Result } from "../../store/results.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import type { Fence } from "../storage/folder/fence-file.ts";
 import type { BootstrapRecord, Storage } from "../storage/interface.ts";
 import type { MemoryPlan, Retention } from "./memory/memory-plan.ts";
@@ -72,7 +72,7 @@ export interface MemberParts {
   readonly storage: Storage;
   readonly bootstrap: BootstrapRecord;
   /** The state restored from the storage's snapshot; empty if there is none. */
-  readonly state: StateMachine;
+  readonly state: StoreState;
   readonly links: PeerLinks;
   readonly clock: MemberClock;
   /** Defers the work of watches, which takes turns with that of clients. Default: `clock.defer`. */

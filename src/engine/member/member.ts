@@ -11,7 +11,7 @@ import type { Effects, ChosenEntry } from "../../paxos/interface.ts";
 import { hasNoEffects } from "../../paxos/outbox.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import type { Result } from "../../store/results.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import { type Fence, fenceOf } from "../storage/folder/fence-file.ts";
 import { restoreState } from "./apply/restore-state.ts";
 import { HeldMessages } from "./apply/held-messages.ts";
@@ -23,7 +23,7 @@ import type { ReadAnswer } from "./reads/read-router.ts";
 import type { MemoryGuard } from "./memory/memory-guard.ts";
 import { healthOf, type Problem } from "./health/verdict.ts";
 import type { Wait } from "./waits.ts";
-import type { WatchHub } from "./watches/watch-hub.ts";
+import type { WatchHub } from "../../store/member/watches/watch-hub.ts";
 import { Context } from "./context.ts";
 import { Components } from "./components.ts";
 import { Sweeper } from "./sweeper.ts";
@@ -307,7 +307,7 @@ export class Member {
   }
 
   /** Replaces the state, the core's log and the queue of chosen entries in one turn (rule 6, same slot, same state). */
-  #install(handle: SnapshotHandle, state: StateMachine): void {
+  #install(handle: SnapshotHandle, state: StoreState): void {
     // Effects that are still pending refer to the old state, so carry them out first.
     this.#carryOut(this.#context.core.takeEffects());
     this.#context.applier.install(handle, state);
@@ -384,7 +384,7 @@ export class Member {
     return this.#context.refusal;
   }
 
-  get state(): StateMachine {
+  get state(): StoreState {
     return this.#context.state;
   }
 

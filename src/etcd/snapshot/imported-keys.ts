@@ -4,8 +4,8 @@ import { MIN_TTL_MS } from "../../store/commands.ts";
 import { ALL_KEYS } from "../../store/key-range.ts";
 import { DEFAULT_STATE_LIMITS, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../store/limits.ts";
 import { FORGOTTEN, type KeyVersion, NO_LEASE } from "../../store/records.ts";
-import { emptyState } from "../../store/snapshot-format.ts";
-import { StateMachine } from "../../store/state-machine.ts";
+import { emptyState } from "../../engine/state/snapshot-format.ts";
+import { StoreState } from "../../store/store-state.ts";
 import { createTables } from "../../store/all-tables.ts";
 import type { UserList } from "../../store/users/user-table.ts";
 import type { EtcdLease } from "./records.ts";
@@ -57,7 +57,7 @@ export class ImportedKeys {
    * Returns the state, in which each lease has its full TTL. A key whose lease is not among `leases` was about to be
    * deleted, so it gets the shortest TTL. Nothing can be added afterward.
    */
-  finish(leases: Iterable<EtcdLease>): StateMachine {
+  finish(leases: Iterable<EtcdLease>): StoreState {
     const tables = this.#tables;
     for (const { id, ttlMs } of leases) tables.leases.grant(id, Math.max(ttlMs, MIN_TTL_MS), 0, 0);
     for (const key of this.store.keys(ALL_KEYS)) {
@@ -66,7 +66,7 @@ export class ImportedKeys {
       if (!tables.leases.has(lease)) tables.leases.grant(lease, MIN_TTL_MS, 0, 0);
       tables.leasedKeys.add(lease, key);
     }
-    return new StateMachine(DEFAULT_STATE_LIMITS, emptyState(), tables);
+    return new StoreState(DEFAULT_STATE_LIMITS, emptyState(), tables);
   }
 
   #follows({ key, revision, record }: KeyVersion): boolean {

@@ -1,7 +1,7 @@
 import type { Call } from "../../net/grpc/call.ts";
 import { type KeyRange, oneKey } from "../../store/key-range.ts";
 import type { Query, QueryResult } from "../../store/queries.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import { ANONYMOUS, type UserCaller, MAX_NAME_BYTES } from "../../store/users/caller.ts";
 import { TokenTable } from "../../store/users/token-table.ts";
 import { type UserRights, UserTable } from "../../store/users/user-table.ts";
@@ -9,7 +9,7 @@ import { commonNameOf } from "../port/common-name.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
 import type { Tokens } from "./tokens.ts";
 
-export type AuthState = Pick<StateMachine, "users" | "tokens">;
+export type AuthState = Pick<StoreState, "users" | "tokens">;
 
 /** For a member that has no state yet, and so no data to protect. */
 export const NO_USERS: AuthState = { users: new UserTable(), tokens: new TokenTable() };

@@ -1,6 +1,6 @@
 import { hash, randomBytes } from "node:crypto";
 import type { Command } from "../../store/commands.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import type { UserCaller } from "../../store/users/caller.ts";
 import type { Token } from "../../store/users/token-table.ts";
 import type { Asker } from "./thread-pool-queue.ts";
@@ -16,7 +16,7 @@ export interface Tokens {
   /** Returns a token for a caller whose password is checked. */
   issue(caller: UserCaller, context: LoginCall): Promise<string>;
   /** Null if the token is unknown or has expired. */
-  callerOf(token: string, state: Pick<StateMachine, "tokens">): UserCaller | null;
+  callerOf(token: string, state: Pick<StoreState, "tokens">): UserCaller | null;
   /** Makes a token known to `callerOf`, if its signature is good. */
   verify?(token: string, asker: Asker): Promise<void>;
 }
@@ -41,7 +41,7 @@ export class SimpleTokens implements Tokens {
     return token;
   }
 
-  callerOf(token: string, { tokens }: Pick<StateMachine, "tokens">): UserCaller | null {
+  callerOf(token: string, { tokens }: Pick<StoreState, "tokens">): UserCaller | null {
     const [login, nowMs] = [tokens.get(hashToken(token)), Date.now()];
     if (login === undefined || nowMs >= (this.#extendedToMs.get(login) ?? login.expiresAtMs)) return null;
     this.#extendedToMs.set(login, nowMs + this.#ttlMs);

@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { DEFAULT_KEEP_HISTORY_MS } from "../../engine/member/memory/history-keeper.ts";
+import { DEFAULT_KEEP_HISTORY_MS } from "../../store/member/history-keeper.ts";
 import type { Retention } from "../../engine/member/memory/memory-plan.ts";
 import { StoreService } from "../service/store-service.ts";
 import type { MemberOptions } from "./options.ts";

@@ -1,12 +1,12 @@
 import { assert } from "../../base/codec/assert.ts";
 import { ALL_KEYS, rangeAfter } from "../../store/key-range.ts";
 import { NO_LEASE, type RangeItem } from "../../store/records.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 
 const PAGE_KEYS = 1_000;
 
 /** The keys of a state in order, with or without those that have a lease. */
-export function* allKeys(state: StateMachine, withLeased: boolean): Generator<RangeItem> {
+export function* allKeys(state: StoreState, withLeased: boolean): Generator<RangeItem> {
   let after: Uint8Array | undefined;
   do {
     const page = state.answer({ type: "range", ...rangeAfter(ALL_KEYS, after), revision: 0, limit: PAGE_KEYS });

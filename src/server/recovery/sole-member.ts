@@ -1,7 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import type { FileSystem, Storage, StorageListener } from "../../engine/storage/interface.ts";
 import {
   isMemberFile,
@@ -23,7 +23,7 @@ export interface SoleMember {
   /** The member's address as host:port. */
   readonly address: string;
   /** The state of an earlier cluster, which this function changes. */
-  readonly state: StateMachine;
+  readonly state: StoreState;
   /** An import continues with the revisions and leases of `state`. */
   readonly from: Inheritance;
   /** If it lists other members, this one adds them when it runs. */
@@ -108,7 +108,7 @@ async function removeRemains(fileSystem: FileSystem, folder: string): Promise<vo
   }
 }
 
-async function* asyncChunks(state: StateMachine): AsyncGenerator<Uint8Array> {
+async function* asyncChunks(state: StoreState): AsyncGenerator<Uint8Array> {
   yield* state.snapshot().chunks();
 }
 

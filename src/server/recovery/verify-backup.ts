@@ -5,7 +5,7 @@ import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { Result } from "../../store/results.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import { restoreState } from "../../engine/member/apply/restore-state.ts";
 import { Member } from "../../engine/member/member.ts";
@@ -114,7 +114,7 @@ function write(member: Member): Promise<Result> {
   });
 }
 
-function summarize({ counts, revision, checksum }: StateMachine): string {
+function summarize({ counts, revision, checksum }: StoreState): string {
   return `${counts.keys} keys at revision ${revision} with checksum ${checksum}`;
 }
 

@@ -3,7 +3,7 @@ import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Job } from "../../net/scheduler/job.ts";
 import { scheduler } from "../../net/scheduler/scheduler.ts";
 import type { Query, QueryResult } from "../../store/queries.ts";
-import type { StateMachine } from "../../store/state-machine.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import type { Steps } from "../../store/steps.ts";
 
 /** Roughly what it takes to encode and send a response, in milliseconds. That often happens after the read's turn. */
@@ -18,7 +18,7 @@ const HEAVY_BYTES = 64 * 1024;
 /** Answers a query in the turns of its job. `state` is called when the read begins, which may be much later. */
 export function answerInTurns(
   job: Job,
-  state: () => StateMachine,
+  state: () => StoreState,
   query: Query,
   done: (outcome: QueryResult | SynodError) => void,
 ): void {

@@ -18,7 +18,7 @@ import { takeBackup } from "./take-backup.ts";
 import { Member } from "../../engine/member/member.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import type { Retention } from "../../engine/member/memory/memory-plan.ts";
-import { separateResults } from "../../engine/member/writes/joined-renewals.ts";
+import { separateResults } from "../../store/leases/joined-renewals.ts";
 import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
 import { MemberService, type ServiceParts } from "./member-service.ts";
 

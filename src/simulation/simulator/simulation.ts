@@ -10,7 +10,7 @@ import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import { memberNumber, scenarioConfiguration } from "../scenario/names.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
-import { StateMachine } from "../../store/state-machine.ts";
+import { StoreState } from "../../store/store-state.ts";
 import { Administrator } from "./administrator.ts";
 import { type Bounds, boundsFor } from "./bounds.ts";
 import { clientTrace } from "./client-trace.ts";
@@ -229,7 +229,7 @@ class Simulation {
     this.#checkHistory();
     const drift = Math.max(...this.#plan.clockRates) - Math.min(...this.#plan.clockRates);
     const jumpMs = MAX_STEP_MS * (this.#faults.counts["clockStep"] ?? 0);
-    const state = new StateMachine(this.#plan.stateLimits);
+    const state = new StoreState(this.#plan.stateLimits);
     checkJournal(this.#clients.journal, this.#checker, state, { drift, jumpMs });
     await runSpell({
       world: this.#world,

@@ -7,7 +7,7 @@ import type { Origin } from "../../engine/storage/folder/origin.ts";
  *
  *     first line    "synod backup", and `BACKUP_FORMAT`
  *     second line   `BackupFacts` as JSON
- *     state         as in a snapshot, see src/store/snapshot-format.ts
+ *     state         as in a snapshot, see src/engine/state/snapshot-format.ts
  *     last 32 bytes the SHA-256 of all bytes before them
  */
 export const FIRST_LINE = `synod backup ${BACKUP_FORMAT}\n`;

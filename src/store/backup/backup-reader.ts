@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { BACKUP_FORMAT } from "../../base/codec/formats.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { StateRestorer } from "../restorer.ts";
-import type { StateMachine } from "../state-machine.ts";
+import { StateRestorer } from "../../engine/state/restorer.ts";
+import type { StoreState } from "../store-state.ts";
 import { type BackupFacts, DIGEST_BYTES, FIRST_LINE, MAX_HEAD_BYTES } from "./backup-format.ts";
 import { readId, readOrigin, readTime } from "../../engine/storage/folder/origin.ts";
 import { integer, object, textLike } from "../../base/input/checks.ts";
@@ -19,7 +19,7 @@ const MAX_FIRST_LINE_BYTES = 32;
 /** A backup that was read completely, and the state in it. */
 export interface ReadBackup {
   readonly facts: BackupFacts;
-  readonly state: StateMachine;
+  readonly state: StoreState;
   /** The SHA-256 at the end of the file, in hex. */
   readonly digest: string;
 }

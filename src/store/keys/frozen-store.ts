@@ -2,7 +2,7 @@ import { assert } from "../../base/codec/assert.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { ALL_KEYS } from "../key-range.ts";
 import type { StoredVersion } from "../records.ts";
-import type { FrozenTable } from "../state-table.ts";
+import type { FrozenTable } from "../../engine/state/state-table.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import type { History, Pin } from "./history.ts";
 import { KeyCursor } from "./key-cursor.ts";

@@ -1,4 +1,4 @@
-import { mix } from "../digest.ts";
+import { mix } from "../../base/codec/digest.ts";
 
 const BUCKET = 8;
 const FIRST_BUCKETS = 128;

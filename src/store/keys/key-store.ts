@@ -12,7 +12,7 @@ import {
   NO_LEASE,
   type RangeItem,
 } from "../records.ts";
-import type { StateTable } from "../state-table.ts";
+import type { StateTable } from "../../engine/state/state-table.ts";
 import { finish, KEYS_PER_STEP, type Steps, weightOfKey } from "../steps.ts";
 import { FrozenStore } from "./frozen-store.ts";
 import { History } from "./history.ts";

@@ -1,12 +1,12 @@
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
-import { bigintMap, type OrderedMap } from "../ordered-map.ts";
-import { OwnerCounts } from "../owners/owner-counts.ts";
+import { bigintMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
+import { OwnerCounts } from "../../engine/state/owner-counts.ts";
 import { mayUse, type Owner, readOwnerName } from "../owners/owner.ts";
 import type { LeaseStatus } from "../queries.ts";
 import type { LeaseId } from "../records.ts";
-import type { FrozenTable, StateTable } from "../state-table.ts";
+import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
 import { EndQueue } from "./end-queue.ts";
 
 /** Immutable, so that snapshots can share it. */

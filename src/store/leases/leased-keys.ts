@@ -1,8 +1,8 @@
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
-import { type OrderedMap, stringMap } from "../ordered-map.ts";
+import { type OrderedMap, stringMap } from "../../engine/state/ordered-map.ts";
 import type { LeaseId } from "../records.ts";
-import type { FrozenTable, StateTable } from "../state-table.ts";
+import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
 
 const RECORD_KIND = 8;
 const ID_LENGTH = 8;

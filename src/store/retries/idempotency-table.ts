@@ -5,8 +5,8 @@ import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import type { StateLimits } from "../limits.ts";
-import { numberMap, type OrderedMap } from "../ordered-map.ts";
-import { OwnerCounts } from "../owners/owner-counts.ts";
+import { numberMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
+import { OwnerCounts } from "../../engine/state/owner-counts.ts";
 import { readOwnerName } from "../owners/owner.ts";
 import {
   partsOf,
@@ -14,8 +14,8 @@ import {
   type RecordedResult,
   RESULT_PART_BYTES,
   writeRecordedResult,
-} from "./recorded-result.ts";
-import type { ExpiringTable, FrozenTable } from "../state-table.ts";
+} from "../../engine/state/recorded-result.ts";
+import type { ExpiringTable, FrozenTable } from "../../engine/state/state-table.ts";
 
 /** A request that had an idempotency key, and its result. Immutable, so snapshots can share it. */
 interface IdempotencyEntry {

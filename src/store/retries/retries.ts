@@ -2,15 +2,15 @@ import { atLimit } from "../../base/errors/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
 import type { CommandFields } from "../command-fields.ts";
 import { RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "../command-table.ts";
-import type { Digest } from "../digest.ts";
+import type { Digest } from "../../base/codec/digest.ts";
 import { byteStringOf, type ByteString } from "../key.ts";
 import type { Owner } from "../owners/owner.ts";
 import { refused, type Result } from "../results.ts";
 import { withoutRecords } from "../transactions/result-codec.ts";
 import type { IdempotencyTable } from "./idempotency-table.ts";
-import { answerRepetition, type RecordedResult } from "./recorded-result.ts";
-import type { Session } from "./session.ts";
-import type { SessionTable } from "./session-table.ts";
+import { answerRepetition, type RecordedResult } from "../../engine/state/recorded-result.ts";
+import type { Session } from "../../engine/state/session.ts";
+import type { SessionTable } from "../../engine/state/session-table.ts";
 
 /** Recognizes repeated writes and answers them with their first result (rule 22, exactly once). */
 export class Retries {

@@ -12,7 +12,7 @@ import { includesKey, type KeyRange } from "../../../src/store/key-range.ts";
 import { getQuery } from "../../../src/store/queries.ts";
 import type { Change, RangeItem, RangeResult } from "../../../src/store/records.ts";
 import type { Result } from "../../../src/store/results.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
 import type { Transaction } from "../../../src/store/transactions/transaction.ts";
 import type { ManualClock } from "../../support/manual-clock.ts";
 import { TIME_BALLOT } from "../../store/helpers.ts";
@@ -30,7 +30,7 @@ type Method = keyof CoordinationClient;
  */
 export class FakeCluster {
   readonly clock: ManualClock;
-  readonly #state = new StateMachine();
+  readonly #state = new StoreState();
   readonly #watchers = new Set<Watcher>();
   #slot = 0;
   #lastLease = 0xabn;

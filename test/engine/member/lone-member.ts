@@ -10,7 +10,7 @@ import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import type { LogRecord } from "../../../src/paxos/records.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
 import type { Fence } from "../../../src/engine/storage/folder/fence-file.ts";
 import type { Storage, StorageStats } from "../../../src/engine/storage/interface.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
@@ -67,7 +67,7 @@ export class LoneMember {
       ...options,
       storage: this.#storage(storage),
       bootstrap: BOOTSTRAP,
-      state: new StateMachine(),
+      state: new StoreState(),
       nonceSeed: 1,
       observer: {
         event: () => {},

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { admit } from "../../../src/etcd/members/admission.ts";
 import { type Listed, Roster } from "../../../src/etcd/members/roster.ts";
 import { boundedFetch } from "../../../src/api/calls/bounded-fetch.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
 import type { Membership } from "../../../src/api/cluster/membership.ts";
 
 const [FIRST, SECOND] = ["1".repeat(32), "2".repeat(32)];
@@ -10,7 +10,7 @@ const EMPTY = { id: FIRST, name: "new", cluster: null, fenced: null, founding: {
 
 /** A reservation in a real state. Each `meet` is a leader that has seen it unused, and gets this status. */
 async function reservation() {
-  const state = new StateMachine();
+  const state = new StoreState();
   const roster = new Roster({
     configuration: { voters: [], learners: [], removed: [] },
     roster: state.roster,

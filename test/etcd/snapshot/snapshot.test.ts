@@ -5,8 +5,8 @@ import { hashKeys } from "../../../src/etcd/snapshot/hash.ts";
 import { type EtcdSnapshot, readSnapshot } from "../../../src/etcd/snapshot/read-snapshot.ts";
 import { writeSnapshot } from "../../../src/etcd/snapshot/write-snapshot.ts";
 import { ALL_KEYS } from "../../../src/store/key-range.ts";
-import { StateRestorer } from "../../../src/store/restorer.ts";
-import type { StateMachine } from "../../../src/store/state-machine.ts";
+import { StateRestorer } from "../../../src/engine/state/restorer.ts";
+import type { StoreState } from "../../../src/store/store-state.ts";
 import { finish } from "../../../src/store/steps.ts";
 import { KeyStore } from "../../../src/store/keys/key-store.ts";
 import { bytes, compact, del, get, grant, key, put, run } from "../builders.ts";
@@ -15,25 +15,25 @@ import { requests } from "../random-requests.ts";
 import { type Request, textOf } from "../requests.ts";
 import { SynodStore } from "../synod-store.ts";
 
-function stateAfter(list: readonly Request[]): StateMachine {
+function stateAfter(list: readonly Request[]): StoreState {
   const store = new SynodStore();
   for (const request of list) store.answer(request);
   return store.state;
 }
 
-const save = (state: StateMachine): Buffer => Buffer.concat([...finish(writeSnapshot(state.freezeKeyspace())).chunks]);
+const save = (state: StoreState): Buffer => Buffer.concat([...finish(writeSnapshot(state.freezeKeyspace())).chunks]);
 const read = (file: Buffer): EtcdSnapshot =>
   readSnapshot({ size: file.length, read: (at, length) => file.subarray(at, at + length) });
 
 /** The state that a member has when it starts on the imported folder. */
-function imported(file: Buffer): StateMachine {
+function imported(file: Buffer): StoreState {
   const { keys, leases } = read(file);
   const restorer = new StateRestorer();
   for (const chunk of keys.finish(leases).snapshot().chunks()) restorer.push(chunk);
   return restorer.finish();
 }
 
-function contents(state: StateMachine): string {
+function contents(state: StoreState): string {
   const { compactRevision } = state;
   return textOf([
     compactRevision,
@@ -45,7 +45,7 @@ function contents(state: StateMachine): string {
 
 describe("an etcd snapshot", () => {
   it("keeps keys, revisions, history and leases", () => {
-    const survives = (state: StateMachine): void => void expect(contents(imported(save(state)))).toBe(contents(state));
+    const survives = (state: StoreState): void => void expect(contents(imported(save(state)))).toBe(contents(state));
     fc.assert(
       fc.property(requests, (list) => survives(stateAfter(list))),
       { numRuns: 25 },

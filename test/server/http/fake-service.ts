@@ -26,8 +26,8 @@ import { memberId } from "../../../src/paxos/ids.ts";
 import { type Command, encodeCommand } from "../../../src/store/commands.ts";
 import { oneKey } from "../../../src/store/key-range.ts";
 import { NO_LEASE } from "../../../src/store/records.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
-import { WatchHub } from "../../../src/engine/member/watches/watch-hub.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
+import { WatchHub } from "../../../src/store/member/watches/watch-hub.ts";
 import type { Operation } from "../../../src/store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
 import { factsOf } from "../../store/backup/facts.ts";
@@ -91,7 +91,7 @@ export class FakeService implements Service {
   cluster: string | null = null;
   thrown: Error | null = null;
   /** Two services with the same state are two members of a cluster that never lag. */
-  state = new StateMachine();
+  state = new StoreState();
   readonly #random = new SeededRandom(SEED);
   readonly watches = new WatchHub({
     nowMs: () => performance.now(),

@@ -9,7 +9,7 @@ import { encodeValue } from "../../../src/paxos/value.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import type { LogRecord } from "../../../src/paxos/records.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import type { FileSystem, BootstrapRecord, Storage } from "../../../src/engine/storage/interface.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
@@ -63,7 +63,7 @@ async function oldFolder(fileSystem: FileSystem, path: string): Promise<void> {
     configurationSlot: slot(0),
   };
   await storage.saveBootstrap(bootstrap);
-  const state = new StateMachine();
+  const state = new StoreState();
   for (const at of [1, 2]) state.applySlot(at, [put(`k${at}`, `value of k${at}`)]);
   const handle = {
     ...bootstrap,

@@ -3,11 +3,11 @@ import { answerInTurns } from "../../../src/server/service/answer-in-turns.ts";
 import { Job } from "../../../src/net/scheduler/job.ts";
 import { Lane } from "../../../src/net/scheduler/lane.ts";
 import { getQuery } from "../../../src/store/queries.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
 
 it("many reads that arrive together yield the event loop, and are answered in order", async () => {
   const lane = new Lane("client");
-  const state = new StateMachine();
+  const state = new StoreState();
   const answered: number[] = [];
   const done = Promise.withResolvers<void>();
   for (let read = 0; read < 100; read++) {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { BackupReader } from "../../../src/store/backup/backup-reader.ts";
 import { type BackedUp, takeBackup } from "../../../src/server/service/take-backup.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
 import { Machine, put } from "../../store/helpers.ts";
 import { ABOUT } from "../../store/backup/facts.ts";
 
@@ -28,7 +28,7 @@ describe("a backup", () => {
     const { bytes } = await takeBackup(member, ABOUT);
     const reading = bytes[Symbol.iterator]();
     reading.next();
-    member.state = new StateMachine();
+    member.state = new StoreState();
     expect(() => reading.next()).toThrow("aborted the backup to free memory");
   });
 

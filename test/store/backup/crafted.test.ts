@@ -9,7 +9,7 @@ import { readSnapshot } from "../../../src/etcd/snapshot/read-snapshot.ts";
 import { encodeLease, encodeRevision, encodeVersion } from "../../../src/etcd/snapshot/records.ts";
 import { userBuckets } from "../../../src/etcd/snapshot/users.ts";
 import { keyFromText } from "../../../src/store/key.ts";
-import type { StateMachine } from "../../../src/store/state-machine.ts";
+import type { StoreState } from "../../../src/store/store-state.ts";
 import { finish } from "../../../src/store/steps.ts";
 import { backupBytes } from "../../../src/store/backup/backup-format.ts";
 import { BackupReader, readFactsOnly } from "../../../src/store/backup/backup-reader.ts";
@@ -30,7 +30,7 @@ for (const command of [put("a", "1"), put("a", "2", inSession(sample.openSession
   sample.apply(command);
 const [FACTS, STATE] = [factsOf(sample.state), bytesOfSnapshot(sample.state.snapshot())];
 
-function read(changes: object, state: Buffer = STATE): StateMachine {
+function read(changes: object, state: Buffer = STATE): StoreState {
   const reader = new BackupReader();
   for (const part of backupBytes({ ...FACTS, ...changes }, [state])) reader.push(part);
   return reader.finish().state;
@@ -64,7 +64,7 @@ it("prints no control character that an error quotes from a file", () => {
 });
 
 /** Throws unless a new cluster works on this state. */
-function use(state: StateMachine): void {
+function use(state: StoreState): void {
   state.beginNewCluster(Date.UTC(2030));
   const machine = Object.assign(new Machine(), { state: restore(bytesOfSnapshot(state.snapshot())) });
   const { revision } = state;

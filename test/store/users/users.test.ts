@@ -7,7 +7,7 @@ import { includesKey, type KeyRange } from "../../../src/store/key-range.ts";
 import { bytesOf } from "../../../src/store/key.ts";
 import { LeasedKeys } from "../../../src/store/leases/leased-keys.ts";
 import { decodeResult, encodeResult } from "../../../src/store/results.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
 import type { Compare, Operation } from "../../../src/store/transactions/transaction.ts";
 import { ANONYMOUS, CALLER_CODE, withCaller } from "../../../src/store/users/caller.ts";
 import { KeySpans } from "../../../src/store/users/key-spans.ts";
@@ -35,14 +35,14 @@ function txn(success: Operation[], failure: Operation[] = [], compares: Compare[
 }
 
 /** Applies a command as a user, and returns the reason of the denial or the type of the result. */
-function run(state: StateMachine, user: string, command: Uint8Array, revision = state.users.revision): string {
+function run(state: StoreState, user: string, command: Uint8Array, revision = state.users.revision): string {
   const result = decodeResult(encodeResult(state.apply(state.slot + 1, withCaller({ user, revision }, command))));
   return result.type === "denied" ? result.reason : result.type;
 }
 
 /** Alice may read and write from a to c, read r and write w. Lease 1 has only her keys; lease 2 has a foreign one. */
-function protectedState(): StateMachine {
-  const state = new StateMachine();
+function protectedState(): StoreState {
+  const state = new StoreState();
   const leased = txn([write("a1", 1n), write("w", 1n), write("a2", 2n), write("c", 2n)]);
   state.applySlot(1, [grantLease(1n), grantLease(2n), leased]);
   for (const command of [
@@ -170,7 +170,7 @@ test("a truncated command with a caller is refused", () => {
 });
 
 test("one command protects a new state, and a member with a stale view cannot replace its password", () => {
-  const state = new StateMachine();
+  const state = new StoreState();
   const requireRoot = (passwordHash: string): Uint8Array => change({ kind: "requireRoot", passwordHash });
   expect(run(state, "root", requireRoot("first"), 1)).toBe("usersChanged");
   expect(run(state, "", txn([write("a")]))).toBe("noUser");

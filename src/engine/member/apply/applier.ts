@@ -7,7 +7,7 @@ import { afterBarrier, type SnapshotHandle } from "../../../paxos/records.ts";
 import { decodeValue } from "../../../paxos/value.ts";
 import { COMMANDS } from "../../../store/command-table.ts";
 import type { Result } from "../../../store/results.ts";
-import type { StateMachine } from "../../../store/state-machine.ts";
+import type { StoreState } from "../../../store/store-state.ts";
 import { commandStart } from "../../../store/users/caller.ts";
 import type { BootstrapRecord } from "../../storage/interface.ts";
 import type { Timers } from "../../../base/time/clock.ts";
@@ -45,7 +45,7 @@ type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
  */
 export class Applier {
   readonly #clock: Pick<Timers, "nowMs">;
-  #state: StateMachine;
+  #state: StoreState;
   #handle: AppliedPrefix;
   #queue: ChosenEntry[] = [];
   #done = 0;
@@ -60,7 +60,7 @@ export class Applier {
 
   constructor(
     clock: Pick<Timers, "nowMs">,
-    start: { state: StateMachine; snapshot: SnapshotHandle | null; bootstrap: BootstrapRecord },
+    start: { state: StoreState; snapshot: SnapshotHandle | null; bootstrap: BootstrapRecord },
   ) {
     this.#clock = clock;
     this.#state = start.state;
@@ -76,7 +76,7 @@ export class Applier {
     this.#epochs = this.#handle.epochs;
   }
 
-  get state(): StateMachine {
+  get state(): StoreState {
     return this.#state;
   }
 
@@ -219,7 +219,7 @@ export class Applier {
   }
 
   /** Replaces the state with a snapshot's. Drops queued entries up to the snapshot's slot and keeps the later ones. */
-  install(handle: SnapshotHandle, state: StateMachine): void {
+  install(handle: SnapshotHandle, state: StoreState): void {
     assert(handle.slot >= this.slot, "installing a snapshot never moves the state to an earlier slot");
     assert(state.checksum === handle.checksum, "a restored state has the checksum of its snapshot");
     this.#queue = this.#queue.slice(this.#done).filter((entry) => entry.slot > handle.slot);

@@ -1,8 +1,8 @@
 import { bound } from "../../../base/codec/bound.ts";
 import { DecodeError } from "../../../base/codec/byte-reader.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../../store/limits.ts";
-import { StateRestorer } from "../../../store/restorer.ts";
-import { StateMachine } from "../../../store/state-machine.ts";
+import { StateRestorer } from "../../state/restorer.ts";
+import { StoreState } from "../../../store/store-state.ts";
 import { decodeOrCorrupt } from "../../storage/errors.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 
@@ -16,9 +16,9 @@ const READ_BYTES = bound("restoreReadBytes", 1024 * 1024, 100);
 export async function restoreState(
   storage: Pick<Storage, "openSnapshot">,
   limits: StateLimits = DEFAULT_STATE_LIMITS,
-): Promise<StateMachine> {
+): Promise<StoreState> {
   const reader = await storage.openSnapshot();
-  if (reader === null) return new StateMachine(limits);
+  if (reader === null) return new StoreState(limits);
   try {
     return await restore(reader, limits);
   } finally {
@@ -26,7 +26,7 @@ export async function restoreState(
   }
 }
 
-async function restore(reader: SnapshotReader, limits: StateLimits): Promise<StateMachine> {
+async function restore(reader: SnapshotReader, limits: StateLimits): Promise<StoreState> {
   const name = `the snapshot of slot ${reader.handle.slot}`;
   const restorer = new StateRestorer(limits);
   // The disk reads the next part while this one is restored, so there are two buffers.

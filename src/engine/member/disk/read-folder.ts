@@ -4,7 +4,7 @@ import { restoreState } from "../apply/restore-state.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
 import { encodeValue } from "../../../paxos/value.ts";
-import { StateMachine } from "../../../store/state-machine.ts";
+import { StoreState } from "../../../store/store-state.ts";
 import { isDamage } from "../../storage/errors.ts";
 import { loadBootstrap } from "../../storage/folder/bootstrap-file.ts";
 import { type Fence, readFence } from "../../storage/folder/fence-file.ts";
@@ -31,7 +31,7 @@ import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";
 export interface FolderContents {
   readonly identity: Identity;
   readonly bootstrap: BootstrapRecord;
-  readonly state: StateMachine;
+  readonly state: StoreState;
   readonly handle: Omit<SnapshotHandle, "promised">;
   /** The highest round that the member is known to have promised. */
   readonly round: number;
@@ -147,7 +147,7 @@ async function readSnapshot(reading: Reading) {
     const restored = (await unlessDamaged(reading, restore(false))) ?? (await unlessDamaged(reading, restore(true)));
     if (restored !== null) return restored;
   }
-  return { state: new StateMachine(), snapshot: null, newestSlot };
+  return { state: new StoreState(), snapshot: null, newestSlot };
 }
 
 /**

@@ -2,7 +2,7 @@ import { type Ballot, ballotsEqual, compareBallots } from "../../../paxos/ballot
 import type { Epoch } from "../../../paxos/epochs.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import { holdsCommands, originOf } from "../../../paxos/value.ts";
-import { Digest, mixInteger } from "../../../store/digest.ts";
+import { Digest, mixInteger } from "../../../base/codec/digest.ts";
 
 /** An election begins one epoch, and a change of the members begins two. */
 export const MAX_EPOCHS = 256;

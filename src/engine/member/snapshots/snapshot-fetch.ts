@@ -1,7 +1,7 @@
 import { bound } from "../../../base/codec/bound.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
-import { SnapshotCheck } from "../../../store/snapshot-check.ts";
+import { SnapshotCheck } from "../../state/snapshot-check.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { MAX_WINDOW_PARTS } from "./snapshot-server.ts";
 

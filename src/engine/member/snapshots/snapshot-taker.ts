@@ -1,4 +1,4 @@
-import type { StateSnapshot } from "../../../store/snapshot.ts";
+import type { StateSnapshot } from "../../state/snapshot.ts";
 import type { Context } from "../context.ts";
 
 /** The pause after a failed attempt. On a full disk each attempt costs as much as a success. */

@@ -1,5 +1,5 @@
 import { byteStringOf } from "../../../store/key.ts";
-import { OwnerCounts } from "../../../store/owners/owner-counts.ts";
+import { OwnerCounts } from "../../state/owner-counts.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../../store/transactions/weight.ts";
 import { commandStart } from "../../../store/users/caller.ts";
 

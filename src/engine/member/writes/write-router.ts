@@ -14,7 +14,7 @@ import type { Result } from "../../../store/results.ts";
 import { isForgotten } from "../../../store/retries/retries.ts";
 import { weightOfSize } from "../../../store/transactions/weight.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
-import { joinRenewals, separateResults } from "./joined-renewals.ts";
+import { joinRenewals, separateResults } from "../../../store/leases/joined-renewals.ts";
 import { partyOf, WritePacer } from "./write-pacer.ts";
 import type { Context } from "../context.ts";
 import { ANSWERED, type Batch, type Write, type WriteDone, type WriteSource } from "./write.ts";

@@ -9,7 +9,7 @@ import type { LeaseStatus, QueryResult } from "../../../store/queries.ts";
 import { writeRangeResult, writeRecord } from "../../../store/record-codec.ts";
 import type { Change, LeaseId, RangeResult } from "../../../store/records.ts";
 import { encodeResult, type Result } from "../../../store/results.ts";
-import type { StateMachine } from "../../../store/state-machine.ts";
+import type { StoreState } from "../../../store/store-state.ts";
 import { withoutRecords } from "../../../store/transactions/result-codec.ts";
 import { GUARDED_KEY } from "./coordinator.ts";
 import type { Journal } from "./journal.ts";
@@ -38,7 +38,7 @@ export interface ClockFaults {
  * carries a revision, so together with the check in `Journal.heard` this shows that the run was strictly serializable.
  * `state` is the state before the first slot.
  */
-export function checkJournal(journal: Journal, log: DecidedLog, state: StateMachine, clocks: ClockFaults): void {
+export function checkJournal(journal: Journal, log: DecidedLog, state: StoreState, clocks: ClockFaults): void {
   const replay = new Replay(state, log);
   for (const { command, result } of journal.acknowledged) replay.expectResult(command, result);
   for (const { query, result } of journal.answered) {
@@ -64,7 +64,7 @@ interface LeaseEnd {
 }
 
 class Replay {
-  readonly state: StateMachine;
+  readonly state: StoreState;
   readonly #log: DecidedLog;
   /** The results of each command, by its bytes. */
   readonly #results = new Map<string, Result[]>();
@@ -72,7 +72,7 @@ class Replay {
   /** When each lease ended. A grant that is repeated after its lease has ended recreates the lease. */
   readonly #ended = new Map<LeaseId, LeaseEnd[]>();
 
-  constructor(state: StateMachine, log: DecidedLog) {
+  constructor(state: StoreState, log: DecidedLog) {
     this.#log = log;
     this.state = state;
     for (let slot = 1; slot <= log.through; slot++) this.#apply(slot);
@@ -154,7 +154,7 @@ class Replay {
  * A watch delivers each change between its start and end positions exactly once, in order, with the right records (rule
  * 24, watches without gaps).
  */
-function expectAllChanges(state: StateMachine, { start, end, from, next, changes }: Watched): void {
+function expectAllChanges(state: StoreState, { start, end, from, next, changes }: Watched): void {
   if (from === null || next === null) return;
   let index = 0;
   let skipped = 0;
@@ -186,7 +186,7 @@ function changeText({ key, revision, record, previous }: Change): string {
 }
 
 /** The fencing tokens in the guarded key must never decrease. */
-function expectTokensGrow(state: StateMachine): void {
+function expectTokensGrow(state: StoreState): void {
   const guarded = Buffer.from(keyFromText(GUARDED_KEY)).toString();
   let last = 0;
   for (const { key, record } of state.changes(state.compactRevision)) {

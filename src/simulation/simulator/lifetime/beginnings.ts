@@ -1,7 +1,7 @@
 import { recoverFolder } from "../../../server/recovery/recover.ts";
 import { restoreBackup } from "../../../server/recovery/restore-backup.ts";
 import { takeBackup } from "../../../server/service/take-backup.ts";
-import type { StateMachine } from "../../../store/state-machine.ts";
+import type { StoreState } from "../../../store/store-state.ts";
 import { BackupReader, type ReadBackup } from "../../../store/backup/backup-reader.ts";
 import { loadBootstrap } from "../../../engine/storage/folder/bootstrap-file.ts";
 import { loadNote } from "../../../engine/storage/folder/restore-note.ts";
@@ -104,7 +104,7 @@ export class Beginnings {
   }
 
   /** The new cluster owes its clients the writes and the leases of `state`. */
-  async #adopt(host: Host, files: SimulatedDisk, state: StateMachine): Promise<Host> {
+  async #adopt(host: Host, files: SimulatedDisk, state: StoreState): Promise<Host> {
     const site = this.#site;
     const bootstrap = (await loadBootstrap(files.fileSystem(), FOLDER)) as BootstrapRecord;
     const writes = new Set([...site.clusters.values()].flatMap((cluster) => cluster.writes));

@@ -2,7 +2,7 @@ import { allMembers, isVoter } from "../../../paxos/configuration.ts";
 import { DEFAULT_LIMITS } from "../../../paxos/interface.ts";
 import { NO_RETRY } from "../../../store/commands.ts";
 import { keyFromText } from "../../../store/key.ts";
-import type { StateMachine } from "../../../store/state-machine.ts";
+import type { StoreState } from "../../../store/store-state.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { checkHistory } from "../../linearizability/checker.ts";
 import { describeEvent } from "../../scenario/describe.ts";
@@ -32,7 +32,7 @@ export interface Gap {
   readonly provenThrough: number;
 }
 
-export function holds(state: StateMachine, { key }: { readonly key: string }): boolean {
+export function holds(state: StoreState, { key }: { readonly key: string }): boolean {
   return state.get(keyFromText(key)) !== null;
 }
 

@@ -3,7 +3,7 @@ import { otherCluster } from "../../../api/other-cluster.ts";
 import { type Command, NO_RETRY } from "../../../store/commands.ts";
 import { keyFromText } from "../../../store/key.ts";
 import type { Result } from "../../../store/results.ts";
-import type { StateMachine } from "../../../store/state-machine.ts";
+import type { StoreState } from "../../../store/store-state.ts";
 import { BadInheritance } from "../violations.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";
@@ -37,7 +37,7 @@ export class Holders {
   }
 
   /** `state` is the earlier state from which the cluster begins. */
-  inherit({ id }: Cluster, state: StateMachine): void {
+  inherit({ id }: Cluster, state: StoreState): void {
     const locks = this.#held.filter((held) => holds(state, held));
     this.#inherited.set(id, { locks, sinceMs: this.#site.world.nowMs });
   }
@@ -91,7 +91,7 @@ export class Holders {
     host.read(({ compactRevision }) => revision + 1 < compactRevision || fail("a watch position"));
   }
 
-  #checkLeases(cluster: string, state: StateMachine): void {
+  #checkLeases(cluster: string, state: StoreState): void {
     const site = this.#site;
     const { locks = [], sinceMs = 0 } = this.#inherited.get(cluster) ?? {};
     const ageMs = Math.ceil(site.world.nowMs - sinceMs);

@@ -10,7 +10,7 @@ import { type FolderContents, readFolder } from "../../../engine/member/disk/rea
 import { DEFAULT_LIMITS } from "../../../engine/transport/limits.ts";
 import { type Command, encodeCommand } from "../../../store/commands.ts";
 import type { Result } from "../../../store/results.ts";
-import type { StateMachine } from "../../../store/state-machine.ts";
+import type { StoreState } from "../../../store/store-state.ts";
 import { type Fence, type FenceKind, saveFence } from "../../../engine/storage/folder/fence-file.ts";
 import type { RestoreNote } from "../../../engine/storage/folder/restore-note.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
@@ -289,7 +289,7 @@ export class Host implements ComputerOwner {
   }
 
   /** Calls `check` if a linearizable read succeeds. */
-  read(check: (state: StateMachine) => void): void {
+  read(check: (state: StoreState) => void): void {
     this.visit((member) => member.read((error) => error ?? check(member.state)));
   }
 

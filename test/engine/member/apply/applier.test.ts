@@ -10,7 +10,7 @@ import { encodeValue, type Value } from "../../../../src/paxos/value.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
 import type { Result } from "../../../../src/store/results.ts";
-import { StateMachine } from "../../../../src/store/state-machine.ts";
+import { StoreState } from "../../../../src/store/store-state.ts";
 import type { BootstrapRecord } from "../../../../src/engine/storage/interface.ts";
 import { bytesOfSnapshot, put, restore, transaction, TIME_BALLOT } from "../../../store/helpers.ts";
 import { foundedAt } from "../../../../src/engine/storage/folder/origin.ts";
@@ -35,7 +35,7 @@ class ApplierWorld {
   readonly checkpoints: { readonly slot: number; readonly checksum: number }[] = [];
 
   constructor(
-    state = new StateMachine(),
+    state = new StoreState(),
     snapshot: SnapshotHandle | null = null,
     bootstrap: BootstrapRecord = BOOTSTRAP,
   ) {
@@ -76,7 +76,7 @@ function writes(label: string, count = 1): Value {
 }
 
 /** Creates a snapshot of the state after these slots. */
-function snapshotAfter(values: readonly Value[]): { handle: SnapshotHandle; state: StateMachine } {
+function snapshotAfter(values: readonly Value[]): { handle: SnapshotHandle; state: StoreState } {
   const world = new ApplierWorld();
   world.push(1, values);
   world.runToEnd();
@@ -191,7 +191,7 @@ describe("a member that joined", () => {
       writes("b"),
       { kind: "configuration", origin: ballot(1), configuration: joined },
     ];
-    const world = new ApplierWorld(new StateMachine(), null, {
+    const world = new ApplierWorld(new StoreState(), null, {
       ...BOOTSTRAP,
       configuration: joined,
       configurationSlot: slot(4),

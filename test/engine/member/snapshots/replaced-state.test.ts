@@ -4,7 +4,7 @@ import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import type { SnapshotHandle } from "../../../../src/paxos/records.ts";
 import { scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
-import type { StateMachine } from "../../../../src/store/state-machine.ts";
+import type { StoreState } from "../../../../src/store/store-state.ts";
 import { corrupt } from "../../../../src/engine/storage/errors.ts";
 import { bytesOfSnapshot, del, Machine, put } from "../../../store/helpers.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
@@ -27,7 +27,7 @@ const HANDLE: SnapshotHandle = {
 /** A member that lags and gets a snapshot. Its disk answers when the test calls `readable`. */
 async function replacing(): Promise<{
   lone: LoneMember;
-  old: WeakRef<StateMachine>;
+  old: WeakRef<StoreState>;
   readable: (error?: Error) => Promise<void>;
 }> {
   const read = Promise.withResolvers<Uint8Array>();

@@ -7,7 +7,7 @@ import { SnapshotFetch } from "../../../../src/engine/member/snapshots/snapshot-
 import { SnapshotServer } from "../../../../src/engine/member/snapshots/snapshot-server.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
-import { StateMachine } from "../../../../src/store/state-machine.ts";
+import { StoreState } from "../../../../src/store/store-state.ts";
 import type { SnapshotReader, Storage } from "../../../../src/engine/storage/interface.ts";
 
 const SERVER = memberIdOf(1);
@@ -23,8 +23,8 @@ interface StoredSnapshot {
 }
 
 /** A state that needs several parts, at slot `at`. */
-function stateAt(at: number): { state: StateMachine; snapshot: StoredSnapshot } {
-  const state = new StateMachine();
+function stateAt(at: number): { state: StoreState; snapshot: StoredSnapshot } {
+  const state = new StoreState();
   for (let index = 0; index < VALUES; index++) {
     const value = new Uint8Array(VALUE_BYTES).fill(index + at);
     state.apply(

@@ -1,7 +1,7 @@
 import type { Watch, WatchReader, WatchRequest } from "../../../../src/api/service.ts";
 import { type ChangeBatch, isBefore } from "../../../../src/api/watch-types.ts";
 import type { SynodError } from "../../../../src/base/errors/synod-error.ts";
-import type { WatchHub } from "../../../../src/engine/member/watches/watch-hub.ts";
+import type { WatchHub } from "../../../../src/store/member/watches/watch-hub.ts";
 import { includesKey } from "../../../../src/store/key-range.ts";
 import type { Change } from "../../../../src/store/records.ts";
 import type { FakeHistory } from "./fake-history.ts";

@@ -3,13 +3,13 @@ import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { MAX_SESSION_WINDOW, type StateLimits } from "../limits.ts";
-import { numberMap, type OrderedMap } from "../ordered-map.ts";
-import { OwnerCounts } from "../owners/owner-counts.ts";
-import { mayUse, type Owner } from "../owners/owner.ts";
+import { MAX_SESSION_WINDOW, type StateLimits } from "../../store/limits.ts";
+import { numberMap, type OrderedMap } from "./ordered-map.ts";
+import { OwnerCounts } from "./owner-counts.ts";
+import { mayUse, type Owner } from "../../store/owners/owner.ts";
 import { partsOf, type RecordedResult, RESULT_PART_BYTES } from "./recorded-result.ts";
 import { Session, UseOrder } from "./session.ts";
-import type { ExpiringTable, FrozenTable } from "../state-table.ts";
+import type { ExpiringTable, FrozenTable } from "./state-table.ts";
 
 const RECORD_KIND = 4;
 /** The maximum number of sessions ended per command, so that a jump in log time does not make one command slow. */

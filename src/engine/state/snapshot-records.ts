@@ -1,4 +1,4 @@
-import { DecodeError } from "../base/codec/byte-reader.ts";
+import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { PendingBytes } from "./pending-bytes.ts";
 import { MAX_RECORD_BYTES } from "./snapshot-format.ts";
 

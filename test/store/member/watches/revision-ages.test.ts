@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { RevisionAges } from "../../../../src/engine/member/watches/revision-ages.ts";
+import { RevisionAges } from "../../../../src/store/member/watches/revision-ages.ts";
 
 describe("the ages of revisions", () => {
   test("are 0 for a revision that the store has only just reached, or not yet", () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Watch, WatchRequest } from "../../../../src/api/service.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
-import { WatchHub } from "../../../../src/engine/member/watches/watch-hub.ts";
+import { WatchHub } from "../../../../src/store/member/watches/watch-hub.ts";
 import { FakeHistory } from "./fake-history.ts";
 
 const WATCHES = 4_000;

@@ -7,22 +7,22 @@ import { type Alarm, type Fork } from "./alarms.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, stateVersionOf } from "./command-table.ts";
 import { leasesOf, transactionOf } from "./commands.ts";
-import { Digest, mix, mixInteger } from "./digest.ts";
+import { Digest, mix, mixInteger } from "../base/codec/digest.ts";
 import { growsState } from "./growth.ts";
 import { compareKeys } from "./key-range.ts";
 import { type FrozenKeyspace, Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
-import { continueAfter } from "./new-cluster-numbers.ts";
+import { continueAfter } from "../engine/state/new-cluster-numbers.ts";
 import { NOBODY, type Owner, OWNER_CODE, ownerEnd, ownerOf } from "./owners/owner.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { refused, mixResult, type Result } from "./results.ts";
 import { Retries } from "./retries/retries.ts";
 import { type RosterContents, rosterOf } from "./roster-table.ts";
-import { StateSnapshot } from "./snapshot.ts";
-import { emptyState, type StatePosition } from "./snapshot-format.ts";
-import type { ExpiringTable } from "./state-table.ts";
+import { StateSnapshot } from "../engine/state/snapshot.ts";
+import { emptyState, type StatePosition } from "../engine/state/snapshot-format.ts";
+import type { ExpiringTable } from "../engine/state/state-table.ts";
 import {
   countEntries,
   measureTables,
@@ -56,7 +56,7 @@ const TIME_ADVANCED: Result = Object.freeze({ type: "timeAdvanced" });
  * with each command that changes keys; each key has a create revision, a mod revision and a version; older revisions
  * can be read until they are compacted.
  */
-export class StateMachine {
+export class StoreState {
   readonly limits: StateLimits;
   readonly #tables: StateTables;
   readonly #expiring: readonly ExpiringTable[];
@@ -290,9 +290,9 @@ export class StateMachine {
   }
 
   /** A state with the same position and no keys. It keeps the users, so that the etcd port stays protected. */
-  emptied(): StateMachine {
+  emptied(): StoreState {
     const { roster, users, tokens } = this.#tables;
-    return new StateMachine(this.limits, this.position, {
+    return new StoreState(this.limits, this.position, {
       ...createTables(this.limits, this.revision),
       roster,
       users,

@@ -1,9 +1,9 @@
-import type { Context } from "../context.ts";
-import type { StateMachine } from "../../../store/state-machine.ts";
-import { NO_RETRY } from "../../../store/commands.ts";
-import type { WriteRouter } from "../writes/write-router.ts";
-import type { MemoryGuard } from "./memory-guard.ts";
-import type { Retention } from "./memory-plan.ts";
+import type { Context } from "../../engine/member/context.ts";
+import type { StoreState } from "../store-state.ts";
+import { NO_RETRY } from "../commands.ts";
+import type { WriteRouter } from "../../engine/member/writes/write-router.ts";
+import type { MemoryGuard } from "../../engine/member/memory/memory-guard.ts";
+import type { Retention } from "../../engine/member/memory/memory-plan.ts";
 
 /**
  * Ten minutes. Watchers reconnect within seconds. Every five minutes, the Kubernetes API server compacts history older
@@ -74,7 +74,7 @@ export class HistoryKeeper {
   }
 
   /** The revision to compact to so that history fits its memory budget; 0 if it already fits. */
-  #surplus({ revision, compactRevision, bytes }: StateMachine): number {
+  #surplus({ revision, compactRevision, bytes }: StoreState): number {
     if (bytes.history === 0 || this.#context.applier.freeing) return 0;
     if (this.#memory.tight) return revision;
     return bytes.history < this.#context.plan.historyBytes ? 0 : Math.ceil((compactRevision + revision) / 2);

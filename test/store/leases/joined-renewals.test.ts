@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { decodeCommand, encodeCommand } from "../../../../src/store/commands.ts";
-import type { LeaseId } from "../../../../src/store/records.ts";
-import { refused, type Result } from "../../../../src/store/results.ts";
-import { put } from "../../../store/helpers.ts";
-import { WriteWorld } from "./write-world.ts";
+import { decodeCommand, encodeCommand } from "../../../src/store/commands.ts";
+import type { LeaseId } from "../../../src/store/records.ts";
+import { refused, type Result } from "../../../src/store/results.ts";
+import { put } from "../helpers.ts";
+import { WriteWorld } from "../../engine/member/writes/write-world.ts";
 
 const renew = (id: LeaseId): Uint8Array => encodeCommand({ type: "renewLease", id });
 const renewed = (id: LeaseId): Result => ({ type: "leaseRenewed", id, ttlMs: 10_000 });

@@ -1,7 +1,7 @@
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
-import { readOwnerName } from "../owners/owner.ts";
+import { readOwnerName } from "../../store/owners/owner.ts";
 import { partsOf, readRecordedResult, type RecordedResult, writeRecordedResult } from "./recorded-result.ts";
 
 /** The minimum size of a recorded result with its sequence number. */

@@ -7,7 +7,7 @@ import { RangeIndex } from "./range-index.ts";
 import type { TimeLimit } from "./time-limit.ts";
 import type { WaitingWatchers } from "./waiting-watchers.ts";
 
-/** The history of the store, as `StateMachine` keeps it. */
+/** The history of the store, as `StoreState` keeps it. */
 export interface ChangeSource {
   readonly revision: number;
   readonly compactRevision: number;

@@ -3,7 +3,7 @@ import { SynodError } from "../../../base/errors/synod-error.ts";
 import { ballotsEqual } from "../../../paxos/ballot.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import { WatchHub } from "./watch-hub.ts";
-import type { Context } from "../context.ts";
+import type { Context } from "../../../engine/member/context.ts";
 
 /** The watches of a member, which it serves only while it is up to date and in contact with a leader. */
 export class MemberWatches extends WatchHub {

@@ -1,5 +1,5 @@
-import type { ByteReader } from "../base/codec/byte-reader.ts";
-import type { ByteWriter } from "../base/codec/byte-writer.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 
 /**
  * One part of the replicated state, such as the keys or the sessions. `all-tables.ts` lists all of them. Whatever

@@ -1,11 +1,11 @@
-import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
-import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
+import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../store/limits.ts";
 import { END, HEADER, readEnd, readPosition, type StatePosition } from "./snapshot-format.ts";
 import { SnapshotRecords } from "./snapshot-records.ts";
-import { StateMachine } from "./state-machine.ts";
+import { StoreState } from "../../store/store-state.ts";
 import type { StateTable } from "./state-table.ts";
-import { createTables, listTables, type StateTables } from "./all-tables.ts";
-import { checkKeyspace, CounterReader } from "./foreign-state.ts";
+import { createTables, listTables, type StateTables } from "../../store/all-tables.ts";
+import { checkKeyspace, CounterReader } from "../../store/foreign-state.ts";
 
 /**
  * Restores a state machine from a snapshot's bytes, which may come in pieces of any size. Each `push` takes time
@@ -33,12 +33,12 @@ export class StateRestorer {
   }
 
   /** Returns the restored state machine. Call this after pushing all bytes. */
-  finish(): StateMachine {
+  finish(): StoreState {
     if (this.#position === null || this.#tables === null || !this.#ended || !this.#records.isComplete)
       throw new DecodeError("the snapshot is incomplete");
     for (const table of this.#list) table.finishRestore?.();
     if (this.#isForeign) checkKeyspace(this.#tables, this.#position.logTimeMs);
-    return new StateMachine(this.#limits, this.#position, this.#tables);
+    return new StoreState(this.#limits, this.#position, this.#tables);
   }
 
   #read(record: Uint8Array): void {

@@ -6,7 +6,7 @@ import { encodeCommand } from "../../../../src/store/commands.ts";
 import { ALL_KEYS } from "../../../../src/store/key-range.ts";
 import type { Change } from "../../../../src/store/records.ts";
 import { put } from "../../../store/helpers.ts";
-import { LEADER, LoneMember } from "../lone-member.ts";
+import { LEADER, LoneMember } from "../../../engine/member/lone-member.ts";
 
 const BALLOT = { round: 1, memberId: LEADER };
 

@@ -1,5 +1,5 @@
-import { COMMANDS, isRenewal } from "../../../store/command-table.ts";
-import type { Result } from "../../../store/results.ts";
+import { COMMANDS, isRenewal } from "../command-table.ts";
+import type { Result } from "../results.ts";
 
 /** The writes in a proposal, and its commands, excluding the one that advances log time. */
 interface Joined<T> {

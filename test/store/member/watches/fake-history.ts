@@ -1,4 +1,4 @@
-import type { ChangeSource } from "../../../../src/engine/member/watches/scan.ts";
+import type { ChangeSource } from "../../../../src/store/member/watches/scan.ts";
 import { type KeyRecord, type Change, NO_LEASE } from "../../../../src/store/records.ts";
 
 /** A history of changes that is as simple as possible. An empty value deletes the key. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { HistoryKeeper } from "../../../../src/engine/member/memory/history-keeper.ts";
-import type { Retention } from "../../../../src/engine/member/memory/memory-plan.ts";
-import { fake } from "../fake.ts";
+import { HistoryKeeper } from "../../../src/store/member/history-keeper.ts";
+import type { Retention } from "../../../src/engine/member/memory/memory-plan.ts";
+import { fake } from "../../engine/member/fake.ts";
 
 const MINUTE = 60_000;
 

@@ -1,5 +1,5 @@
-import { bound } from "../base/codec/bound.ts";
-import { ByteWriter } from "../base/codec/byte-writer.ts";
+import { bound } from "../../base/codec/bound.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { type StatePosition, writeEnd, writeHeader } from "./snapshot-format.ts";
 import type { FrozenTable } from "./state-table.ts";
 

@@ -1,5 +1,5 @@
 import type { HistoryPosition } from "../../../api/watch-types.ts";
-import { orderedMap } from "../../../store/ordered-map.ts";
+import { orderedMap } from "../../../engine/state/ordered-map.ts";
 
 interface Place extends HistoryPosition {
   /** Orders the watchers of one position by arrival. */

@@ -1,7 +1,7 @@
-import { DecodeError, type ByteReader } from "../base/codec/byte-reader.ts";
-import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import { STATE_VERSIONS } from "../base/codec/formats.ts";
-import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
+import { DecodeError, type ByteReader } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { STATE_VERSIONS } from "../../base/codec/formats.ts";
+import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../store/limits.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";
 
 /**

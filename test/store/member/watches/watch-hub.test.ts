@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
-import { WatchHub } from "../../../../src/engine/member/watches/watch-hub.ts";
+import { WatchHub } from "../../../../src/store/member/watches/watch-hub.ts";
 import { ALL_KEYS, type KeyRange, keysWithPrefix, oneKey } from "../../../../src/store/key-range.ts";
 import { FakeHistory } from "./fake-history.ts";
 import { FakeReader } from "./fake-reader.ts";

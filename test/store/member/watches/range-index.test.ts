@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { RangeIndex } from "../../../../src/engine/member/watches/range-index.ts";
+import { RangeIndex } from "../../../../src/store/member/watches/range-index.ts";
 import { includesKey, type KeyRange, keysWithPrefix, ONE_KEY, TO_THE_END } from "../../../../src/store/key-range.ts";
 
 const key = fc.uint8Array({ minLength: 1, maxLength: 3, max: 3 });

@@ -1,4 +1,4 @@
-import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { END, HEADER, readPosition, type StatePosition } from "./snapshot-format.ts";
 import { SnapshotRecords } from "./snapshot-records.ts";
 

@@ -1,8 +1,8 @@
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
-import type { Digest } from "../digest.ts";
-import { readResult, writeResult, type Result } from "../results.ts";
-import type { TransactionResult } from "../transactions/transaction.ts";
+import type { Digest } from "../../base/codec/digest.ts";
+import { readResult, writeResult, type Result } from "../../store/results.ts";
+import type { TransactionResult } from "../../store/transactions/transaction.ts";
 
 /** The approximate size of a recorded result, and of each part of it, in bytes. */
 export const RESULT_PART_BYTES = 112;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { SnapshotCheck } from "../../src/store/snapshot-check.ts";
-import { bytesOfSnapshot, Machine, put } from "./helpers.ts";
+import { SnapshotCheck } from "../../../src/engine/state/snapshot-check.ts";
+import { bytesOfSnapshot, Machine, put } from "../../store/helpers.ts";
 
 const machine = new Machine();
 for (let key = 0; key < 50; key++) machine.apply(put(`key ${key}`, "v".repeat(100)));
