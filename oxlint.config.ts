@@ -23,7 +23,9 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "base/system": "base/errors base/time",
   "net/ledger": "base/errors base/system",
   paxos: "base/codec",
-  store: BASICS,
+  // The seam: state-machine.ts, and the state that every machine extends.
+  engine: BASICS,
+  store: `${BASICS} engine`,
   "engine/storage": `${BASICS} ${TIME} base/input paxos`,
   "api/cluster": "base/errors paxos engine/storage",
   "security/certificates": "base/errors base/system",
@@ -31,39 +33,40 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "security/credentials": "base/errors base/system security/cluster-key",
   "security/access": `${BASICS} base/input net/scheduler store api/cluster security/certificates
     security/cluster-key`,
-  "store/backup": `${BASICS} base/input base/time paxos store engine/storage security/access`,
-  api: `${BASICS} base/input net/scheduler paxos store engine/storage api/cluster`,
+  "store/backup": `${BASICS} base/input base/time paxos engine store engine/storage security/access`,
+  api: `${BASICS} base/input net/scheduler paxos engine store engine/storage api/cluster`,
   "api/calls": `base/errors base/time paxos engine/storage ${KEYS} api/cluster`,
-  "engine/member": `${BASICS} base/time paxos store engine/storage ${API}`,
+  "engine/member": `${BASICS} base/time paxos engine engine/storage api/cluster`,
+  "store/member": `${BASICS} paxos engine engine/member store api`,
   "engine/transport": `${BASICS} ${TIME} net/ledger paxos security/cluster-key`,
-  "server/metrics": `${BASICS} net/ledger paxos store engine/storage engine/member engine/transport`,
+  "server/metrics": `${BASICS} net/ledger paxos store/member store engine/storage engine/member engine/transport`,
   "net/grpc": `base/errors ${TIME} ${FAIRNESS}`,
-  "server/gate": `${BASICS} net/scheduler paxos store engine/storage ${RULES} security/cluster-key ${API}`,
+  "server/gate": `${BASICS} net/scheduler paxos engine store engine/storage ${RULES} security/cluster-key ${API}`,
   "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos store engine/storage security/certificates
     security/cluster-key ${API} server/gate`,
   "engine/founding": "base/errors base/input base/system paxos engine/storage api/cluster",
   "engine/membership": "base/errors paxos engine/storage api/cluster api/calls engine/member",
-  "server/service": `base/errors ${FAIRNESS} paxos store engine/storage store/backup security/access security/cluster-key
+  "server/service": `base/errors ${FAIRNESS} paxos engine store/member store engine/storage store/backup security/access security/cluster-key
     ${API} api/calls engine/member server/metrics engine/transport server/http engine/membership`,
-  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos store engine/storage ${KEYS} ${RULES} ${API} api/calls engine/member
+  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos engine store/member store engine/storage ${KEYS} ${RULES} ${API} api/calls engine/member
     engine/transport server/gate server/http server/metrics engine/founding engine/membership
     server/service`,
-  "server/recovery": `${BASICS} base/input base/system paxos store engine/storage store/backup ${API} api/calls engine/member
+  "server/recovery": `${BASICS} base/input base/system paxos store/member store engine/storage store/backup ${API} api/calls engine/member
     engine/founding server/process base/text security/access`,
   // etcd comes after the server, which therefore cannot import it.
   "etcd/snapshot": `${BASICS} store`,
-  etcd: `${BASICS} ${FAIRNESS} base/input base/system store security/certificates ${API} net/grpc
+  etcd: `${BASICS} ${FAIRNESS} base/input base/system engine store security/certificates ${API} net/grpc
     paxos server/metrics server/http api/calls engine/founding etcd/snapshot`,
   "etcd/peer-port": "base/errors security/certificates security/credentials",
   "etcd/process": `base/errors base/input ${TIME} engine/storage engine/member engine/founding ${KEYS} ${RULES}
     ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port`,
   node: "base/codec store engine/storage engine/member server/service server/process etcd/process",
-  client: `${BASICS} ${TIME} base/input paxos store ${KEYS} ${API} api/calls`,
+  client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls`,
   local: `base/errors base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
   controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
-  "simulation/simulator": `${BASICS} base/time paxos store engine/storage store/backup ${API} engine/member engine/transport
+  "simulation/simulator": `${BASICS} base/time paxos engine store/member store engine/storage store/backup ${API} engine/member engine/transport
     engine/founding engine/membership server/recovery server/service simulation/scenario simulation/linearizability`,
   page: "base/codec paxos simulation/scenario",
   console: "",
@@ -83,7 +86,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process node client",
   testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
     node local`,
-  cli: `base/errors ${TIME} base/input net/ledger paxos engine/storage store/backup ${KEYS} security/access ${API} api/calls
+  cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
     server/http etcd/snapshot engine/founding server/process server/recovery client controller
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
     export-file node etcd/process`,
@@ -118,8 +121,10 @@ const BANS: Readonly<Record<string, Ban>> = {
   "base/errors": PURE,
   "base/time": PURE,
   paxos: PURE,
+  store: PURE,
   // All packages but sorted-btree, by its first letters.
-  store: { ...PURE, imports: "^([^.s]|s[^o])" },
+  "engine/state": { ...PURE, imports: "^([^.s]|s[^o])" },
+  "store/member": { ...PURE, globals: IMPURE },
   "store/backup": { message: "Backups are files, and no part of the replicated state." },
   "engine/member": {
     message: "A member is deterministic: its clock, randomness, disk and links come from `MemberParts`.",
@@ -164,11 +169,23 @@ function rowOf(folder: string, table: object): string {
   return folder in table || folder === "." ? folder : rowOf(posix.dirname(folder), table);
 }
 
+function allowedFor(row: string): string[] {
+  return MAY_IMPORT[row]?.match(/\S+/g) ?? [];
+}
+
+/** The engine serves any state machine. So no chain of rows may lead from it to the store, not even for a type. */
+function requireNoStore(row: string, chain: readonly string[] = []): void {
+  const path = [...chain, row];
+  if (/^store\b/.test(row)) throw new Error(`The engine must not reach the store: ${path.join(" imports ")}.`);
+  for (const next of allowedFor(row)) if (!path.includes(next)) requireNoStore(next, path);
+}
+for (const row of Object.keys(MAY_IMPORT)) if (/^engine\b/.test(row)) requireNoStore(row);
+
 function forbiddenFolders(folder: string): { regex: string; message: string } {
   const rows = Object.keys(MAY_IMPORT);
   const row = rowOf(folder, MAY_IMPORT);
   if (row === ".") throw new Error(`src/${folder} has no row in MAY_IMPORT of oxlint.config.ts.`);
-  const allowed: string[] = MAY_IMPORT[row]?.match(/\S+/g) ?? [];
+  const allowed = allowedFor(row);
   const wrong = allowed.find((other) => !rows.slice(0, rows.indexOf(row)).includes(other));
   if (wrong !== undefined) throw new Error(`The row ${row} of MAY_IMPORT names ${wrong}, which is not a row above it.`);
   const paths = [".", ...FOLDERS]

@@ -1,3 +1,4 @@
+import type { Fork } from "../engine/state/commands.ts";
 import type {
   Consistency,
   Health,
@@ -17,7 +18,6 @@ import type { Job } from "../net/scheduler/job.ts";
 import type { FrozenKeyspace } from "../store/keyspace.ts";
 import type { Result } from "../store/results.ts";
 import type { BootstrapRecord } from "../engine/storage/interface.ts";
-import type { Fork } from "../store/alarms.ts";
 import type { Membership } from "./cluster/membership.ts";
 
 export type {

@@ -1,6 +1,7 @@
 import { LIMITS } from "../base/errors/limits.ts";
+import { MAX_SESSION_WINDOW } from "../engine/state/session-limits.ts";
 import type { RetryToken } from "../store/commands.ts";
-import { DEFAULT_STATE_LIMITS, MAX_SESSION_WINDOW } from "../store/limits.ts";
+import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
 
 /**
  * The cluster refuses writes once a session's results and their steps reach `MAX_SESSION_WINDOW`. A retry acknowledges

@@ -1,6 +1,7 @@
 import Long from "long";
 import { LIMITS } from "../base/errors/limits.ts";
-import { type Alarm, ALARM_KINDS, type Fork } from "../store/alarms.ts";
+import type { Fork } from "../engine/state/commands.ts";
+import { type Alarm, ALARM_KINDS } from "../store/alarms.ts";
 import { Code } from "../net/grpc/call.ts";
 import type { CallContext } from "./call-context.ts";
 import { EtcdError, hasCode } from "./errors.ts";
@@ -63,8 +64,11 @@ async function perform({ action, memberID, alarm: type }: AlarmRequest, context:
   const alarm = { kind, member: memberID.toSigned().toBigInt() };
   const raised = action === AlarmAction.activate;
   const fork = forksOf(member).find((each) => each.alarm.kind === kind && each.alarm.member === alarm.member)?.fork;
-  const target = raised || fork === undefined ? alarm : ({ kind: "FORK", ...fork } as const);
-  const { changed } = await context.write({ type: "setAlarm", alarm: target, raised }).catch((error: unknown) => {
+  const command =
+    raised || fork === undefined
+      ? ({ type: "setAlarm", alarm, raised } as const)
+      : ({ type: "setForkAlarm", fork, raised } as const);
+  const { changed } = await context.write(command).catch((error: unknown) => {
     const isFull = raised && hasCode(error, "SYNOD_ERR_BUSY") && member.host.alarms().length >= LIMITS.alarms.value;
     throw isFull ? new EtcdError(Code.resourceExhausted, "Too many alarms are raised. Disarm some first.") : error;
   });

@@ -14,29 +14,15 @@ export interface Alarm {
   readonly member: bigint;
 }
 
-/** A member whose history differs. Its folder may hold the last copy of acknowledged writes. */
-export interface Fork {
-  readonly id: string;
-  readonly name: string;
-}
-
-/** The alarm about a fork stops nothing, because the side that raised it has a quorum. It lasts until it is cleared. */
-export type AnyAlarm = Alarm | ({ readonly kind: "FORK" } & Fork);
-
 const RECORD_KIND = 20;
-const FORK_CODE = ALARM_KINDS.length;
 
 export class AlarmTable implements StateTable {
   readonly recordKind = RECORD_KIND;
-  #raised: readonly AnyAlarm[] = [];
+  #raised: readonly Alarm[] = [];
 
   /** The oldest comes first. */
   get raised(): readonly Alarm[] {
-    return this.#raised.filter((alarm) => alarm.kind !== "FORK");
-  }
-
-  get forks(): readonly Fork[] {
-    return this.#raised.filter((alarm) => alarm.kind === "FORK").map(({ id, name }) => ({ id, name }));
+    return this.#raised;
   }
 
   get size(): number {
@@ -47,13 +33,11 @@ export class AlarmTable implements StateTable {
     return this.#raised.some((alarm) => alarm.kind === kind);
   }
 
-  set(alarm: AnyAlarm, raised: boolean): "changed" | "unchanged" | "full" {
-    const others = this.#raised.filter((other) => other.kind !== alarm.kind || subjectOf(other) !== subjectOf(alarm));
+  set(alarm: Alarm, raised: boolean): "changed" | "unchanged" | "full" {
+    const others = this.#raised.filter((other) => other.kind !== alarm.kind || other.member !== alarm.member);
     const wasRaised = others.length < this.size;
     if (raised === wasRaised) return "unchanged";
-    // Forks have their own room. Otherwise a client could keep a forked member from being fenced.
-    const alike = others.filter(({ kind }) => (kind === "FORK") === (alarm.kind === "FORK"));
-    if (alike.length >= LIMITS.alarms.value) return "full";
+    if (others.length >= LIMITS.alarms.value) return "full";
     this.#raised = raised ? [...others, alarm] : others;
     return "changed";
   }
@@ -85,25 +69,19 @@ export class AlarmTable implements StateTable {
   }
 }
 
-function subjectOf(alarm: AnyAlarm): string | bigint {
-  return alarm.kind === "FORK" ? alarm.id : alarm.member;
-}
-
-export function writeAlarm(writer: ByteWriter, alarm: AnyAlarm): ByteWriter {
-  if (alarm.kind === "FORK") return writer.u8(FORK_CODE).text(alarm.id).text(alarm.name);
+export function writeAlarm(writer: ByteWriter, alarm: Alarm): ByteWriter {
   return writer.u8(ALARM_KINDS.indexOf(alarm.kind)).i64(alarm.member);
 }
 
-function readAlarm(reader: ByteReader): AnyAlarm {
+function readAlarm(reader: ByteReader): Alarm {
   const code = reader.u8();
-  if (code === FORK_CODE) return { kind: "FORK", id: reader.text(), name: reader.text() };
   const kind = ALARM_KINDS[code];
   if (kind === undefined) throw new DecodeError("unknown kind of alarm");
   return { kind, member: reader.i64() };
 }
 
 /** The fields of a `setAlarm` command. Throws `DecodeError`. */
-export function alarmChangeOf(command: Uint8Array): { readonly alarm: AnyAlarm; readonly raised: boolean } {
+export function alarmChangeOf(command: Uint8Array): { readonly alarm: Alarm; readonly raised: boolean } {
   const reader = new ByteReader(command.subarray(1));
   const change = { alarm: readAlarm(reader), raised: reader.boolean() };
   reader.end();

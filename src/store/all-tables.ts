@@ -3,22 +3,20 @@ import { LeasedKeys } from "./leases/leased-keys.ts";
 import { LeaseTable } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { IdempotencyTable } from "./retries/idempotency-table.ts";
-import { SessionTable } from "../engine/state/session-table.ts";
 import { RosterTable } from "./roster-table.ts";
-import type { ExpiringTable, StateTable } from "../engine/state/state-table.ts";
+import type { StateTable } from "../engine/state/state-table.ts";
 import { KeyStore } from "./keys/key-store.ts";
 import { TokenTable } from "./users/token-table.ts";
 import { UserTable } from "./users/user-table.ts";
 
 /**
- * Creates all tables of the replicated state, empty. Add new tables at the end, because snapshots use this order.
- * `revision` is the revision of the empty store.
+ * Creates the store's own tables, empty. Add new tables at the end, because snapshots use this order. `revision` is the
+ * revision of the empty store.
  */
 export function createTables(limits: StateLimits, revision: number) {
   return {
     keys: new KeyStore({ revision }),
     idempotencyKeys: new IdempotencyTable(limits),
-    sessions: new SessionTable(limits),
     leases: new LeaseTable(),
     leasedKeys: new LeasedKeys(),
     users: new UserTable(),
@@ -31,9 +29,7 @@ export function createTables(limits: StateLimits, revision: number) {
 export type StateTables = ReturnType<typeof createTables>;
 
 /** The number of entries in each table, except those for etcd's API. */
-export type StateCounts = Readonly<
-  Record<Exclude<keyof StateTables, "users" | "tokens" | "alarms" | "roster">, number>
->;
+export type StateCounts = Readonly<ReturnType<typeof countEntries>>;
 
 /** The state's approximate memory use, in bytes. */
 export interface StateBytes {
@@ -53,8 +49,8 @@ export interface StateBytes {
   readonly heap: number;
 }
 
-export function measureTables(tables: StateTables): StateBytes {
-  const { keys, idempotencyKeys, sessions, leases, leasedKeys, users, tokens } = tables;
+export function measureTables(tables: StateTables, sessionBytes: number): StateBytes {
+  const { keys, idempotencyKeys, leases, leasedKeys, users, tokens } = tables;
   const { current, history, uncompacted, leftOver, allocated, deletions } = keys.bytes;
   return {
     current,
@@ -63,27 +59,18 @@ export function measureTables(tables: StateTables): StateBytes {
     leftOver,
     store: allocated,
     deletions,
-    heap: idempotencyKeys.bytes + sessions.bytes + leases.bytes + leasedKeys.bytes + users.bytes + tokens.bytes,
+    heap: idempotencyKeys.bytes + sessionBytes + leases.bytes + leasedKeys.bytes + users.bytes + tokens.bytes,
   };
 }
 
-/** The tables in the order of a snapshot. */
-export function listTables(tables: StateTables): readonly StateTable[] {
-  return Object.values(tables);
+export function countEntries({ keys, idempotencyKeys, leases, leasedKeys }: StateTables, sessions: number) {
+  return {
+    keys: keys.size,
+    idempotencyKeys: idempotencyKeys.size,
+    sessions,
+    leases: leases.size,
+    leasedKeys: leasedKeys.size,
+  };
 }
 
-export function expiringTables({ idempotencyKeys, sessions }: StateTables): readonly ExpiringTable[] {
-  return [idempotencyKeys, sessions];
-}
-
-export function countEntries({
-  users: _users,
-  tokens: _tokens,
-  alarms: _alarms,
-  roster: _roster,
-  ...tables
-}: StateTables): StateCounts {
-  return Object.fromEntries(Object.entries(tables).map(([name, { size }]) => [name, size])) as StateCounts;
-}
-
-export const NO_ENTRIES: StateCounts = Object.freeze(countEntries(createTables(DEFAULT_STATE_LIMITS, 1)));
+export const NO_ENTRIES: StateCounts = Object.freeze(countEntries(createTables(DEFAULT_STATE_LIMITS, 1), 0));

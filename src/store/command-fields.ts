@@ -1,6 +1,7 @@
 import { atLimit } from "../base/errors/limit-reached.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
+import { decodeEngineCommand, isEngineCode } from "../engine/state/commands.ts";
 import { type CommandCode, COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { alarmChangeOf } from "./alarms.ts";
 import { keyToText } from "./key.ts";
@@ -10,7 +11,6 @@ import { rosterOf } from "./roster-table.ts";
 
 /** The size of a lease's id. */
 const LEASE_BYTES = 8;
-const BALLOT_BYTES = 23;
 
 /** The value of `prevRevision` in an unconditional write. */
 export const UNCONDITIONAL = -1;
@@ -23,15 +23,12 @@ export const UNCONDITIONAL = -1;
  *     transaction        type u8, retry u8, retry fields, body as in transactions/transaction-codec.ts
  *     retry fields       none; or length u32 and UTF-8; or session u53, sequence u53, acknowledged u53
  *     body               conditional u8, prevRevision u53 if conditional, key length u32, key, value
- *     closeSession       type u8, session u53
- *     advanceTime        type u8, time u53, ballot in 23 bytes
  *     grantLease         type u8, retry u8, retry fields, id i64, ttl u53, nonce u53
  *     renewLease         type u8, id i64
  *     renewLeases        type u8, id i64 for each lease
  *     revokeLease        type u8, retry u8, retry fields, id i64
  *     compact            type u8, retry u8, retry fields, revision u53
- *     setAlarm             type u8, kind u8, member i64 (a fork: id text, name text), raised u8
- *     upgradeStateVersion  type u8, version u53
+ *     setAlarm           type u8, kind u8, member i64, raised u8
  *     swapRoster         type u8, body as in roster-table.ts
  *     changeUsers        type u8, body as in users/user-change.ts
  *
@@ -52,13 +49,10 @@ export class CommandFields {
   keyStart = 0;
   /** The end of the key and the start of the value. */
   keyEnd = 0;
-  timeMs = 0;
-  ballotStart = 0;
   lease: LeaseId = NO_LEASE;
   ttlMs = 0;
   nonce = 0;
   revision = 0;
-  version = 0;
 
   /**
    * Reads `bytes`, in time that does not depend on the value's size. For a transaction it reads only the retry fields,
@@ -69,19 +63,11 @@ export class CommandFields {
     need(bytes, 0, 1);
     this.bodyStart = bytes.length;
     this.retry = RETRY_NONE;
+    if (isEngineCode(this.code)) return void decodeEngineCommand(bytes);
     switch (this.code) {
       case COMMANDS.put.code:
       case COMMANDS.delete.code:
         return this.#parseWrite(bytes);
-      case COMMANDS.openSession.code:
-        return end(bytes, 1);
-      case COMMANDS.closeSession.code:
-        this.session = u53(bytes, 1);
-        return end(bytes, 9);
-      case COMMANDS.advanceTime.code:
-        this.timeMs = u53(bytes, 1);
-        this.ballotStart = 9;
-        return end(bytes, 9 + BALLOT_BYTES);
       case COMMANDS.transaction.code:
         this.bodyStart = this.#parseRetry(bytes);
         return;
@@ -108,9 +94,6 @@ export class CommandFields {
         this.bodyStart = this.#parseRetry(bytes);
         this.revision = u53(bytes, this.bodyStart);
         return end(bytes, this.bodyStart + 8);
-      case COMMANDS.upgradeStateVersion.code:
-        this.version = u53(bytes, 1);
-        return end(bytes, 9);
       case COMMANDS.swapRoster.code:
         return void rosterOf(bytes);
       case COMMANDS.changeUsers.code:

@@ -1,4 +1,5 @@
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
+import { ENGINE_COMMANDS } from "../engine/state/commands.ts";
 import type { Result } from "./results.ts";
 import { commandStart } from "./users/caller.ts";
 
@@ -19,7 +20,7 @@ interface CommandTraits {
    */
   readonly repeatable: "withToken" | "always" | "never";
   /** synod's own API accepts only `client` commands. */
-  readonly sender: "client" | "leader" | "etcdPort";
+  readonly sender: "client" | "leader" | "member" | "etcdPort";
   /** The `kind` label of the `synod_commands_total` metric. */
   readonly metric: string;
 }
@@ -44,33 +45,9 @@ export const COMMANDS = {
     sender: "client",
     metric: "delete",
   },
-  openSession: {
-    code: 3,
-    since: 1,
-    result: "sessionOpened",
-    growsState: true,
-    repeatable: "never",
-    sender: "client",
-    metric: "session",
-  },
-  closeSession: {
-    code: 4,
-    since: 1,
-    result: "sessionClosed",
-    growsState: false,
-    repeatable: "never",
-    sender: "client",
-    metric: "session",
-  },
-  advanceTime: {
-    code: 5,
-    since: 1,
-    result: "timeAdvanced",
-    growsState: false,
-    repeatable: "never",
-    sender: "leader",
-    metric: "time",
-  },
+  openSession: { ...ENGINE_COMMANDS.openSession, since: 1, result: "sessionOpened", metric: "session" },
+  closeSession: { ...ENGINE_COMMANDS.closeSession, since: 1, result: "sessionClosed", metric: "session" },
+  advanceTime: { ...ENGINE_COMMANDS.advanceTime, since: 1, result: "timeAdvanced", metric: "time" },
   transaction: {
     code: 6,
     since: 1,
@@ -117,12 +94,9 @@ export const COMMANDS = {
     metric: "compaction",
   },
   upgradeStateVersion: {
-    code: 11,
+    ...ENGINE_COMMANDS.upgradeStateVersion,
     since: 1,
     result: "stateVersionUpgraded",
-    growsState: false,
-    repeatable: "always",
-    sender: "leader",
     metric: "version",
   },
   renewLeases: {
@@ -153,6 +127,7 @@ export const COMMANDS = {
     sender: "etcdPort",
     metric: "alarm",
   },
+  setForkAlarm: { ...ENGINE_COMMANDS.setForkAlarm, since: 1, result: "forkAlarmSet", metric: "alarm" },
   // Code 14 is `CALLER_CODE`, and 15 is `OWNER_CODE`.
   swapRoster: {
     code: 16,

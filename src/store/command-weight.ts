@@ -1,8 +1,9 @@
 import { DecodeError } from "../base/codec/byte-reader.ts";
+import { weightOfSize } from "../engine/state/weight.ts";
 import { COMMANDS } from "./command-table.ts";
 import { decodeCommand } from "./commands.ts";
 import type { KeyStore } from "./keys/key-store.ts";
-import { weightOf, weightOfSize } from "./transactions/weight.ts";
+import { weightOf } from "./transactions/weight.ts";
 import { commandStart, withoutCaller } from "./users/caller.ts";
 
 /** The weight of an encoded command. One that cannot be decoded has none, because it is refused at once. */

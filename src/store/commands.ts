@@ -4,7 +4,15 @@ import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { pooledCopy } from "../base/codec/pooled-copy.ts";
 import { LIMITS } from "../base/errors/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { type AnyAlarm, alarmChangeOf, writeAlarm } from "./alarms.ts";
+import {
+  decodeEngineCommand,
+  type EngineCommand,
+  isEngineCode,
+  type SessionToken,
+  writeEngineCommand,
+  writeSessionToken,
+} from "../engine/state/commands.ts";
+import { type Alarm, alarmChangeOf, writeAlarm } from "./alarms.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { keyFromText, keyToText } from "./key.ts";
@@ -21,11 +29,8 @@ export type RetryToken =
   | { readonly kind: "none" }
   /** By a random key from the client, for a limited time (`StateLimits.idempotencyWindowMs`). */
   | { readonly kind: "key"; readonly key: string }
-  /**
-   * By a sequence number within a session, starting at 1. The client no longer needs the results of sequence numbers up
-   * to `acknowledged`, which must be below `sequence`.
-   */
-  | { readonly kind: "session"; readonly session: number; readonly sequence: number; readonly acknowledged: number };
+  /** By a sequence number within a session. */
+  | ({ readonly kind: "session" } & SessionToken);
 
 /**
  * `prevRevision` makes a write conditional: the write is refused unless this is the key's current mod revision, or 0
@@ -45,13 +50,6 @@ export type Command =
       readonly prevRevision: number | null;
       readonly retry: RetryToken;
     }
-  | { readonly type: "openSession" }
-  | { readonly type: "closeSession"; readonly session: number }
-  /**
-   * Moves log time to `timeMs`, unless it is already later. `ballot` identifies the leader that read its clock, in 23
-   * bytes that sort like the ballots.
-   */
-  | { readonly type: "advanceTime"; readonly timeMs: number; readonly ballot: Uint8Array }
   | { readonly type: "transaction"; readonly transaction: Transaction; readonly retry: RetryToken }
   /**
    * Creates a lease with an unused id. `nonce` is a random number from 0 to 2^53 - 1. It lets a retry recognize the
@@ -69,14 +67,13 @@ export type Command =
   | { readonly type: "renewLeases"; readonly ids: readonly LeaseId[] }
   /** Ends a lease and deletes its keys. */
   | { readonly type: "revokeLease"; readonly id: LeaseId; readonly retry: RetryToken }
-  | { readonly type: "setAlarm"; readonly alarm: AnyAlarm; readonly raised: boolean }
+  | { readonly type: "setAlarm"; readonly alarm: Alarm; readonly raised: boolean }
   /** Deletes the history before `revision`. */
   | { readonly type: "compact"; readonly revision: number; readonly retry: RetryToken }
   /** Replaces the roster, if this is its next version. */
   | { readonly type: "swapRoster"; readonly roster: RosterContents }
   | { readonly type: "changeUsers"; readonly change: UserChange }
-  /** See `STATE_VERSIONS`. Does nothing if the state has this version or a later one. */
-  | { readonly type: "upgradeStateVersion"; readonly version: number };
+  | EngineCommand;
 
 export const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
 
@@ -125,12 +122,6 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
       );
     case "delete":
       return writeBody(writeRetry(writer.u8(COMMANDS.delete.code), command.retry), command.key, command.prevRevision);
-    case "openSession":
-      return writer.u8(COMMANDS.openSession.code);
-    case "closeSession":
-      return writer.u8(COMMANDS.closeSession.code).u53(command.session);
-    case "advanceTime":
-      return writer.u8(COMMANDS.advanceTime.code).u53(command.timeMs).raw(command.ballot);
     case "transaction":
       writeTransaction(writeRetry(writer.u8(COMMANDS.transaction.code), command.retry), command.transaction);
       return writer;
@@ -153,8 +144,8 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
       return writeRoster(writer.u8(COMMANDS.swapRoster.code), command.roster);
     case "changeUsers":
       return writeUserChange(writer.u8(COMMANDS.changeUsers.code), command.change);
-    case "upgradeStateVersion":
-      return writer.u8(COMMANDS.upgradeStateVersion.code).u53(command.version);
+    default:
+      return writeEngineCommand(writer, command);
   }
 }
 
@@ -165,7 +156,7 @@ function writeRetry(writer: ByteWriter, retry: RetryToken): ByteWriter {
     case "key":
       return writer.u8(RETRY_KEY).bytes(keyFromText(retry.key));
     case "session":
-      return writer.u8(RETRY_SESSION).u53(retry.session).u53(retry.sequence).u53(retry.acknowledged);
+      return writeSessionToken(writer.u8(RETRY_SESSION), retry);
   }
 }
 
@@ -181,6 +172,7 @@ function writeBody(writer: ByteWriter, key: Uint8Array, prevRevision: number | n
 export function decodeCommand(bytes: Uint8Array): Command {
   const fields = new CommandFields();
   fields.parse(bytes);
+  if (isEngineCode(fields.code)) return decodeEngineCommand(bytes);
   switch (fields.code) {
     case COMMANDS.put.code: {
       const value = bytes.subarray(fields.keyEnd);
@@ -194,12 +186,6 @@ export function decodeCommand(bytes: Uint8Array): Command {
         prevRevision: prevRevisionOf(fields),
         retry: retryOf(fields, bytes),
       };
-    case COMMANDS.openSession.code:
-      return { type: "openSession" };
-    case COMMANDS.closeSession.code:
-      return { type: "closeSession", session: fields.session };
-    case COMMANDS.advanceTime.code:
-      return { type: "advanceTime", timeMs: fields.timeMs, ballot: bytes.slice(fields.ballotStart) };
     case COMMANDS.transaction.code:
       return { type: "transaction", transaction: transactionOf(fields, bytes), retry: retryOf(fields, bytes) };
     case COMMANDS.grantLease.code:
@@ -224,8 +210,6 @@ export function decodeCommand(bytes: Uint8Array): Command {
       return { type: "swapRoster", roster: rosterOf(bytes) };
     case COMMANDS.changeUsers.code:
       return { type: "changeUsers", change: userChangeOf(bytes) };
-    case COMMANDS.upgradeStateVersion.code:
-      return { type: "upgradeStateVersion", version: fields.version };
   }
 }
 

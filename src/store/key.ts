@@ -1,4 +1,4 @@
-import { utf8 } from "../base/codec/utf8.ts";
+import { fromUtf8, utf8 } from "../base/codec/utf8.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 
 /**
@@ -9,7 +9,6 @@ export type ByteString = string;
 
 /** The longest key fits, so its string is flat. A much larger chunk could overflow the stack. */
 const CHUNK = 8192;
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The bytes from `start` to `end` as a byte string. */
 export function byteStringOf(bytes: Uint8Array, start = 0, end = bytes.length): ByteString {
@@ -56,9 +55,5 @@ export function keyFromText(text: string): Uint8Array {
  * The text of a key, or null if its bytes are not valid UTF-8. `keyFromText` turns the text back into the same bytes.
  */
 export function keyToText(key: Uint8Array): string | null {
-  try {
-    return decoder.decode(key);
-  } catch {
-    return null;
-  }
+  return fromUtf8(key);
 }

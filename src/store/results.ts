@@ -2,21 +2,27 @@ import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { ERRORS, type ErrorCode } from "../base/errors/table.ts";
 import { mix, mixInteger } from "../base/codec/digest.ts";
+import type { Refusal, ResultRules } from "../engine/state-machine.ts";
+import { type EngineResult, readAnyResult, writeAnyResult } from "../engine/state/results.ts";
 import type { LeaseStatus } from "./queries.ts";
 import type { LeaseId } from "./records.ts";
-import { readTransactionResult, writeTransactionResult } from "./transactions/result-codec.ts";
+import {
+  readTransactionResult,
+  recordBytes,
+  withoutRecords,
+  writeTransactionResult,
+} from "./transactions/result-codec.ts";
 import type { TransactionResult } from "./transactions/transaction.ts";
 import { type Denial, DENIALS } from "./users/denial.ts";
 
 /** The result of applying a command. It is the same on every member. */
-export type Result =
+export type Result = StoreResult | EngineResult;
+
+export type StoreResult =
   /** `revision`: the key's new mod revision, which is also the store's revision. */
   | { readonly type: "written"; readonly revision: number }
   /** `revision`: the store's revision, unchanged if the key did not exist. */
   | { readonly type: "deleted"; readonly revision: number; readonly deleted: 0 | 1 }
-  | { readonly type: "sessionOpened"; readonly session: number }
-  | { readonly type: "sessionClosed" }
-  | { readonly type: "timeAdvanced" }
   /**
    * `repeated`: this is the response to a retry. The branch, revisions and counts come from the first execution, but
    * the records that it read are not returned again.
@@ -26,13 +32,12 @@ export type Result =
   | ({ readonly type: "leaseGranted" } & LeaseStatus)
   | { readonly type: "leaseRenewed"; readonly id: LeaseId; readonly ttlMs: number }
   /** One result per lease, in order, as if each had been renewed by a separate command. */
-  | { readonly type: "leasesRenewed"; readonly results: readonly Result[] }
+  | { readonly type: "leasesRenewed"; readonly results: readonly StoreResult[] }
   /** `deleted`: the number of keys that belonged to the lease. */
   | { readonly type: "leaseRevoked"; readonly revision: number; readonly deleted: number }
   /** `revision`: the oldest revision that can still be read. */
   | { readonly type: "compacted"; readonly revision: number }
   | { readonly type: "alarmSet"; readonly changed: boolean }
-  | { readonly type: "stateVersionUpgraded"; readonly version: number }
   /** The sender reads the roster to see whether its swap took effect. */
   | { readonly type: "rosterOffered" }
   | { readonly type: "usersChanged" }
@@ -46,39 +51,59 @@ export type Result =
 
 const WRITTEN = 1;
 const DELETED = 2;
-const SESSION_OPENED = 3;
-const SESSION_CLOSED = 4;
-const TIME_ADVANCED = 5;
 const REFUSED = 6;
 const TRANSACTION = 7;
 const LEASE_GRANTED = 8;
 const LEASE_RENEWED = 9;
 const LEASE_REVOKED = 10;
 const COMPACTED = 11;
-const STATE_VERSION_UPGRADED = 12;
 const LEASES_RENEWED = 13;
 const USERS_CHANGED = 14;
 const DENIED = 15;
 const ALARM_SET = 30;
 const ROSTER_OFFERED = 16;
 
-export function refused(code: ErrorCode, revision = 0): Result {
+export const STORE_RESULTS: ResultRules<StoreResult> = {
+  refusal: refused,
+  write: writeStoreResult,
+  read: readStoreResult,
+  mix: mixResult,
+  parts: (result) => (result.type === "transaction" ? 1 + countResults(result) : 1),
+  dataBytes: (result) => (result.type === "transaction" ? recordBytes(result) : 0),
+  // Another copy can succeed once the caller has the right, or there is room for another lease.
+  isForgotten: (result) =>
+    result.type === "refused" ? result.code === "SYNOD_ERR_TOO_MANY_LEASES" : result.type === "denied",
+  separate: separateResults,
+};
+
+/** Expands the results of a proposal to one per write, including renewals that share a command. */
+export function separateResults<R extends Result>(results: readonly R[]): readonly (R | StoreResult)[] {
+  const last = results.at(-1);
+  return last?.type === "leasesRenewed" ? [...results.slice(0, -1), ...last.results] : results;
+}
+
+function countResults({ results }: TransactionResult): number {
+  return results.reduce((sum, each) => sum + 1 + (each.type === "transaction" ? countResults(each) : 0), 0);
+}
+
+/** The result that a retry gets. The records that a transaction read could take any amount of memory. */
+export function remembered(result: StoreResult): StoreResult {
+  if (result.type !== "transaction") return result;
+  const { revision, succeeded, results } = withoutRecords(result);
+  return { type: "transaction", repeated: true, revision, succeeded, results };
+}
+
+export function refused(code: ErrorCode, revision = 0): StoreResult & Refusal {
   return { type: "refused", code, revision };
 }
 
 /** Mixes a result into `state`, for the running checksum. */
-export function mixResult(state: number, result: Result): number {
+function mixResult(state: number, result: StoreResult): number {
   switch (result.type) {
     case "written":
       return mixInteger(mix(state, WRITTEN), result.revision);
     case "deleted":
       return mixInteger(mix(mix(state, DELETED), result.deleted), result.revision);
-    case "sessionOpened":
-      return mixInteger(mix(state, SESSION_OPENED), result.session);
-    case "sessionClosed":
-      return mix(state, SESSION_CLOSED);
-    case "timeAdvanced":
-      return mix(state, TIME_ADVANCED);
     case "transaction":
       return mixInteger(mix(mix(state, TRANSACTION), result.succeeded ? 1 : 0), result.revision);
     case "leaseGranted":
@@ -93,8 +118,6 @@ export function mixResult(state: number, result: Result): number {
       return mix(mix(state, ALARM_SET), result.changed ? 1 : 0);
     case "compacted":
       return mixInteger(mix(state, COMPACTED), result.revision);
-    case "stateVersionUpgraded":
-      return mix(mix(state, STATE_VERSION_UPGRADED), result.version);
     case "rosterOffered":
       return mix(state, ROSTER_OFFERED);
     case "usersChanged":
@@ -115,17 +138,15 @@ export function encodeResult(result: Result): Uint8Array {
 
 /** Appends a result to `writer`. */
 export function writeResult(writer: ByteWriter, result: Result): ByteWriter {
+  return writeAnyResult(STORE_RESULTS, writer, result);
+}
+
+function writeStoreResult(writer: ByteWriter, result: StoreResult): ByteWriter {
   switch (result.type) {
     case "written":
       return writer.u8(WRITTEN).u53(result.revision);
     case "deleted":
       return writer.u8(DELETED).u53(result.revision).u8(result.deleted);
-    case "sessionOpened":
-      return writer.u8(SESSION_OPENED).u53(result.session);
-    case "sessionClosed":
-      return writer.u8(SESSION_CLOSED);
-    case "timeAdvanced":
-      return writer.u8(TIME_ADVANCED);
     case "transaction":
       writeTransactionResult(writer.u8(TRANSACTION).u8(result.repeated ? 1 : 0), result);
       return writer;
@@ -141,8 +162,6 @@ export function writeResult(writer: ByteWriter, result: Result): ByteWriter {
       return writer.u8(ALARM_SET).u8(result.changed ? 1 : 0);
     case "compacted":
       return writer.u8(COMPACTED).u53(result.revision);
-    case "stateVersionUpgraded":
-      return writer.u8(STATE_VERSION_UPGRADED).u32(result.version);
     case "rosterOffered":
       return writer.u8(ROSTER_OFFERED);
     case "usersChanged":
@@ -164,7 +183,10 @@ export function decodeResult(bytes: Uint8Array): Result {
 
 /** Reads the output of `writeResult`. Throws `DecodeError`. */
 export function readResult(reader: ByteReader): Result {
-  const type = reader.u8();
+  return readAnyResult(STORE_RESULTS, reader);
+}
+
+function readStoreResult(reader: ByteReader, type: number): StoreResult {
   switch (type) {
     case WRITTEN:
       return { type: "written", revision: reader.u53() };
@@ -172,12 +194,6 @@ export function readResult(reader: ByteReader): Result {
       const revision = reader.u53();
       return { type: "deleted", revision, deleted: reader.boolean() ? 1 : 0 };
     }
-    case SESSION_OPENED:
-      return { type: "sessionOpened", session: reader.u53() };
-    case SESSION_CLOSED:
-      return { type: "sessionClosed" };
-    case TIME_ADVANCED:
-      return { type: "timeAdvanced" };
     case TRANSACTION:
       return { type: "transaction", repeated: reader.boolean(), ...readTransactionResult(reader) };
     case LEASE_GRANTED:
@@ -185,15 +201,16 @@ export function readResult(reader: ByteReader): Result {
     case LEASE_RENEWED:
       return { type: "leaseRenewed", id: reader.i64(), ttlMs: reader.u53() };
     case LEASES_RENEWED:
-      return { type: "leasesRenewed", results: Array.from({ length: reader.count(1) }, () => readResult(reader)) };
+      return {
+        type: "leasesRenewed",
+        results: Array.from({ length: reader.count(1) }, () => readStoreResult(reader, reader.u8())),
+      };
     case LEASE_REVOKED:
       return { type: "leaseRevoked", revision: reader.u53(), deleted: reader.u53() };
     case ALARM_SET:
       return { type: "alarmSet", changed: reader.boolean() };
     case COMPACTED:
       return { type: "compacted", revision: reader.u53() };
-    case STATE_VERSION_UPGRADED:
-      return { type: "stateVersionUpgraded", version: reader.u32() };
     case ROSTER_OFFERED:
       return { type: "rosterOffered" };
     case USERS_CHANGED:

@@ -1,10 +1,7 @@
 import { bound } from "../base/codec/bound.ts";
+import type { Steps } from "../engine/state-machine.ts";
 
-/**
- * Work that is done in steps. Each step takes well under a millisecond, so that a command that touches every key does
- * not hold up the event loop (rule 26, bounded work).
- */
-export type Steps<T> = Generator<void, T, undefined>;
+export type { Steps };
 
 /** The number of keys that one step reads or writes. */
 export const KEYS_PER_STEP = bound("keysPerStep", 256);

@@ -3,13 +3,21 @@ import { assert } from "../base/codec/assert.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
-import { type Alarm, type Fork } from "./alarms.ts";
+import type { StateMachine } from "../engine/state-machine.ts";
+import { isEngineCode } from "../engine/state/commands.ts";
+import { answerRepetition } from "../engine/state/recorded-result.ts";
+import { type Execution, ReplicatedState, type StateMemory } from "../engine/state/replicated-state.ts";
+import { isForgotten } from "../engine/state/results.ts";
+import type { StateTable } from "../engine/state/state-table.ts";
+import { type Alarm } from "./alarms.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
-import { COMMANDS, stateVersionOf } from "./command-table.ts";
+import { STORE_COMMANDS } from "./command-rules.ts";
+import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { leasesOf, transactionOf } from "./commands.ts";
 import { Digest, mix, mixInteger } from "../base/codec/digest.ts";
+import { checkKeyspace } from "./foreign-state.ts";
 import { growsState } from "./growth.ts";
-import { compareKeys } from "./key-range.ts";
+import { type ByteString, byteStringOf } from "./key.ts";
 import { type FrozenKeyspace, Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
@@ -17,18 +25,12 @@ import { continueAfter } from "../engine/state/new-cluster-numbers.ts";
 import { NOBODY, type Owner, OWNER_CODE, ownerEnd, ownerOf } from "./owners/owner.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
-import { refused, mixResult, type Result } from "./results.ts";
-import { Retries } from "./retries/retries.ts";
+import { refused, remembered, type Result, STORE_RESULTS, type StoreResult } from "./results.ts";
 import { type RosterContents, rosterOf } from "./roster-table.ts";
-import { StateSnapshot } from "../engine/state/snapshot.ts";
-import { emptyState, type StatePosition } from "../engine/state/snapshot-format.ts";
-import type { ExpiringTable } from "../engine/state/state-table.ts";
 import {
   countEntries,
   measureTables,
   createTables,
-  expiringTables,
-  listTables,
   type StateBytes,
   type StateCounts,
   type StateTables,
@@ -39,7 +41,7 @@ import { KeyStore } from "./keys/key-store.ts";
 import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
 import { weightOfCommand } from "./command-weight.ts";
-import { CALLER_CODE, callerOf, commandStart, withoutCaller } from "./users/caller.ts";
+import { CALLER_CODE, callerOf, withoutCaller } from "./users/caller.ts";
 import { applyUserRules } from "./users/check-rights.ts";
 import type { TokenTable } from "./users/token-table.ts";
 import type { Users } from "./users/user-table.ts";
@@ -47,68 +49,42 @@ import type { Users } from "./users/user-table.ts";
 /** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
 const LOG_BYTES_PER_SCANNED_KEY = 4;
 
-const SESSION_CLOSED: Result = Object.freeze({ type: "sessionClosed" });
-const TIME_ADVANCED: Result = Object.freeze({ type: "timeAdvanced" });
+/** The store as a machine on the engine. All members of a cluster need the same limits. */
+export function storeMachine(limits = DEFAULT_STATE_LIMITS): StateMachine<StoreState, StoreResult> {
+  const create = (): StoreState => new StoreState(limits);
+  return { name: "store", versions: STATE_VERSIONS, create, commands: STORE_COMMANDS, results: STORE_RESULTS };
+}
+
+export const STORE = storeMachine();
 
 /**
- * The replicated state. It is a pure function of the commands applied, so members that applied the same part of the log
- * hold the same state and the same `checksum`. The data model is etcd's: the store has one revision, which grows by one
- * with each command that changes keys; each key has a create revision, a mod revision and a version; older revisions
- * can be read until they are compacted.
+ * The state of the store. The data model is etcd's: the store has one revision, which grows by one with each command
+ * that changes keys; each key has a create revision, a mod revision and a version; older revisions can be read until
+ * they are compacted.
  */
-export class StoreState {
+export class StoreState extends ReplicatedState<StoreResult> {
   readonly limits: StateLimits;
   readonly #tables: StateTables;
-  readonly #expiring: readonly ExpiringTable[];
   readonly #keys: Keyspace;
-  readonly #retries: Retries;
   readonly #fields = new CommandFields();
-  readonly #head = new Digest();
-  readonly #body = new Digest();
-  /** The remaining steps of the current command, if it takes several. */
-  #unfinished: Steps<Result> | null = null;
+  /** The digest of the current command's body, and its idempotency key if it has one. */
+  #body = new Digest();
+  #idempotencyKey: ByteString = "";
   /** The owner of the current command. */
   #owner: Owner = NOBODY;
   /** Whether the current command comes from the etcd port. */
   #hasCaller = false;
-  #slot: number;
-  #version: number;
-  #logTimeMs: number;
-  /** The ballot of the leader that last set log time. */
-  #timeBallot: Uint8Array;
-  #checksum: number;
-  #workSinceSnapshot = 0;
 
-  /** Resumes from the state given by `position` and `tables`. Takes ownership of the tables. */
-  constructor(
-    limits: StateLimits = DEFAULT_STATE_LIMITS,
-    position: StatePosition = emptyState(),
-    tables: StateTables = createTables(limits, position.revision),
-  ) {
+  /** Takes ownership of the tables. */
+  constructor(limits: StateLimits = DEFAULT_STATE_LIMITS, tables: StateTables = createTables(limits, 1)) {
+    super(storeMachine(limits), limits);
     this.limits = limits;
     this.#tables = tables;
-    this.#expiring = expiringTables(tables);
     this.#keys = new Keyspace(tables.keys, tables.leases, tables.leasedKeys);
-    this.#retries = new Retries(tables.idempotencyKeys, tables.sessions);
-    this.#slot = position.slot;
-    this.#version = position.version;
-    this.#logTimeMs = position.logTimeMs;
-    this.#timeBallot = position.timeBallot;
-    this.#checksum = position.checksum;
-  }
-
-  /** The slot of the last command applied, 0 before the first one. Slots without commands do not count. */
-  get slot(): number {
-    return this.#slot;
-  }
-
-  /** See `STATE_VERSIONS`. */
-  get version(): number {
-    return this.#version;
   }
 
   /** The revision of the newest change. An empty store has revision 1. */
-  get revision(): number {
+  override get revision(): number {
     return this.#store.revision;
   }
 
@@ -117,41 +93,12 @@ export class StoreState {
     return this.#store.compactRevision;
   }
 
-  /** The latest time in the log, in milliseconds since 1970, or 0 if it has none yet. It never goes back. */
-  get logTimeMs(): number {
-    return this.#logTimeMs;
-  }
-
-  /** A running 32-bit checksum of all applied commands, their slots and results (rule 6, same slot, same state). */
-  get checksum(): number {
-    return this.#checksum >>> 0;
-  }
-
-  /** The metadata for the header of a snapshot of this state. */
-  get position(): StatePosition {
-    const { slot, version, revision, logTimeMs, checksum } = this;
-    return { slot, version, revision, logTimeMs, timeBallot: this.#timeBallot, checksum };
-  }
-
-  /**
-   * The cost of the commands since `forgetWork` beyond their size, in bytes of log that would take as long to replay.
-   * It tells a member when to take a snapshot, and is not part of the replicated state.
-   */
-  get workSinceSnapshot(): number {
-    return this.#workSinceSnapshot;
-  }
-
-  /** A snapshot is being written to the data folder, so the commands so far will not be replayed. */
-  forgetWork(): void {
-    this.#workSinceSnapshot = 0;
-  }
-
   /** Estimates the weight of an encoded command in this state; see `weightOf`. Small, simple writes have none. */
-  weigh(bytes: Uint8Array): number {
+  override weigh(bytes: Uint8Array): number {
     return weightOfCommand(this.#store, bytes);
   }
 
-  get hasLeases(): boolean {
+  override get hasDeadlines(): boolean {
     return this.#tables.leases.size > 0;
   }
 
@@ -176,16 +123,21 @@ export class StoreState {
     return this.#tables.alarms.raised;
   }
 
-  get forks(): readonly Fork[] {
-    return this.#tables.alarms.forks;
-  }
-
   get counts(): StateCounts {
-    return countEntries(this.#tables);
+    return countEntries(this.#tables, this.sessions.size);
   }
 
   get bytes(): StateBytes {
-    return measureTables(this.#tables);
+    return measureTables(this.#tables, this.sessions.bytes);
+  }
+
+  override get memory(): StateMemory {
+    const { heap, store, leftOver, deletions } = this.bytes;
+    return { heap, buffers: store, leftOver, deletions };
+  }
+
+  protected override get ownTables(): readonly StateTable[] {
+    return Object.values(this.#tables);
   }
 
   get #store(): KeyStore {
@@ -194,55 +146,8 @@ export class StoreState {
 
   /** Applies the commands of one chosen slot in order. The slot must be higher than any applied so far. */
   applySlot(slot: number, commands: readonly Uint8Array[]): Result[] {
-    assert(slot > this.#slot, () => `slots are applied in order: ${slot} after ${this.#slot}`);
+    assert(slot > this.slot, () => `slots are applied in order: ${slot} after ${this.slot}`);
     return commands.map((command) => this.apply(slot, command));
-  }
-
-  /** Applies one command to completion. See `begin`. */
-  apply(slot: number, command: Uint8Array): Result {
-    let result = this.begin(slot, command);
-    while (result === null) result = this.resume();
-    return result;
-  }
-
-  /**
-   * Applies one command of a slot. Slots come in order, and so do the commands of a slot. A command that cannot be
-   * decoded or exceeds a limit is refused in the same way on every member. Keeps no reference to `command`.
-   *
-   * Returns null if the command needs more time, because it touches many keys: then call `resume` until it returns the
-   * result. Meanwhile readers see the state as it was before the command.
-   */
-  begin(slot: number, command: Uint8Array): Result | null {
-    assert(slot >= this.#slot, () => `slots are applied in order: ${slot} after ${this.#slot}`);
-    assert(this.#unfinished === null, "a command is applied to its end before the next one begins");
-    this.#slot = slot;
-    this.#owner = NOBODY;
-    const result = command[0] === OWNER_CODE ? this.#applyForOwner(command) : this.#applyCommand(command);
-    if ("type" in result) return this.#finish(result);
-    this.#unfinished = result;
-    this.#tables.leasedKeys.begin();
-    return this.resume();
-  }
-
-  /** Whether a command is only partly applied. */
-  get isBusy(): boolean {
-    return this.#unfinished !== null;
-  }
-
-  /** Applies the next part of the command that `begin` did not finish. */
-  resume(): Result | null {
-    assert(this.#unfinished !== null, "there is a command to resume");
-    const step = this.#unfinished.next();
-    if (step.done !== true) return null;
-    this.#unfinished = null;
-    this.#tables.leasedKeys.commit();
-    return this.#finish(step.value);
-  }
-
-  #finish(result: Result): Result {
-    for (const table of this.#expiring) table.expire(this.#logTimeMs);
-    this.#extendChecksum(result);
-    return result;
   }
 
   /** The key's current record, or null if there is no such key. */
@@ -263,7 +168,7 @@ export class StoreState {
    * step.
    */
   answerInSteps(query: Query): Steps<QueryResult> {
-    return answerQuery(this.#keys, query, this.#logTimeMs);
+    return answerQuery(this.#keys, query, this.logTimeMs);
   }
 
   /**
@@ -278,99 +183,49 @@ export class StoreState {
    * Frees the memory of compacted history, in at most `maxSteps` steps of about a microsecond. Returns whether there is
    * more to free. This never affects a response.
    */
-  reclaim(maxSteps: number): boolean {
+  override reclaim(maxSteps: number): boolean {
     return this.#store.reclaim(maxSteps);
   }
 
-  /** A frozen copy of the current state, in O(1). */
-  snapshot(): StateSnapshot {
-    assert(this.#unfinished === null, "a snapshot is taken between two commands");
-    const tables = listTables(this.#tables).map((table) => table.freeze());
-    return new StateSnapshot(this.position, tables);
-  }
-
   /** A state with the same position and no keys. It keeps the users, so that the etcd port stays protected. */
-  emptied(): StoreState {
+  override emptied(): StoreState {
     const { roster, users, tokens } = this.#tables;
-    return new StoreState(this.limits, this.position, {
-      ...createTables(this.limits, this.revision),
-      roster,
-      users,
-      tokens,
-    });
+    const tables = { ...createTables(this.limits, this.revision), roster, users, tokens };
+    return new StoreState(this.limits, tables).resumeAt(this.position);
   }
 
-  #applyForOwner(bytes: Uint8Array): Result | Steps<Result> {
-    const command = bytes.subarray(ownerEnd(bytes));
-    try {
-      this.#owner = ownerOf(bytes);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      // The checksum uses the code of the command that was parsed last.
-      this.#parse(command);
-      return this.#refuseUndecodable(bytes);
-    }
-    return this.#applyCommand(command);
-  }
-
-  #applyCommand(command: Uint8Array): Result | Steps<Result> {
-    this.#hasCaller = command[0] === CALLER_CODE;
-    if (this.#hasCaller) return this.#applyForCaller(command);
-    return this.#parse(command) ? this.#applyParsed(command) : this.#refuseUndecodable(command);
-  }
-
-  /** Rights are checked as of this point in the log, not as of the time the request arrived. */
-  #applyForCaller(bytes: Uint8Array): Result | Steps<Result> {
-    const command = withoutCaller(bytes);
-    if (!this.#parse(command)) return this.#refuseUndecodable(bytes);
-    let result;
-    try {
-      result = applyUserRules(this.#tables, callerOf(bytes), command);
-    } catch (error) {
-      if (error instanceof DecodeError) return this.#refuseUndecodable(bytes);
-      throw error;
-    }
-    if (result === null) return this.#applyParsed(command);
-    this.#digest(bytes, commandStart(bytes));
-    return result;
+  /** Throws `DecodeError` unless commands could have made this state. It takes too long for a running member. */
+  checkForeign(): void {
+    checkKeyspace(this.#tables, this.logTimeMs);
   }
 
   /** A frozen copy of the keys, leases and users, for an export to another format. */
   freezeKeyspace(): FrozenKeyspace {
-    assert(this.#unfinished === null, "the keyspace is frozen between two commands");
+    assert(!this.isBusy, "the keyspace is frozen between two commands");
     return { store: this.#store.freeze(), leases: this.#tables.leases.copy(), auth: this.#tables.users.list() };
   }
 
-  /** Parses into `#fields`. Returns false if the bytes are not a command. */
-  #parse(command: Uint8Array): boolean {
-    try {
-      this.#fields.parse(command);
-    } catch (error) {
-      if (error instanceof DecodeError) return false;
-      throw error;
-    }
-    // Refuse commands that are newer than the state version, as members of an older release do.
-    return stateVersionOf(command) <= this.#version;
+  protected override execute(bytes: Uint8Array): Execution<StoreResult> {
+    const hasOwner = bytes[0] === OWNER_CODE;
+    this.#owner = hasOwner ? ownerOf(bytes) : NOBODY;
+    const command = hasOwner ? bytes.subarray(ownerEnd(bytes)) : bytes;
+    this.#hasCaller = command[0] === CALLER_CODE;
+    if (this.#hasCaller) return this.#applyForCaller(command);
+    this.#fields.parse(command);
+    return this.#applyParsed(command);
   }
 
-  #refuseUndecodable(command: Uint8Array): Result {
-    this.#digest(command, command.length);
-    return refused("SYNOD_ERR_BAD_REQUEST");
+  /** Rights are checked as of this point in the log, not as of the time the request arrived. */
+  #applyForCaller(bytes: Uint8Array): Execution<StoreResult> {
+    const command = withoutCaller(bytes);
+    this.#fields.parse(command);
+    return applyUserRules(this.#tables, callerOf(bytes), command) ?? this.#applyParsed(command);
   }
 
-  /**
-   * Computes two digests that together cover the whole command, for the checksum. The body's digest also identifies a
-   * repeated request.
-   */
-  #digest(command: Uint8Array, bodyStart: number): void {
-    this.#head.of(command, 0, bodyStart, 0);
-    this.#body.of(command, bodyStart, command.length, this.#fields.code);
-  }
-
-  /** Returns the result, or the steps that produce it. */
-  #applyParsed(command: Uint8Array): Result | Steps<Result> {
+  #applyParsed(command: Uint8Array): Execution<StoreResult> {
     const fields = this.#fields;
-    this.#digest(command, fields.bodyStart);
+    if (isEngineCode(fields.code)) return this.executeEngineCommand(command, this.#owner);
+    this.#body = this.digest(command, fields.bodyStart, fields.code);
     const violation = fields.violation(command.length);
     if (violation !== null) return refused(violation);
     switch (fields.code) {
@@ -381,13 +236,6 @@ export class StoreState {
         return this.#earlier(command) ?? this.#record(this.#write(command));
       case COMMANDS.transaction.code:
         return this.#earlier(command) ?? this.#recordAfter(this.#runTransaction(command));
-      case COMMANDS.openSession.code:
-        return { type: "sessionOpened", session: this.#tables.sessions.open(this.#logTimeMs, this.#owner.name) };
-      case COMMANDS.closeSession.code:
-        this.#tables.sessions.close(fields.session, this.#owner);
-        return SESSION_CLOSED;
-      case COMMANDS.advanceTime.code:
-        return this.#advanceTime(fields.timeMs, command.subarray(fields.ballotStart));
       case COMMANDS.grantLease.code:
         return this.#grantLease(command);
       case COMMANDS.renewLease.code:
@@ -402,13 +250,11 @@ export class StoreState {
         return this.#earlier(command) ?? this.#record(this.#compact(fields.revision));
       case COMMANDS.swapRoster.code:
         this.#tables.roster.swap(rosterOf(command));
-        this.#checksum = mixInteger(this.#checksum, this.roster.version);
+        this.mixIntoChecksum(this.roster.version);
         return { type: "rosterOffered" };
       case COMMANDS.changeUsers.code:
         // Only a command with a caller can change users.
         return refused("SYNOD_ERR_BAD_REQUEST");
-      case COMMANDS.upgradeStateVersion.code:
-        return this.#upgradeVersion(fields.version);
     }
   }
 
@@ -416,10 +262,8 @@ export class StoreState {
    * The original result of a retried write, or else the refusal of an alarm. Null if the write must be executed, and
    * its result recorded.
    */
-  #earlier(command: Uint8Array): Result | null {
-    // A command from the etcd port uses the member's own session.
-    const owner = this.#hasCaller ? NOBODY : this.#owner;
-    const earlier = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs, owner);
+  #earlier(command: Uint8Array): StoreResult | null {
+    const earlier = this.#repetition(command);
     const { alarms } = this.#tables;
     if (earlier !== null || !this.#hasCaller || alarms.size === 0) return earlier;
     if (alarms.has("CORRUPT")) return this.#record(refused("SYNOD_ERR_CORRUPT"));
@@ -428,16 +272,39 @@ export class StoreState {
       : null;
   }
 
-  #record(result: Result): Result {
-    this.#retries.record(this.#fields, this.#body, result, this.#logTimeMs);
+  /** Recognizes a repeated write by its session or its idempotency key (rule 22, exactly once). */
+  #repetition(command: Uint8Array): StoreResult | null {
+    const fields = this.#fields;
+    if (fields.retry === RETRY_NONE) return null;
+    if (fields.retry === RETRY_SESSION) return this.earlierResult(fields, this.#body, this.#retryOwner);
+    this.#idempotencyKey = byteStringOf(command, fields.idempotencyStart, fields.idempotencyEnd);
+    const recorded = this.#tables.idempotencyKeys.find(this.#retryOwner.name, this.#idempotencyKey, this.logTimeMs);
+    return recorded === null ? null : answerRepetition(STORE_RESULTS, recorded, this.#body);
+  }
+
+  /** A command from the etcd port uses the member's own session. */
+  get #retryOwner(): Owner {
+    return this.#hasCaller ? NOBODY : this.#owner;
+  }
+
+  #record(result: StoreResult): StoreResult {
+    const { retry } = this.#fields;
+    if (retry === RETRY_SESSION) this.remember(remembered(result));
+    if (retry === RETRY_KEY && !isForgotten(STORE_RESULTS, result)) {
+      const recorded = { low: this.#body.low, high: this.#body.high, result: remembered(result) };
+      this.#tables.idempotencyKeys.record(this.#retryOwner.name, this.#idempotencyKey, recorded, this.logTimeMs);
+    }
     return result;
   }
 
-  *#recordAfter(steps: Steps<Result>): Steps<Result> {
-    return this.#record(yield* steps);
+  *#recordAfter(steps: Steps<StoreResult>): Steps<StoreResult> {
+    this.#tables.leasedKeys.begin();
+    const result = yield* steps;
+    this.#tables.leasedKeys.commit();
+    return this.#record(result);
   }
 
-  #write(command: Uint8Array): Result {
+  #write(command: Uint8Array): StoreResult {
     const { keyStart, keyEnd, prevRevision, code } = this.#fields;
     const key = command.subarray(keyStart, keyEnd);
     if (prevRevision !== UNCONDITIONAL) {
@@ -449,20 +316,21 @@ export class StoreState {
     return { type: "deleted", revision: this.#store.commit(), deleted };
   }
 
-  *#putWithinQuota(command: Uint8Array): Steps<Result> {
+  *#putWithinQuota(command: Uint8Array): Steps<StoreResult> {
     const { keyStart, keyEnd } = this.#fields;
     const put = { key: command.subarray(keyStart, keyEnd), valueBytes: command.length - keyEnd };
     const exceeds = yield* this.#keys.prefixSizes.exceeds(this.#owner.quotas, [put]);
     return exceeds ? atLimit("ruleBytes", refused("SYNOD_ERR_QUOTA")) : this.#write(command);
   }
 
-  #put(key: Uint8Array, value: Uint8Array): Result {
+  #put(key: Uint8Array, value: Uint8Array): StoreResult {
     const { createRevision, version } = this.#keys.put(key, value, NO_LEASE);
-    this.#checksum = mixInteger(mixInteger(this.#checksum, createRevision), version);
+    this.mixIntoChecksum(createRevision);
+    this.mixIntoChecksum(version);
     return { type: "written", revision: this.#store.commit() };
   }
 
-  *#runTransaction(command: Uint8Array): Steps<Result> {
+  *#runTransaction(command: Uint8Array): Steps<StoreResult> {
     let transaction;
     try {
       transaction = transactionOf(this.#fields, command);
@@ -473,7 +341,7 @@ export class StoreState {
     const cost = costOf(this.#store, transaction, "exact");
     const exceeded = exceededLimit(cost);
     if (exceeded !== null) return atLimit(exceeded, refused("SYNOD_ERR_TOO_EXPENSIVE"));
-    this.#workSinceSnapshot += cost.copiedBytes + cost.scannedKeys * LOG_BYTES_PER_SCANNED_KEY;
+    this.workSinceSnapshot += cost.copiedBytes + cost.scannedKeys * LOG_BYTES_PER_SCANNED_KEY;
     if (cost.copiedBytes > 0) yield;
     const outcome = yield* runTransaction(this.#keys, transaction, this.#owner);
     if (typeof outcome === "string")
@@ -482,37 +350,27 @@ export class StoreState {
     return { type: "transaction", repeated: false, revision, succeeded, results };
   }
 
-  /**
-   * Moves log time forward, and ends the leases that have expired.
-   *
-   * After a membership change, a deposed leader's entry can follow its successor's entries in the log. Its timestamp
-   * comes from a different clock, which may be ahead, so it must not end the leases that the successor has granted or
-   * renewed (rule 25, leases).
-   */
-  #advanceTime(timeMs: number, ballot: Uint8Array): Result | Steps<Result> {
-    const order = compareKeys(ballot, this.#timeBallot);
-    if (order < 0) return TIME_ADVANCED;
-    if (order > 0) this.#timeBallot = ballot.slice();
-    this.#logTimeMs = Math.max(this.#logTimeMs, timeMs);
-    const ended = this.#tables.leases.ended(this.#logTimeMs);
-    if (ended.length === 0) return TIME_ADVANCED;
-    return this.#endLeases(ended.map(({ id }) => id));
+  /** Ends the leases that have expired. */
+  protected override timeAdvanced(): Steps<void> | null {
+    const ended = this.#tables.leases.ended(this.logTimeMs);
+    return ended.length === 0 ? null : this.#endLeases(ended.map(({ id }) => id));
   }
 
-  *#endLeases(ids: readonly bigint[]): Steps<Result> {
+  *#endLeases(ids: readonly bigint[]): Steps<void> {
+    this.#tables.leasedKeys.begin();
     for (const id of ids) {
       yield* this.#keys.end(id);
       yield;
     }
-    return TIME_ADVANCED;
+    this.#tables.leasedKeys.commit();
   }
 
-  #grantLease(command: Uint8Array): Result {
+  #grantLease(command: Uint8Array): StoreResult {
     const result = this.#earlier(command) ?? this.#record(this.#grantNewLease());
     return result.type === "leaseGranted" ? this.#leaseNow(result.id) : result;
   }
 
-  #grantNewLease(): Result {
+  #grantNewLease(): StoreResult {
     const { lease: id, ttlMs, nonce } = this.#fields;
     const { leases } = this.#tables;
     if (leases.size >= this.limits.maxLeases) return atLimit("leases", refused("SYNOD_ERR_TOO_MANY_LEASES"));
@@ -520,48 +378,42 @@ export class StoreState {
     const { name, maxLeases } = this.#owner;
     if (maxLeases !== null && leases.heldBy(name) >= maxLeases)
       return atLimit("ruleLeases", refused("SYNOD_ERR_QUOTA"));
-    const lease = leases.grant(id, ttlMs, nonce, this.#logTimeMs, name);
-    return { type: "leaseGranted", ...leaseStatus(lease, this.#logTimeMs) };
+    const lease = leases.grant(id, ttlMs, nonce, this.logTimeMs, name);
+    return { type: "leaseGranted", ...leaseStatus(lease, this.logTimeMs) };
   }
 
   /**
    * A repeated grant is answered with the lease's current status, never with its first result. It must not bring back a
    * lease that has ended either: its holder would mistake it for the old one, whose keys are gone (rule 25, leases).
    */
-  #leaseNow(id: LeaseId): Result {
+  #leaseNow(id: LeaseId): StoreResult {
     const lease = this.#tables.leases.usableBy(this.#owner, id);
     if (typeof lease === "string" || lease.nonce !== this.#fields.nonce) return refused("SYNOD_ERR_NO_SUCH_LEASE");
     if (lease.inherited) return refused("SYNOD_ERR_LEASE_INHERITED");
-    return { type: "leaseGranted", ...leaseStatus(lease, this.#logTimeMs) };
+    return { type: "leaseGranted", ...leaseStatus(lease, this.logTimeMs) };
   }
 
-  #renewLease(id: LeaseId): Result {
+  #renewLease(id: LeaseId): StoreResult {
     const lease = this.#tables.leases.usableBy(this.#owner, id);
     if (typeof lease === "string") return refused(lease);
     if (lease.inherited && !this.#hasCaller) return refused("SYNOD_ERR_LEASE_INHERITED");
-    this.#tables.leases.renew(lease, this.#logTimeMs);
+    this.#tables.leases.renew(lease, this.logTimeMs);
     return { type: "leaseRenewed", id: lease.id, ttlMs: lease.ttlMs };
   }
 
-  *#revokeLease(): Steps<Result> {
+  *#revokeLease(): Steps<StoreResult> {
     const lease = this.#tables.leases.usableBy(this.#owner, this.#fields.lease);
     if (typeof lease === "string") return refused(lease);
     const deleted = yield* this.#keys.end(lease.id);
     return { type: "leaseRevoked", revision: this.#store.revision, deleted };
   }
 
-  #compact(revision: number): Result {
+  #compact(revision: number): StoreResult {
     const error: ErrorCode | null =
       revision <= this.#store.compactRevision ? "SYNOD_ERR_COMPACTED" : revisionError(this.#store, revision);
     if (error !== null) return refused(error, this.#store.compactRevision);
     this.#store.compact(revision);
     return { type: "compacted", revision };
-  }
-
-  #upgradeVersion(version: number): Result {
-    assert(version <= STATE_VERSIONS.newest, "the state version is raised once all members understand it");
-    this.#version = Math.max(this.#version, version);
-    return { type: "stateVersionUpgraded", version: this.#version };
   }
 
   /**
@@ -570,28 +422,21 @@ export class StoreState {
    * issued. Using the clock also puts them above the numbers of any earlier recovery, whichever member it started from.
    * Older watches cannot resume. Sessions and logins end. Leases stay, because their holders may still be at work.
    */
-  beginNewCluster(nowMs: number): void {
-    this.#tables.leases.inherit(this.#logTimeMs);
+  override beginNewCluster(nowMs: number): void {
+    this.#tables.leases.inherit(this.logTimeMs);
     this.#tables.alarms.clear();
-    this.#timeBallot = new Uint8Array();
     this.#tables.roster.clear();
     this.#tables.tokens.clear();
     this.#store.restartAt(continueAfter(this.#store.revision, nowMs));
-    this.#tables.sessions.restart((next) => continueAfter(next, nowMs));
+    super.beginNewCluster(nowMs);
   }
 
-  /**
-   * Adds the command's digests (`#head` and `#body`) and its result to the checksum. Also adds the sizes of the
-   * expiring tables, because results do not show what expired.
-   */
-  #extendChecksum(result: Result): void {
-    let sum = mixInteger(this.#checksum, this.#slot);
-    sum = mix(mix(mix(mix(sum, this.#head.low), this.#head.high), this.#body.low), this.#body.high);
-    sum = mixInteger(mixInteger(sum, this.#store.revision), this.#logTimeMs);
-    for (const table of this.#expiring) sum = mix(sum, table.size);
-    const { leases, users, tokens } = this.#tables;
+  /** The checksum covers the sizes of the tables, because results do not show what expired. */
+  protected override commandEnded(): void {
+    const { idempotencyKeys, leases, users, tokens } = this.#tables;
+    idempotencyKeys.expire(this.logTimeMs);
+    let sum = mixInteger(idempotencyKeys.size, this.#store.revision);
     sum = mixInteger(mix(sum, leases.size), users.revision);
-    sum = mix(mix(mix(sum, users.enabled ? 1 : 0), users.bytes), tokens.size);
-    this.#checksum = mixResult(sum, result);
+    this.mixIntoChecksum(mix(mix(mix(sum, users.enabled ? 1 : 0), users.bytes), tokens.size));
   }
 }

@@ -7,6 +7,7 @@ import { DEFAULT_LIMITS } from "../../src/engine/transport/limits.ts";
 import { MessageAssembler } from "../../src/engine/transport/message-assembler.ts";
 import { SWAP_FILE } from "../../src/engine/storage/folder/folder-layout.ts";
 import { entrySlot } from "../../src/engine/storage/log/log-summary.ts";
+import { STORE } from "../../src/store/store-state.ts";
 import { type DurableRecord, durableRecords, promises } from "./durable-records.ts";
 import { answeredRevisions, type Sent, sentStreams, webSocketMessages } from "./sent-stream.ts";
 import type { SystemCall } from "./strace.ts";
@@ -44,7 +45,9 @@ export function sentToPeers(calls: readonly SystemCall[]): Sent<PeerMessage>[] {
     const assembler = new MessageAssembler(DEFAULT_LIMITS.messageBytes);
     return webSocketMessages(stream)
       .slice(HELLOS)
-      .flatMap(({ what, first }) => assembler.read(what).map((bytes) => ({ what: decodePeerMessage(bytes), first })));
+      .flatMap(({ what, first }) =>
+        assembler.read(what).map((bytes) => ({ what: decodePeerMessage(bytes, STORE.results), first })),
+      );
   });
 }
 

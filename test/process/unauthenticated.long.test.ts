@@ -6,6 +6,7 @@ import { memberId, type MemberId, slot } from "../../src/paxos/ids.ts";
 import type { Message } from "../../src/paxos/messages.ts";
 import { encodeHello } from "../../src/engine/transport/hello.ts";
 import { SendQueue } from "../../src/engine/transport/send-queue.ts";
+import { STORE } from "../../src/store/store-state.ts";
 import { type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
 import { get, put } from "../../tools/harness/process/http.ts";
 import { EMPTY_HISTORY } from "../engine/member/forks/report.ts";
@@ -25,8 +26,8 @@ async function sendAs(cluster: TestCluster, target: string, from: MemberId, mess
   await Promise.race([once(ws, "message"), once(ws, "close")]);
   const frame = new SendQueue(1024);
   const boots = from === UNAUTHENTICATED ? [{ member: memberId(status.id), nonce: 1, from: 0, through: MAX }] : [];
-  frame.push(encodePeerMessage({ ...EMPTY_HISTORY, boots }), "urgent");
-  frame.push(encodePeerMessage({ type: "paxos", message }), "urgent");
+  frame.push(encodePeerMessage({ ...EMPTY_HISTORY, boots }, STORE.results), "urgent");
+  frame.push(encodePeerMessage({ type: "paxos", message }, STORE.results), "urgent");
   ws.send(frame.nextFrame(true).bytes);
   ws.ping();
   await Promise.race([once(ws, "pong"), once(ws, "close")]);

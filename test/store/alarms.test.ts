@@ -45,7 +45,7 @@ it("alarms are bounded, survive a snapshot, and do not pass to a new cluster", (
 });
 
 const raiseFork = (id: string): Uint8Array =>
-  encodeCommand({ type: "setAlarm", alarm: { kind: "FORK", id, name: "one" }, raised: true });
+  encodeCommand({ type: "setForkAlarm", fork: { id, name: "one" }, raised: true });
 
 it("the alarm about a fork survives a snapshot, and does not stop etcd's clients", () => {
   const machine = new Machine();

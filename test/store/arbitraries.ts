@@ -3,7 +3,7 @@ import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
 import type { Command, RetryToken } from "../../src/store/commands.ts";
 import type { Query, QueryResult } from "../../src/store/queries.ts";
 import type { KeyRecord, RangeItem, RangeQuery, RangeResult } from "../../src/store/records.ts";
-import type { Result } from "../../src/store/results.ts";
+import type { Result, StoreResult } from "../../src/store/results.ts";
 import type { Compare, Operation, OperationResult, Transaction } from "../../src/store/transactions/transaction.ts";
 
 /** Any valid command, result, query and answer. They need not make sense together. */
@@ -134,6 +134,11 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     alarm: fc.record({ kind: fc.constantFrom("NOSPACE", "CORRUPT"), member: fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n) }),
     raised: fc.boolean(),
   }),
+  fc.record({
+    type: type("setForkAlarm"),
+    fork: fc.record({ id: fc.string(), name: fc.string() }),
+    raised: fc.boolean(),
+  }),
   fc.record({ type: type("upgradeStateVersion"), version: integer }),
 );
 
@@ -148,7 +153,7 @@ const { results } = fc.letrec<{ results: OperationResult[]; result: OperationRes
   ),
 }));
 
-const renewal: fc.Arbitrary<Result> = fc.oneof(
+const renewal: fc.Arbitrary<StoreResult> = fc.oneof(
   fc.record({ type: type("leaseRenewed"), id: lease, ttlMs: integer }),
   fc.record({ type: type("refused"), code: errorCode, revision: integer }),
 );
@@ -172,5 +177,6 @@ export const result: fc.Arbitrary<Result> = fc.oneof(
   fc.record({ type: type("leaseRevoked"), revision: integer, deleted: integer }),
   fc.record({ type: type("compacted"), revision: integer }),
   fc.record({ type: type("alarmSet"), changed: fc.boolean() }),
+  fc.record({ type: type("forkAlarmSet"), changed: fc.boolean() }),
   fc.record({ type: type("stateVersionUpgraded"), version: fc.nat() }),
 );

@@ -2,9 +2,8 @@ import { describe, expect, test } from "vitest";
 import { COMMANDS, isClientCommand, isSafeToRetry } from "../../src/store/command-table.ts";
 import { growsState } from "../../src/store/growth.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
-import { DEFAULT_STATE_LIMITS } from "../../src/store/limits.ts";
 import { END, HEADER } from "../../src/engine/state/snapshot-format.ts";
-import { createTables, listTables } from "../../src/store/all-tables.ts";
+import { STORE } from "../../src/store/store-state.ts";
 import { del, inSession, put, withKey, TIME_BALLOT } from "./helpers.ts";
 
 describe("the table of commands", () => {
@@ -35,7 +34,7 @@ describe("the table of commands", () => {
 });
 
 test("each table has its own kind of record in a snapshot", () => {
-  const tables = createTables(DEFAULT_STATE_LIMITS, 1);
-  const kinds = [HEADER, END, ...listTables(tables).map(({ recordKind }) => recordKind)];
+  const { tables } = STORE.create();
+  const kinds = [HEADER, END, ...tables.map(({ recordKind }) => recordKind)];
   expect(new Set(kinds).size).toBe(kinds.length);
 });

@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { LIMITS } from "../../src/base/errors/limits.ts";
+import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../src/engine/state/weight.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../src/store/commands.ts";
 import { keyFromText } from "../../src/store/key.ts";
 import { keysWithPrefix, oneKey } from "../../src/store/key-range.ts";
@@ -7,7 +8,6 @@ import { NO_LEASE, type RangeQuery } from "../../src/store/records.ts";
 import { KeyTree } from "../../src/store/keys/key-tree.ts";
 import { Versions } from "../../src/store/keys/versions.ts";
 import type { Compare, Operation, Transaction } from "../../src/store/transactions/transaction.ts";
-import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../src/store/transactions/weight.ts";
 import { bytesOfSnapshot, del, Machine, put, restore } from "./helpers.ts";
 
 const KEYS = 5_000;

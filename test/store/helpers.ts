@@ -7,7 +7,7 @@ import type { LeaseId, RangeResult } from "../../src/store/records.ts";
 import { StateRestorer } from "../../src/engine/state/restorer.ts";
 import type { Result } from "../../src/store/results.ts";
 import type { StateSnapshot } from "../../src/engine/state/snapshot.ts";
-import { StoreState } from "../../src/store/store-state.ts";
+import { storeMachine, StoreState } from "../../src/store/store-state.ts";
 
 /** A ballot for `advanceTime` commands. No leader has a lower one. */
 export const TIME_BALLOT = new Uint8Array(23);
@@ -101,7 +101,7 @@ export function bytesOfSnapshot(snapshot: StateSnapshot): Buffer {
 
 /** Restores from `bytes` in pieces of `pieceBytes`. */
 export function restore(bytes: Uint8Array, pieceBytes = 1000, limits: Partial<StateLimits> = {}): StoreState {
-  const restorer = new StateRestorer({ ...DEFAULT_STATE_LIMITS, ...limits });
+  const restorer = new StateRestorer(storeMachine({ ...DEFAULT_STATE_LIMITS, ...limits }));
   for (let at = 0; at < bytes.length; at += pieceBytes) restorer.push(bytes.subarray(at, at + pieceBytes));
   return restorer.finish();
 }

@@ -3,7 +3,7 @@ import type { Command } from "../../src/store/commands.ts";
 import { includesKey, isOneKey } from "../../src/store/key-range.ts";
 import type { DataRange } from "../../src/store/own-keys.ts";
 import { type LeaseId, NO_LEASE, type RangeItem, type RangeQuery, type RangeResult } from "../../src/store/records.ts";
-import type { Result } from "../../src/store/results.ts";
+import type { Result, StoreResult } from "../../src/store/results.ts";
 import type {
   Compare,
   Operation,
@@ -86,7 +86,7 @@ export class ReferenceState {
     return this.#leases.find((lease) => lease.id === id);
   }
 
-  #renew(id: LeaseId): Result {
+  #renew(id: LeaseId): StoreResult {
     const lease = this.#lease(id);
     if (lease === undefined) return refused("SYNOD_ERR_NO_SUCH_LEASE");
     const renewed = { ...lease, endsAtMs: this.#logTimeMs + lease.ttlMs };
@@ -214,7 +214,7 @@ class Run {
   }
 }
 
-function refused(code: ErrorCode, revision = 0): Result {
+function refused(code: ErrorCode, revision = 0): StoreResult {
   return { type: "refused", code, revision };
 }
 

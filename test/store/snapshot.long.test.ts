@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { DecodeError } from "../../src/base/codec/byte-reader.ts";
 import { StateRestorer } from "../../src/engine/state/restorer.ts";
+import { STORE } from "../../src/store/store-state.ts";
 import { bytesOfSnapshot, contents, del, inSession, Machine, put, restore, withKey } from "./helpers.ts";
 
 /** A state machine with keys, sessions and idempotency keys. */
@@ -132,8 +133,8 @@ describe("restoring", () => {
   });
 
   test("throws only DecodeError for damaged snapshots", () => {
-    expect(() => new StateRestorer().push(new Uint8Array(4).fill(0xff))).toThrow("above the limit");
-    expect(() => new StateRestorer().push(new Uint8Array(8))).toThrow(DecodeError);
+    expect(() => new StateRestorer(STORE).push(new Uint8Array(4).fill(0xff))).toThrow("above the limit");
+    expect(() => new StateRestorer(STORE).push(new Uint8Array(8))).toThrow(DecodeError);
     const bytes = bytesOfSnapshot(filled(10).state.snapshot());
     for (let at = 0; at < bytes.length; at += 3) {
       const changed = Uint8Array.from(bytes);

@@ -9,8 +9,8 @@ export const CLIENTS: readonly Plant[] = [
     patches: [
       {
         file: "engine/member/writes/write-router.ts",
-        replace: "      if (isSafeToRetry(write.command)) this.#wait(write);",
-        by: "      if (write.command.length > 0 || isSafeToRetry(write.command)) this.#wait(write);",
+        replace: "      if (this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);",
+        by: "      if (write.command.length > 0 || this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);",
       },
     ],
   },
@@ -37,9 +37,9 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "Only refused writes are remembered for their idempotency key.",
     patches: [
       {
-        file: "store/retries/retries.ts",
-        replace: "if (retry === RETRY_KEY) return",
-        by: 'if (retry === RETRY_KEY && result.type !== "refused") return; if (retry === RETRY_KEY) return',
+        file: "store/store-state.ts",
+        replace: "if (retry === RETRY_KEY &&",
+        by: 'if (retry === RETRY_KEY && result.type === "refused" &&',
       },
     ],
   },
@@ -74,9 +74,9 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "Writes are identified by idempotency key and body, so the same key with another body executes.",
     patches: [
       {
-        file: "store/retries/retries.ts",
-        replace: "return recorded === null ? null : answerRepetition(recorded, body);",
-        by: "return recorded?.low !== body.low ? null : answerRepetition(recorded, body);",
+        file: "store/store-state.ts",
+        replace: "return recorded === null ? null : answerRepetition(STORE_RESULTS, recorded, this.#body);",
+        by: "return recorded?.low !== this.#body.low ? null : answerRepetition(STORE_RESULTS, recorded, this.#body);",
       },
     ],
   },
@@ -98,14 +98,14 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A write under an expired session executes.",
     patches: [
       {
-        file: "store/retries/retries.ts",
-        replace: '    if (session === null) return refused("SYNOD_ERR_SESSION_EXPIRED");',
+        file: "engine/state/session-table.ts",
+        replace: '    if (session === null) return rules.refusal("SYNOD_ERR_SESSION_EXPIRED");',
         by: "    this.#session = session; if (session === null) return null;",
       },
       {
-        file: "store/retries/retries.ts",
-        replace: '    assert(this.#session !== null, "a write");',
-        by: "    if (this.#session === null) return;",
+        file: "engine/state/session-table.ts",
+        replace: '    assert(session !== null, "a write");',
+        by: "    if (session === null) return;",
       },
     ],
   },

@@ -45,7 +45,7 @@ export const COORDINATION: readonly Plant[] = [
     patches: [
       {
         file: "store/member/watches/member-watches.ts",
-        replace: 'else if (awake.awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
+        replace: 'else if (awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
         by: "",
       },
     ],
@@ -91,7 +91,7 @@ export const COORDINATION: readonly Plant[] = [
     name: "time-of-a-deposed-leader-counts",
     rule: "25",
     mistake: "An entry that a deposed leader left behind sets log time after entries of its successor.",
-    patches: [{ file: "store/store-state.ts", replace: "if (order < 0) return TIME_ADVANCED;", by: "" }],
+    patches: [{ file: "engine/state/replicated-state.ts", replace: "if (order < 0) return TIME_ADVANCED;", by: "" }],
     test: "store/leases/leases.test.ts",
   },
   {

@@ -1,5 +1,5 @@
 /**
- * The versions of the replicated state that this release understands. A new cluster starts with `first`. A log entry
+ * The versions of the store's state that this release understands. A new cluster starts with `first`. A log entry
  * raises its state once all members understand a later version (rule 25a, rolling updates).
  *
  * The object is not frozen, because test/support/next-release adds a version to it.
@@ -10,5 +10,5 @@ export const STATE_VERSIONS: { readonly first: number; readonly newest: number }
  * The format of a data folder, and of a backup. All others are refused. Until a release is tagged, formats change in
  * place: raise both numbers whenever the same bytes would get another meaning.
  */
-export const FOLDER_FORMAT = 8;
-export const BACKUP_FORMAT = 6;
+export const FOLDER_FORMAT = 9;
+export const BACKUP_FORMAT = 7;

@@ -1,6 +1,7 @@
 /** Most strings are short ASCII. Copying them character by character is several times faster than an encoder. */
 const LAST_ASCII = 0x7f;
 const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Encodes a string as UTF-8. A lone surrogate cannot be encoded and becomes a replacement character. */
 export function utf8(text: string): Uint8Array {
@@ -11,4 +12,13 @@ export function utf8(text: string): Uint8Array {
     bytes[at] = code;
   }
   return bytes;
+}
+
+/** Null if the bytes are not valid UTF-8. */
+export function fromUtf8(bytes: Uint8Array): string | null {
+  try {
+    return decoder.decode(bytes);
+  } catch {
+    return null;
+  }
 }

@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import type { Fork } from "../../engine/state/commands.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
@@ -7,7 +8,6 @@ import { type ChangeOptions, MemberClient } from "../../api/calls/member-client.
 import { membersNamed } from "../../api/cluster/members-named.ts";
 import { type RetryOptions, retry } from "../../api/calls/retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
-import type { Fork } from "../../store/alarms.ts";
 
 /** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */
 const CALL_MS = 35_000;

@@ -10,7 +10,6 @@ import { MemberRequests } from "./membership/member-requests.ts";
 import { LogServer } from "./peers/log-server.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import { ReadRouter } from "./reads/read-router.ts";
-import { HistoryKeeper } from "../../store/member/history-keeper.ts";
 import { MemoryGuard } from "./memory/memory-guard.ts";
 import { MemberSnapshots } from "./snapshots/member-snapshots.ts";
 import { MemberHealth } from "./health/member-health.ts";
@@ -19,12 +18,10 @@ import { ForkGuard } from "./forks/fork-guard.ts";
 import { VersionUpgrade } from "./membership/version-upgrade.ts";
 import { WriteRouter } from "./writes/write-router.ts";
 import type { Context } from "./context.ts";
-import { MemberWatches } from "../../store/member/watches/member-watches.ts";
 
 /** The components of one member. Each gets the shared context, and the components that it calls. */
 export class Components {
   readonly reads: ReadRouter;
-  readonly watches: MemberWatches;
   readonly health: MemberHealth;
   readonly memory: MemoryGuard;
   readonly snapshots: MemberSnapshots;
@@ -32,7 +29,6 @@ export class Components {
   readonly forks: ForkGuard;
   readonly writes: WriteRouter;
   readonly forwardedWrites: ForwardedWrites;
-  readonly history: HistoryKeeper;
   readonly upgrade: VersionUpgrade;
   readonly membership: MemberRequests;
   readonly latency: LatencyMeter;
@@ -45,7 +41,6 @@ export class Components {
   constructor(context: Context, install: (handle: SnapshotHandle) => Promise<void>) {
     this.#context = context;
     this.reads = new ReadRouter(context);
-    this.watches = new MemberWatches(context);
     this.health = new MemberHealth(context, this.reads);
     this.memory = new MemoryGuard(context);
     this.snapshots = new MemberSnapshots(context, {
@@ -64,7 +59,6 @@ export class Components {
       fence: (fence) => this.fence(fence),
     });
     this.forwardedWrites = new ForwardedWrites(context, this.writes);
-    this.history = new HistoryKeeper(context, this.writes, this.memory);
     this.upgrade = new VersionUpgrade(context, this.writes);
     this.membership = new MemberRequests(context, this.health);
     this.latency = new LatencyMeter(context);
@@ -149,10 +143,10 @@ export class Components {
     this.#context.schedule();
   }
 
-  /** Ends all reads and watches. */
+  /** Ends all reads, also those of the listeners. */
   endReads(error: SynodError): void {
     this.reads.stop(error);
-    this.watches.endAll(error);
+    for (const listener of this.#context.listeners) listener.readsEnded?.(error);
   }
 
   fence(cause: Fence): void {

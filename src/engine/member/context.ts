@@ -1,17 +1,18 @@
-import { STATE_VERSIONS } from "../../base/codec/formats.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { isMember, type MemberInfo } from "../../paxos/configuration.ts";
 import { PaxosCore } from "../../paxos/core.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Input } from "../../paxos/interface.ts";
-import type { StoreState } from "../../store/store-state.ts";
+import type { CommandRules, StateMachine } from "../state-machine.ts";
+import { withEngineCommands } from "../state/commands.ts";
+import type { ReplicatedState } from "../state/replicated-state.ts";
 import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
 import { Applier } from "./apply/applier.ts";
 import { AwakeTime } from "./awake-time.ts";
+import { peerCodec } from "./peers/peer-codec.ts";
 import { LogClock } from "./writes/log-clock.ts";
 import { LinkedPeers } from "./peers/linked-peers.ts";
-import type { MemberParts, MemberClock } from "./member-parts.ts";
-import { PEER_CODEC } from "./peers/peer-codec.ts";
+import type { MemberClock, MemberParts, StateListener } from "./member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "./memory/memory-plan.ts";
 import { type Wait, waitMs } from "./waits.ts";
 
@@ -25,6 +26,10 @@ export class Context {
   readonly self: MemberId;
   /** Without the initial state, which must leave memory once a snapshot has replaced it. */
   readonly parts: Omit<MemberParts, "state">;
+  readonly machine: StateMachine<ReplicatedState>;
+  /** The rules for all commands: those of the machine, and those of the engine. */
+  readonly commands: Required<CommandRules>;
+  readonly listeners: StateListener[] = [];
   readonly clock: MemberClock;
   readonly tickMs: number;
   readonly plan: MemoryPlan;
@@ -51,13 +56,17 @@ export class Context {
   readonly #turn: () => void;
 
   constructor({ state, ...parts }: MemberParts, turn: () => void) {
-    const { storage, bootstrap, clock, nonceSeed, thrifty = false, memory = LARGE_MEMORY, codec = PEER_CODEC } = parts;
+    const { storage, bootstrap, clock, nonceSeed, thrifty = false, memory = LARGE_MEMORY } = parts;
+    const { machine } = state;
+    const { codec = peerCodec(machine) } = parts;
     const { recovered } = storage;
     const { configuration, configurationSlot } = bootstrap;
     const timings = { ...DEFAULT_TIMINGS, ...parts.timings };
     const limits = { maxAheadBytes: memory.aheadBytes, ...parts.limits };
     const self = (this.self = storage.identity.id);
     this.parts = parts;
+    this.machine = machine;
+    this.commands = withEngineCommands(machine.commands);
     this.clock = clock;
     this.tickMs = timings.tickMs;
     this.plan = memory;
@@ -76,7 +85,7 @@ export class Context {
     this.applier = new Applier(clock, { state, snapshot: recovered.snapshot, bootstrap });
     this.peers = new LinkedPeers(parts.links, codec, (reason) => parts.observer.dropped(reason));
     this.awake = new AwakeTime(clock.nowMs(), timings.tickMs * MAX_TICK_STEPS);
-    this.newestVersion = Math.min(codec.newest, STATE_VERSIONS.newest);
+    this.newestVersion = Math.min(codec.newest, machine.versions.newest);
     this.replayThrough = this.core.status().chosenThrough;
     this.left = !isMember(this.core.configuration, self);
     this.#turn = turn;
@@ -110,7 +119,7 @@ export class Context {
     return { type: "tick", nowMs: this.awake.advance(nowMs), random: this.clock.random() };
   }
 
-  get state(): StoreState {
+  get state(): ReplicatedState {
     return this.applier.state;
   }
 

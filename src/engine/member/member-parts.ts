@@ -1,11 +1,12 @@
+import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Limits, PaxosEvent, Timings } from "../../paxos/interface.ts";
-import type { Result } from "../../store/results.ts";
-import type { StoreState } from "../../store/store-state.ts";
+import type { Result } from "../state-machine.ts";
+import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
 import type { Fence } from "../storage/folder/fence-file.ts";
 import type { BootstrapRecord, Storage } from "../storage/interface.ts";
-import type { MemoryPlan, Retention } from "./memory/memory-plan.ts";
+import type { MemoryPlan } from "./memory/memory-plan.ts";
 import type { PeerCodec } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { Clock, EventLoop } from "../../base/time/clock.ts";
@@ -33,15 +34,13 @@ export interface PeerLinks {
 }
 
 /** Observes a member's activity, for metrics, logs and events. The member does not depend on it. */
-export interface MemberObserver {
+export interface MemberObserver<R extends Result = Result> {
   event(event: PaxosEvent): void;
   proposalsEnded(outcome: WriteEnd, commands: number): void;
   committed(seconds: number): void;
   /** Commands that this member proposed were applied with these results. */
-  applied?(results: readonly Result[]): void;
+  applied?(results: readonly R[]): void;
   turnEnded(seconds: number): void;
-  /** The member ended a watch with this error code. */
-  watchEnded?(code: string): void;
   /** Entries of this total size were read from the disk for a peer. */
   logRead?(bytes: number): void;
   dropped(reason: string): void;
@@ -68,17 +67,33 @@ export interface MemberObserver {
   warning(message: string, error: unknown): void;
 }
 
-export interface MemberParts {
+/** Follows the state of a member, on leaders and followers alike. No method may throw. */
+export interface StateListener<R extends Result = Result> {
+  /** This command is applied next. A command that takes several turns is announced in each. */
+  applying?(command: Uint8Array): void;
+  /** The state now includes another entry of the log, whose commands had these results. */
+  applied?(results: readonly R[]): void;
+  /** A peer's snapshot has replaced the state, so `Member.state` is another object. */
+  replaced?(): void;
+  /** The member has applied what it could in this turn of the event loop. */
+  turnEnded?(): void;
+  /** The state cannot be read any longer, for a while or for good. */
+  readsEnded?(error: SynodError): void;
+  /** Runs every 50 ms. A simulated member that is idle may skip it for a second, unless `isBusy`. */
+  sweep?(): void;
+  isBusy?(): boolean;
+  everySecond?(): void;
+}
+
+export interface MemberParts<S extends ReplicatedState = ReplicatedState> {
   readonly storage: Storage;
   readonly bootstrap: BootstrapRecord;
   /** The state restored from the storage's snapshot; empty if there is none. */
-  readonly state: StoreState;
+  readonly state: S;
   readonly links: PeerLinks;
   readonly clock: MemberClock;
-  /** Defers the work of watches, which takes turns with that of clients. Default: `clock.defer`. */
-  readonly deferWatches?: (task: () => void) => void;
   readonly nonceSeed: number;
-  readonly observer: MemberObserver;
+  readonly observer: MemberObserver<ResultOf<S>>;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
   /** As in `CoreOptions`. */
@@ -87,8 +102,6 @@ export interface MemberParts {
   readonly passesIdleTicks?: boolean;
   /** Default: the plan for a large machine. */
   readonly memory?: MemoryPlan;
-  /** How much history is kept. Default: 10 minutes. */
-  readonly retention?: Retention;
   /** How many bytes the log grows between two snapshots. */
   readonly snapshotBytes?: number;
   /** Bytes of a snapshot per message. Default 192 KiB; only the simulator sends less. */

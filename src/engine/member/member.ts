@@ -1,7 +1,6 @@
 import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
-import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
-import type { Health } from "../../api/types.ts";
+import type { Health } from "../../api/cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { ballotsEqual } from "../../paxos/ballot.ts";
 import { isMember, type MemberInfo } from "../../paxos/configuration.ts";
@@ -10,26 +9,25 @@ import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { Effects, ChosenEntry } from "../../paxos/interface.ts";
 import { hasNoEffects } from "../../paxos/outbox.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
-import type { Result } from "../../store/results.ts";
-import type { StoreState } from "../../store/store-state.ts";
+import type { Result } from "../state-machine.ts";
+import type { Fork } from "../state/commands.ts";
+import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
 import { type Fence, fenceOf } from "../storage/folder/fence-file.ts";
 import { restoreState } from "./apply/restore-state.ts";
 import { HeldMessages } from "./apply/held-messages.ts";
 import { LeaderTimers } from "./leader-timers.ts";
-import type { MemberParts } from "./member-parts.ts";
+import type { MemberParts, StateListener } from "./member-parts.ts";
 import { faultOfPeer } from "./peers/peer-check.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { ReadAnswer } from "./reads/read-router.ts";
 import type { MemoryGuard } from "./memory/memory-guard.ts";
 import { healthOf, type Problem } from "./health/verdict.ts";
 import type { Wait } from "./waits.ts";
-import type { WatchHub } from "../../store/member/watches/watch-hub.ts";
 import { Context } from "./context.ts";
 import { Components } from "./components.ts";
 import { Sweeper } from "./sweeper.ts";
 import type { WriteDone } from "./writes/write.ts";
 import type { MemberRequest, MembersView, MemberAnswer } from "./membership/member-request-codec.ts";
-import type { Fork } from "../../store/alarms.ts";
 import type { Boot } from "./forks/boots.ts";
 
 /** A margin that covers the rounding errors from adding up times. */
@@ -45,7 +43,7 @@ const DRAIN_POLL_MS = 5;
  * All inputs of one turn of the event loop are collected first. Their effects are then carried out together, so that
  * messages, log records and applied entries are batched. To follow a write, read `write`, `#turn` and `#applied`.
  */
-export class Member {
+export class Member<S extends ReplicatedState = ReplicatedState> {
   readonly self: MemberId;
   readonly #context: Context;
   readonly #components: Components;
@@ -57,11 +55,11 @@ export class Member {
   #unappliedBytes = 0;
 
   /** No closure may refer to `parts`. It would keep the initial state in memory after a snapshot has replaced it. */
-  constructor(parts: MemberParts) {
+  constructor(parts: MemberParts<S>) {
     const context = (this.#context = new Context(parts, () => this.#turn()));
     this.self = context.self;
     this.#components = new Components(context, (handle) => this.#replaceState(handle));
-    this.#sweeper = new Sweeper(this.#components);
+    this.#sweeper = new Sweeper(this.#components, context.listeners);
     this.#leaderTimers = new LeaderTimers(context);
     this.#stopTicks = context.clock.every(context.tickMs, () => this.#tick());
     context.schedule();
@@ -70,10 +68,10 @@ export class Member {
   // Client requests.
 
   /** Submits a validated command. `done` is called exactly once. */
-  write(command: Uint8Array, done: WriteDone): void {
+  write(command: Uint8Array, done: WriteDone<ResultOf<S>>): void {
     const { refusal } = this.#context;
     if (refusal !== null) return done(refusal);
-    this.#components.writes.submit(command, done);
+    this.#components.writes.submit(command, done as WriteDone);
     this.#context.schedule();
   }
 
@@ -97,9 +95,14 @@ export class Member {
     );
   }
 
-  /** Begins a watch. Throws a `SynodError` if this member cannot serve it now. */
-  watch(request: WatchRequest, reader: WatchReader): Watch {
-    return this.#components.watches.watch(request, reader);
+  /** Submits a command that this member decided on as the leader. It is refused rather than forwarded. */
+  writeAsLeader(command: Uint8Array, done: WriteDone<ResultOf<S>>): void {
+    this.#components.writes.submitOwn(command, done as WriteDone);
+  }
+
+  /** Adds a listener for the rest of this member's life. */
+  listen(listener: StateListener<ResultOf<S>>): void {
+    this.#context.listeners.push(listener);
   }
 
   /** Sends a membership request to the current leader. `done` is called exactly once. */
@@ -121,8 +124,8 @@ export class Member {
   // One turn of the event loop.
 
   #turn(): void {
-    const { core, parts, applier, clock } = this.#context;
-    const { writes, reads, watches, health, forwardedWrites } = this.#components;
+    const { core, parts, applier, clock, listeners } = this.#context;
+    const { writes, reads, health, forwardedWrites } = this.#components;
     const startedMs = clock.nowMs();
     const moreWrites = !core.collects && writes.route();
     reads.route();
@@ -130,12 +133,14 @@ export class Member {
     this.#carryOut(effects);
     const moreToApply = applier.run({
       applied: (entry, results) => this.#applied(entry, results),
-      compacting: () => watches.changed(),
+      applying: (command) => {
+        for (const listener of listeners) listener.applying?.(command);
+      },
     });
     health.turnEnded(effects.events.length > 0);
     this.#reportUnapplied();
     reads.release();
-    watches.changed();
+    for (const listener of listeners) listener.turnEnded?.();
     if (writes.holdsBack) forwardedWrites.flush();
     parts.links.flush();
     this.#leaderTimers.update();
@@ -183,6 +188,7 @@ export class Member {
       writes.applied(proposalId, results);
     }
     forks.applied();
+    for (const listener of this.#context.listeners) listener.applied?.(results);
   }
 
   #reportUnapplied(): void {
@@ -231,7 +237,9 @@ export class Member {
       return;
     }
     if (peers.blocks(from, message)) return;
-    const fault = faultOfPeer(message, parts.bootstrap.cluster, (paxos) => core.faultIn(from, paxos));
+    const fault = faultOfPeer(message, parts.bootstrap.cluster, this.#context.commands, (paxos) =>
+      core.faultIn(from, paxos),
+    );
     if (fault !== null) {
       // The core assumes that its input is valid, so this message must not reach it.
       parts.observer.brokeRules(from, fault);
@@ -289,13 +297,12 @@ export class Member {
     if (this.#context.stopped) return;
     if (this.#components.snapshots.needs(handle.slot)) {
       assert(handle.cluster === this.#context.parts.bootstrap.cluster, "an installed snapshot belongs to this cluster");
-      const { limits } = this.state;
       this.#context.applier.giveUp();
       this.#components.endReads(new SynodError("SYNOD_ERR_STARTING"));
       try {
         // Wait for a later turn, when nothing on the stack keeps the old state from being collected.
         await new Promise<void>((resolve) => this.#context.clock.defer(resolve));
-        const state = await restoreState(this.#context.parts.storage, limits);
+        const state = await restoreState(this.#context.parts.storage, this.#context.machine);
         if (this.#context.stopped) return;
         this.#install(handle, state);
       } catch (error) {
@@ -307,13 +314,14 @@ export class Member {
   }
 
   /** Replaces the state, the core's log and the queue of chosen entries in one turn (rule 6, same slot, same state). */
-  #install(handle: SnapshotHandle, state: StoreState): void {
+  #install(handle: SnapshotHandle, state: ReplicatedState): void {
     // Effects that are still pending refer to the old state, so carry them out first.
     this.#carryOut(this.#context.core.takeEffects());
     this.#context.applier.install(handle, state);
     this.#components.forks.applied();
     this.#context.core.step({ type: "snapshotInstalled", handle });
     this.#components.forks.chosen();
+    for (const listener of this.#context.listeners) listener.replaced?.();
   }
 
   // Time.
@@ -384,8 +392,8 @@ export class Member {
     return this.#context.refusal;
   }
 
-  get state(): StoreState {
-    return this.#context.state;
+  get state(): S {
+    return this.#context.state as S;
   }
 
   get appliedSlot(): Slot {
@@ -442,11 +450,19 @@ export class Member {
     return this.#context.electionMs;
   }
 
-  get watches(): Pick<WatchHub, "size" | "lag" | "lagMs"> {
-    return this.#components.watches;
+  get mayPropose(): boolean {
+    return this.#context.mayPropose;
   }
 
-  get memory(): Pick<MemoryGuard, "own" | "counted" | "full"> {
+  get awakeMs(): number {
+    return this.#context.awake.awakeMs;
+  }
+
+  get freeing(): boolean {
+    return this.#context.applier.freeing;
+  }
+
+  get memory(): Pick<MemoryGuard, "own" | "counted" | "full" | "tight"> {
     return this.#components.memory;
   }
 

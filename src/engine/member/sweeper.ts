@@ -1,5 +1,6 @@
 import type { Components } from "./components.ts";
 import { TICKS_PER_SAVE } from "./disk/scrubber.ts";
+import type { StateListener } from "./member-parts.ts";
 
 /** How often a member checks its timeouts and snapshots. */
 const SWEEP_MS = 50;
@@ -14,18 +15,21 @@ export const PROGRESS_SAVED_MS = (1 + TICKS_PER_SAVE.value + 1) * REPORT_MS;
 /** Runs the periodic work of a member's components. */
 export class Sweeper {
   readonly #components: Components;
+  readonly #listeners: readonly StateListener[];
   #sweptAtMs = 0;
   #reportedAtMs = 0;
 
-  constructor(components: Components) {
+  constructor(components: Components, listeners: readonly StateListener[]) {
     this.#components = components;
+    this.#listeners = listeners;
   }
 
   /** The next time at which `tick` has work to do. */
   get dueMs(): number {
-    const { writes, reads, membership, snapshots, repair, watches } = this.#components;
-    const open = writes.sizes.held + reads.held + membership.held + watches.size;
-    const isBusy = open > 0 || snapshots.busy || repair.busy || writes.keepsTime;
+    const { writes, reads, membership, snapshots, repair } = this.#components;
+    const open = writes.sizes.held + reads.held + membership.held;
+    const isFollowed = this.#listeners.some((listener) => listener.isBusy?.() === true);
+    const isBusy = open > 0 || isFollowed || snapshots.busy || repair.busy || writes.keepsTime;
     return isBusy ? this.#sweptAtMs + SWEEP_MS : this.#reportedAtMs + REPORT_MS;
   }
 
@@ -40,24 +44,23 @@ export class Sweeper {
 
   tick(nowMs: number): void {
     if (!this.sweepsAt(nowMs)) return;
-    const { writes, reads, watches, membership, snapshots, history } = this.#components;
+    const { writes, reads, membership, snapshots } = this.#components;
     this.#sweptAtMs = nowMs;
     writes.expire();
     writes.keepTime();
     reads.expire();
-    watches.tick();
     membership.tick();
     snapshots.tick();
     this.#components.repair.tick();
     snapshots.closeIdle();
-    history.tick();
+    for (const listener of this.#listeners) listener.sweep?.();
     if (nowMs - this.#reportedAtMs >= REPORT_MS) this.#report(nowMs);
   }
 
   #report(nowMs: number): void {
-    const { watches, forks, health, space, upgrade, memory, latency } = this.#components;
+    const { forks, health, space, upgrade, memory, latency } = this.#components;
     this.#reportedAtMs = nowMs;
-    watches.noteFirstContact();
+    for (const listener of this.#listeners) listener.everySecond?.();
     forks.tick();
     health.tick();
     space.tick();

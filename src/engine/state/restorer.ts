@@ -1,30 +1,28 @@
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
-import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../store/limits.ts";
-import { END, HEADER, readEnd, readPosition, type StatePosition } from "./snapshot-format.ts";
+import type { StateMachine } from "../state-machine.ts";
+import type { ReplicatedState } from "./replicated-state.ts";
+import { END, HEADER, readEnd, readPosition } from "./snapshot-format.ts";
 import { SnapshotRecords } from "./snapshot-records.ts";
-import { StoreState } from "../../store/store-state.ts";
 import type { StateTable } from "./state-table.ts";
-import { createTables, listTables, type StateTables } from "../../store/all-tables.ts";
-import { checkKeyspace, CounterReader } from "../../store/foreign-state.ts";
 
 /**
- * Restores a state machine from a snapshot's bytes, which may come in pieces of any size. Each `push` takes time
- * proportional to the size of its input. Throws `DecodeError` for a malformed or incomplete snapshot, and cannot be
- * used after that. It does not detect flipped bits: storage and transport have checksums for that.
+ * Restores a state from a snapshot's bytes, which may come in pieces of any size. Each `push` takes time proportional
+ * to the size of its input. Throws `DecodeError` for a malformed or incomplete snapshot, and cannot be used after that.
+ * It does not detect flipped bits: storage and transport have checksums for that.
  */
-export class StateRestorer {
-  readonly #limits: StateLimits;
-  readonly #isForeign: boolean;
+export class StateRestorer<S extends ReplicatedState> {
+  readonly #state: S;
+  readonly #list: readonly StateTable[];
+  readonly #HeaderReader: typeof ByteReader;
   readonly #records = new SnapshotRecords((record) => this.#read(record));
-  #tables: StateTables | null = null;
-  #list: readonly StateTable[] = [];
-  #position: StatePosition | null = null;
+  #begun = false;
   #ended = false;
 
-  /** A foreign snapshot comes from outside the cluster. It gets more checks, which take too long for a running member. */
-  constructor(limits: StateLimits = DEFAULT_STATE_LIMITS, { isForeign = false } = {}) {
-    this.#isForeign = isForeign;
-    this.#limits = limits;
+  /** A snapshot from outside the cluster may need a `HeaderReader` that checks more. */
+  constructor(machine: StateMachine<S>, HeaderReader = ByteReader) {
+    this.#state = machine.create();
+    this.#list = this.#state.tables;
+    this.#HeaderReader = HeaderReader;
   }
 
   /** Consumes the next chunk without keeping a reference to it. */
@@ -32,20 +30,18 @@ export class StateRestorer {
     this.#records.push(bytes);
   }
 
-  /** Returns the restored state machine. Call this after pushing all bytes. */
-  finish(): StoreState {
-    if (this.#position === null || this.#tables === null || !this.#ended || !this.#records.isComplete)
-      throw new DecodeError("the snapshot is incomplete");
+  /** Returns the restored state. Call this after pushing all bytes. */
+  finish(): S {
+    if (!this.#ended || !this.#records.isComplete) throw new DecodeError("the snapshot is incomplete");
     for (const table of this.#list) table.finishRestore?.();
-    if (this.#isForeign) checkKeyspace(this.#tables, this.#position.logTimeMs);
-    return new StoreState(this.#limits, this.#position, this.#tables);
+    return this.#state;
   }
 
   #read(record: Uint8Array): void {
     if (this.#ended) throw new DecodeError("there are bytes after the snapshot's end");
-    const reader = this.#isForeign && this.#position === null ? new CounterReader(record) : new ByteReader(record);
+    const reader = this.#begun ? new ByteReader(record) : new this.#HeaderReader(record);
     const kind = reader.u8();
-    if (this.#position === null) {
+    if (!this.#begun) {
       if (kind !== HEADER) throw new DecodeError("the snapshot has no header");
       this.#begin(reader);
     } else if (kind === END) {
@@ -59,12 +55,10 @@ export class StateRestorer {
     reader.end();
   }
 
-  /** Reads the header and creates the tables. */
+  /** Reads the header. */
   #begin(reader: ByteReader): void {
-    const position = readPosition(reader);
-    this.#position = position;
-    this.#tables = createTables(this.#limits, position.revision);
-    this.#list = listTables(this.#tables);
+    this.#begun = true;
+    this.#state.resumeAt(readPosition(reader, this.#state.machine));
     for (const table of this.#list) table.readCounters?.(reader);
   }
 }

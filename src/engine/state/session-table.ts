@@ -1,15 +1,19 @@
+import type { Digest } from "../../base/codec/digest.ts";
 import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { MAX_SESSION_WINDOW, type StateLimits } from "../../store/limits.ts";
+import type { Result, ResultRules } from "../state-machine.ts";
+import type { SessionToken } from "./commands.ts";
 import { numberMap, type OrderedMap } from "./ordered-map.ts";
 import { OwnerCounts } from "./owner-counts.ts";
-import { mayUse, type Owner } from "../../store/owners/owner.ts";
-import { partsOf, type RecordedResult, RESULT_PART_BYTES } from "./recorded-result.ts";
+import { answerRepetition, partsOf, RESULT_PART_BYTES } from "./recorded-result.ts";
+import { isForgotten } from "./results.ts";
+import { mayUse, type Sender } from "./sender.ts";
+import { MAX_SESSION_WINDOW, type SessionLimits } from "./session-limits.ts";
 import { Session, UseOrder } from "./session.ts";
-import type { ExpiringTable, FrozenTable } from "./state-table.ts";
+import type { FrozenTable, StateTable } from "./state-table.ts";
 
 const RECORD_KIND = 4;
 /** The maximum number of sessions ended per command, so that a jump in log time does not make one command slow. */
@@ -22,15 +26,16 @@ const SESSION_BYTES = 512;
  * in log time. When there are too many sessions or results, the owner that has most loses its least recently used
  * session. A session's results are dropped when it ends.
  *
- * `use` ignores an idle session even if `expire` has not ended it yet.
+ * `answer` ignores an idle session even if `expire` has not ended it yet.
  */
-export class SessionTable implements ExpiringTable {
+export class SessionTable<R extends Result> implements StateTable {
   readonly recordKind = RECORD_KIND;
-  readonly #limits: StateLimits;
-  readonly #byId = new Map<number, Session>();
+  readonly #limits: SessionLimits;
+  readonly #rules: ResultRules<R>;
+  readonly #byId = new Map<number, Session<R>>();
   /** The same sessions in a map with an O(1) copy, for `freeze`. */
-  readonly #ordered: OrderedMap<number, Session>;
-  readonly #order = new UseOrder();
+  readonly #ordered: OrderedMap<number, Session<R>>;
+  readonly #order = new UseOrder<R>();
   #epoch = 0;
   #nextSession = 1;
   /** A counter that increments whenever any session is used. */
@@ -39,12 +44,16 @@ export class SessionTable implements ExpiringTable {
   #parts = 0;
   readonly #sessionsOf = new OwnerCounts();
   readonly #partsOf = new OwnerCounts();
+  /** The session and the sequence number of the command that `answer` last let pass. */
+  #session: Session<R> | null = null;
+  #sequence = 0;
 
-  constructor(limits: StateLimits) {
+  constructor(limits: SessionLimits, rules: ResultRules<R>) {
     assert(limits.maxSessions >= 1, "a cluster allows at least one session");
     assert(limits.sessionWindow <= MAX_SESSION_WINDOW, "a session fits in one record of a snapshot");
     assert(limits.maxSessionResults >= limits.sessionWindow, "the limit for all sessions allows one full session");
     this.#limits = limits;
+    this.#rules = rules;
     this.#ordered = numberMap();
   }
 
@@ -61,7 +70,7 @@ export class SessionTable implements ExpiringTable {
   open(logTimeMs: number, owner: string): number {
     if (this.#byId.size >= this.#limits.maxSessions)
       this.#end(atLimit("sessions", this.#oldestOf(this.#sessionsOf.largest)));
-    const session = new Session(this.#nextSession, this.#epoch);
+    const session = new Session(this.#rules, this.#nextSession, this.#epoch);
     session.owner = owner;
     this.#sessionsOf.add(owner, 1);
     this.#nextSession += 1;
@@ -77,16 +86,40 @@ export class SessionTable implements ExpiringTable {
   }
 
   /** Does nothing if the session has ended or belongs to somebody else. */
-  close(id: number, owner: Owner): void {
+  close(id: number, owner: Sender): void {
     const session = this.#byId.get(id);
     if (session !== undefined && mayUse(owner, session)) this.#end(session);
   }
 
   /**
-   * Finds the session of a request, marks it as the most recently used, and drops its results up to `acknowledged`.
-   * Returns null if the session has ended or belongs to somebody else. The caller must neither change nor keep it.
+   * The response to a command that must not be executed: its first result, or a refusal. Null lets it pass.
+   *
+   * The result of an acknowledged sequence number is gone. The request may have been executed, so the response must not
+   * claim otherwise. A sequence number beyond the window was certainly not executed. That refusal is not recorded, so
+   * the client can send the request again once it has acknowledged more results.
    */
-  use(id: number, acknowledged: number, logTimeMs: number, owner: Owner): Session | null {
+  answer(
+    { session: id, sequence, acknowledged }: SessionToken,
+    body: Digest,
+    logTimeMs: number,
+    sender: Sender,
+  ): R | null {
+    const rules = this.#rules;
+    const session = this.#use(id, acknowledged, logTimeMs, sender);
+    if (session === null) return rules.refusal("SYNOD_ERR_SESSION_EXPIRED");
+    if (sequence <= session.acknowledged) return rules.refusal("SYNOD_ERR_OUTCOME_UNKNOWN");
+    const recorded = session.result(sequence);
+    if (recorded !== undefined) return answerRepetition(rules, recorded, body);
+    this.#session = session;
+    this.#sequence = sequence;
+    return this.#isBeyondWindow(session, sequence) ? atLimit("sessionWindow", rules.refusal("SYNOD_ERR_BUSY")) : null;
+  }
+
+  /**
+   * Finds the session of a request, marks it as the most recently used, and drops its results up to `acknowledged`.
+   * Returns null if the session has ended or belongs to somebody else.
+   */
+  #use(id: number, acknowledged: number, logTimeMs: number, owner: Sender): Session<R> | null {
     const found = this.#byId.get(id);
     if (found === undefined || this.#isIdle(found, logTimeMs) || !mayUse(owner, found)) return null;
     const session = found.epoch === this.#epoch ? found : this.#replace(found);
@@ -101,14 +134,18 @@ export class SessionTable implements ExpiringTable {
    * last acknowledged number, or the stored results are so large that another might not fit in the session's snapshot
    * record.
    */
-  isBeyondWindow(session: Session, sequence: number): boolean {
+  #isBeyondWindow(session: Session<R>, sequence: number): boolean {
     return sequence > session.acknowledged + this.#limits.sessionWindow || session.parts >= MAX_SESSION_WINDOW;
   }
 
-  /** Records the result of a request. `session` must come from the call of `use` for this request. */
-  record(session: Session, sequence: number, recorded: RecordedResult): void {
-    session.record(sequence, recorded);
-    this.#addParts(session, partsOf(recorded));
+  /** Records the result of the command that `answer` last let pass. */
+  remember({ low, high }: Digest, result: R): void {
+    if (isForgotten(this.#rules, result)) return;
+    const session = this.#session;
+    assert(session !== null, "a write in a session was let pass before its result is recorded");
+    const recorded = { low, high, result };
+    session.record(this.#sequence, recorded);
+    this.#addParts(session, partsOf(this.#rules, recorded));
     while (this.#parts > this.#limits.maxSessionResults) {
       const loser = this.#oldestOf(this.#partsOf.largest);
       // The window bounds what one session holds beyond the limit.
@@ -148,7 +185,7 @@ export class SessionTable implements ExpiringTable {
   }
 
   readRecord(reader: ByteReader): void {
-    const session = Session.read(reader);
+    const session = Session.read(this.#rules, reader);
     this.#add(session);
     this.#sessionsOf.add(session.owner, 1);
     this.#addParts(session, session.parts);
@@ -160,13 +197,13 @@ export class SessionTable implements ExpiringTable {
     for (const session of sessions) this.#order.append(session);
   }
 
-  #add(session: Session): void {
+  #add(session: Session<R>): void {
     this.#byId.set(session.id, session);
     this.#ordered.set(session.id, session);
   }
 
   /** Copy-on-write: if a snapshot shares a session, this replaces the session with a mutable copy. */
-  #replace(shared: Session): Session {
+  #replace(shared: Session<R>): Session<R> {
     const session = shared.copy(this.#epoch);
     this.#order.remove(shared);
     this.#order.append(session);
@@ -174,36 +211,36 @@ export class SessionTable implements ExpiringTable {
     return session;
   }
 
-  #touch(session: Session, logTimeMs: number): void {
+  #touch(session: Session<R>, logTimeMs: number): void {
     this.#uses += 1;
     session.lastUse = this.#uses;
     session.lastUseMs = logTimeMs;
     this.#order.append(session);
   }
 
-  #acknowledge(session: Session, acknowledged: number): void {
+  #acknowledge(session: Session<R>, acknowledged: number): void {
     const before = session.parts;
     session.acknowledge(acknowledged);
     this.#addParts(session, session.parts - before);
   }
 
-  #isIdle(session: Session, logTimeMs: number): boolean {
+  #isIdle(session: Session<R>, logTimeMs: number): boolean {
     return logTimeMs - session.lastUseMs > this.#limits.sessionIdleMs;
   }
 
-  #addParts({ owner }: Session, change: number): void {
+  #addParts({ owner }: Session<R>, change: number): void {
     this.#parts += change;
     this.#partsOf.add(owner, change);
   }
 
-  #oldestOf(owner: string): Session {
+  #oldestOf(owner: string): Session<R> {
     let session = this.#order.oldest;
     while (session !== null && session.owner !== owner) session = session.newer;
     assert(session !== null, "an owner that holds something has a session");
     return session;
   }
 
-  #end(session: Session): void {
+  #end(session: Session<R>): void {
     this.#order.remove(session);
     this.#byId.delete(session.id);
     this.#ordered.delete(session.id);

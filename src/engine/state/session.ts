@@ -1,14 +1,16 @@
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
-import { readOwnerName } from "../../store/owners/owner.ts";
+import type { Result, ResultRules } from "../state-machine.ts";
 import { partsOf, readRecordedResult, type RecordedResult, writeRecordedResult } from "./recorded-result.ts";
+import { readOwnerName } from "./sender.ts";
 
 /** The minimum size of a recorded result with its sequence number. */
 const MIN_RESULT_BYTES = 17;
 
 /** A client's session. If a snapshot shares it, `SessionTable` makes changes only to a copy. */
-export class Session {
+export class Session<R extends Result> {
+  readonly #rules: ResultRules<R>;
   readonly id: number;
   /** The name of the identity that opened it; empty if it had none. */
   owner = "";
@@ -21,14 +23,15 @@ export class Session {
   /** Log time of the last use. */
   lastUseMs = 0;
   /** The results, keyed by sequence number. All keys are above `acknowledged`. */
-  readonly #results: Map<number, RecordedResult>;
+  readonly #results: Map<number, RecordedResult<R>>;
   /** The total number of parts in all results. See `partsOf`. */
   #parts = 0;
   /** Neighbors in the LRU list. */
-  older: Session | null = null;
-  newer: Session | null = null;
+  older: Session<R> | null = null;
+  newer: Session<R> | null = null;
 
-  constructor(id: number, epoch: number, results = new Map<number, RecordedResult>()) {
+  constructor(rules: ResultRules<R>, id: number, epoch: number, results = new Map<number, RecordedResult<R>>()) {
+    this.#rules = rules;
     this.id = id;
     this.epoch = epoch;
     this.#results = results;
@@ -38,13 +41,13 @@ export class Session {
     return this.#parts;
   }
 
-  result(sequence: number): RecordedResult | undefined {
+  result(sequence: number): RecordedResult<R> | undefined {
     return this.#results.get(sequence);
   }
 
-  record(sequence: number, recorded: RecordedResult): void {
+  record(sequence: number, recorded: RecordedResult<R>): void {
     this.#results.set(sequence, recorded);
-    this.#parts += partsOf(recorded);
+    this.#parts += partsOf(this.#rules, recorded);
   }
 
   /** Drops the results up to a sequence number. */
@@ -60,13 +63,13 @@ export class Session {
 
   #drop(sequence: number): void {
     const recorded = this.#results.get(sequence);
-    if (recorded !== undefined) this.#parts -= partsOf(recorded);
+    if (recorded !== undefined) this.#parts -= partsOf(this.#rules, recorded);
     this.#results.delete(sequence);
   }
 
   /** A copy that belongs to a later epoch. It is not in the LRU list yet. */
-  copy(epoch: number): Session {
-    const copy = new Session(this.id, epoch, new Map(this.#results));
+  copy(epoch: number): Session<R> {
+    const copy = new Session(this.#rules, this.id, epoch, new Map(this.#results));
     copy.owner = this.owner;
     copy.#parts = this.#parts;
     copy.acknowledged = this.acknowledged;
@@ -78,32 +81,32 @@ export class Session {
   write(writer: ByteWriter): ByteWriter {
     writer.u53(this.id).u53(this.acknowledged).u53(this.lastUse).u53(this.lastUseMs).u32(this.#results.size);
     // The order is that of the log, so it is the same on all members.
-    for (const [sequence, recorded] of this.#results) writeRecordedResult(writer.u53(sequence), recorded);
+    for (const [sequence, recorded] of this.#results) writeRecordedResult(this.#rules, writer.u53(sequence), recorded);
     return writer.raw(utf8(this.owner));
   }
 
-  static read(reader: ByteReader): Session {
-    const session = new Session(reader.u53(), 0);
+  static read<R extends Result>(rules: ResultRules<R>, reader: ByteReader): Session<R> {
+    const session = new Session(rules, reader.u53(), 0);
     session.acknowledged = reader.u53();
     session.lastUse = reader.u53();
     session.lastUseMs = reader.u53();
     const count = reader.count(MIN_RESULT_BYTES);
-    for (let index = 0; index < count; index++) session.record(reader.u53(), readRecordedResult(reader));
+    for (let index = 0; index < count; index++) session.record(reader.u53(), readRecordedResult(rules, reader));
     session.owner = readOwnerName(reader);
     return session;
   }
 }
 
 /** Sessions in the order of their last use, as a linked list. */
-export class UseOrder {
-  #oldest: Session | null = null;
-  #newest: Session | null = null;
+export class UseOrder<R extends Result> {
+  #oldest: Session<R> | null = null;
+  #newest: Session<R> | null = null;
 
-  get oldest(): Session | null {
+  get oldest(): Session<R> | null {
     return this.#oldest;
   }
 
-  append(session: Session): void {
+  append(session: Session<R>): void {
     session.older = this.#newest;
     session.newer = null;
     if (this.#newest === null) this.#oldest = session;
@@ -111,7 +114,7 @@ export class UseOrder {
     this.#newest = session;
   }
 
-  remove(session: Session): void {
+  remove(session: Session<R>): void {
     if (session.older === null) this.#oldest = session.newer;
     else session.older.newer = session.newer;
     if (session.newer === null) this.#newest = session.older;

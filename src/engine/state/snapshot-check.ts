@@ -1,4 +1,5 @@
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import type { MachineIdentity } from "../state-machine.ts";
 import { END, HEADER, readPosition, type StatePosition } from "./snapshot-format.ts";
 import { SnapshotRecords } from "./snapshot-records.ts";
 
@@ -8,8 +9,13 @@ import { SnapshotRecords } from "./snapshot-records.ts";
  */
 export class SnapshotCheck {
   readonly #records = new SnapshotRecords((record) => this.#read(record));
+  readonly #machine: MachineIdentity;
   #position: StatePosition | null = null;
   #ended = false;
+
+  constructor(machine: MachineIdentity) {
+    this.#machine = machine;
+  }
 
   /** Consumes the next chunk without keeping a reference to it. Throws `DecodeError`. */
   push(bytes: Uint8Array): void {
@@ -28,7 +34,7 @@ export class SnapshotCheck {
     const kind = record[0];
     if (this.#position === null) {
       if (kind !== HEADER) throw new DecodeError("the snapshot has no header");
-      this.#position = readPosition(new ByteReader(record.subarray(1)));
+      this.#position = readPosition(new ByteReader(record.subarray(1)), this.#machine);
     }
     this.#ended = kind === END;
   }

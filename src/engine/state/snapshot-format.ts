@@ -1,15 +1,13 @@
 import { DecodeError, type ByteReader } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { STATE_VERSIONS } from "../../base/codec/formats.ts";
-import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../store/limits.ts";
+import type { MachineIdentity } from "../state-machine.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";
 
 /**
  * A snapshot is a stream of records. Each is a u32 length and that many bytes, of which the first is the record's kind.
- * The stream has one header, the records of each table in the order of `all-tables.ts`, and one end record. Chunk
- * boundaries can fall anywhere.
+ * The stream has one header, the records of each table, and one end record. Chunk boundaries can fall anywhere.
  *
- *     header   kind u8, magic u32, version u32, slot u53, revision u53, log time u53, checksum u32, the ballot
+ *     header   kind u8, magic u32, version u32, slot u53, log time u53, checksum u32, the ballot
  *              of log time, then the counters of the tables
  *     end      kind u8, the number of records of each table u53
  */
@@ -20,48 +18,40 @@ export const END = 5;
 const MAGIC = 0x534e5953;
 
 /**
- * The maximum record size, so that a corrupt length cannot make a reader wait forever or allocate unbounded memory. A
- * record of keys ends with the first key that brings its size to 64 KiB.
+ * The maximum record size, so that a corrupt length cannot make a reader wait forever or allocate unbounded memory.
  */
-export const MAX_RECORD_BYTES = 64 * 1024 + MAX_KEY_BYTES + MAX_VALUE_BYTES + 128;
+export const MAX_RECORD_BYTES = 2 * 1024 * 1024;
 
 /** The last applied slot, and the state's metadata at that slot. */
 export interface StatePosition {
   readonly slot: number;
-  /** The version of the state. See `STATE_VERSIONS`. */
   readonly version: number;
-  readonly revision: number;
   readonly logTimeMs: number;
   /** The ballot of the leader that last set log time; empty if no leader has yet. */
   readonly timeBallot: Uint8Array;
   readonly checksum: number;
 }
 
-/** The position of a state to which nothing has been applied. */
-export function emptyState(version = STATE_VERSIONS.first): StatePosition {
-  return { slot: 0, version, revision: 1, logTimeMs: 0, timeBallot: new Uint8Array(), checksum: 0 };
-}
-
 /** `scratch` holds the record until its length is known. */
 export function writeHeader(
   writer: ByteWriter,
   scratch: ByteWriter,
-  { slot, version, revision, logTimeMs, timeBallot, checksum }: StatePosition,
+  { slot, version, logTimeMs, timeBallot, checksum }: StatePosition,
   tables: readonly FrozenTable[],
 ): void {
-  scratch.reset().u8(HEADER).u32(MAGIC).u32(version).u53(slot).u53(revision).u53(logTimeMs).u32(checksum);
+  scratch.reset().u8(HEADER).u32(MAGIC).u32(version).u53(slot).u53(logTimeMs).u32(checksum);
   scratch.bytes(timeBallot);
   for (const table of tables) table.writeCounters?.(scratch);
   writer.bytes(scratch.view());
 }
 
 /** Reads a header record, starting after the kind byte and stopping before the table counters. */
-export function readPosition(reader: ByteReader): StatePosition {
+export function readPosition(reader: ByteReader, { versions }: MachineIdentity): StatePosition {
   if (reader.u32() !== MAGIC) throw new DecodeError("not a snapshot of synod's state");
   const version = reader.u32();
-  if (version < STATE_VERSIONS.first || version > STATE_VERSIONS.newest)
+  if (version < versions.first || version > versions.newest)
     throw new DecodeError(`the state has version ${version}, which this release does not know`);
-  const numbers = { slot: reader.u53(), revision: reader.u53(), logTimeMs: reader.u53(), checksum: reader.u32() };
+  const numbers = { slot: reader.u53(), logTimeMs: reader.u53(), checksum: reader.u32() };
   return { version, ...numbers, timeBallot: reader.bytes().slice() };
 }
 

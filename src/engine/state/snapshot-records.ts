@@ -1,5 +1,5 @@
 import { DecodeError } from "../../base/codec/byte-reader.ts";
-import { PendingBytes } from "./pending-bytes.ts";
+import { PendingBytes } from "../../base/codec/pending-bytes.ts";
 import { MAX_RECORD_BYTES } from "./snapshot-format.ts";
 
 /** Splits the bytes of a snapshot, which may come in pieces of any size, into its records. */

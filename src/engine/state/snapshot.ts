@@ -28,10 +28,6 @@ export class StateSnapshot {
     return this.#position.slot;
   }
 
-  get revision(): number {
-    return this.#position.revision;
-  }
-
   get checksum(): number {
     return this.#position.checksum;
   }

@@ -2,13 +2,13 @@ import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 
 /**
- * One part of the replicated state, such as the keys or the sessions. `all-tables.ts` lists all of them. Whatever
- * happens to a table must follow from the log alone, so that it is the same on every member.
+ * One part of the replicated state, such as the sessions. Whatever happens to a table must follow from the log alone,
+ * so that it is the same on every member.
  */
 export interface StateTable {
-  /** First byte of each of its records in a snapshot. Unique among the tables, and neither `HEADER` nor `END`. */
+  /** First byte of each of its records in a snapshot. It is unique, and the engine uses 1, 4, 5 and 240. */
   readonly recordKind: number;
-  /** The number of its entries, which is also the number of its records in a snapshot. */
+  /** The number of its entries. A restored table must have as many as the frozen one. */
   readonly size: number;
   /** Takes a copy of the table in O(1). Later changes do not affect the copy. */
   freeze(): FrozenTable;
@@ -21,12 +21,6 @@ export interface StateTable {
   readRecord(reader: ByteReader): void;
   /** Called after the last record. */
   finishRestore?(): void;
-}
-
-/** A table whose entries expire by log time. */
-export interface ExpiringTable extends StateTable {
-  /** Removes a few expired entries. Called once for each command, so it must be fast; the next call removes more. */
-  expire(logTimeMs: number): void;
 }
 
 /** A table as it was at one moment. It may be serialized more than once. */

@@ -1,6 +1,5 @@
 import { assert } from "../../base/codec/assert.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
-import { STATE_VERSIONS } from "../../base/codec/formats.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import { saveBootstrap } from "./folder/bootstrap-file.ts";
 import {
@@ -100,7 +99,6 @@ export class FolderStorage implements Storage {
   }
 
   async #allowVersion(version: number): Promise<void> {
-    assert(version <= STATE_VERSIONS.newest, `this release does not know version ${version} of the state`);
     if (version <= this.#stateVersion) return;
     await writeIdentity(this.#parts.fileSystem, this.#parts.folder, { identity: this.identity, stateVersion: version });
     this.#stateVersion = version;

@@ -48,6 +48,8 @@ export interface OpenStorage {
   readonly folder: string;
   /** A folder that belongs to a member with a different name is refused with `SYNOD_ERR_BAD_REQUEST`. */
   readonly memberName: string;
+  /** A folder whose state may have a later version is refused with `SYNOD_ERR_VERSION`. */
+  readonly newestVersion?: number;
   readonly listener: StorageListener;
   readonly options?: StorageOptions;
 }
@@ -84,7 +86,7 @@ export async function openStorage(open: OpenStorage): Promise<Storage> {
 async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>): Promise<Storage> {
   const { fileSystem, folder } = open;
   try {
-    await requireKnownFormat(fileSystem, folder);
+    await requireKnownFormat(fileSystem, folder, open.newestVersion);
     await finishSwap(fileSystem, folder);
   } catch (error) {
     // New damage must not hide an earlier fence, which may keep the folder.

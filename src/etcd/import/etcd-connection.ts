@@ -1,6 +1,6 @@
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from "node:http2";
 import { Code } from "../../net/grpc/call.ts";
-import { PendingBytes } from "../../engine/state/pending-bytes.ts";
+import { PendingBytes } from "../../base/codec/pending-bytes.ts";
 import { decodeResponse, encodeRequest, type Method, type Responses } from "./etcd-methods.ts";
 
 /** etcd disconnects clients that ping more often than every 5 s. */

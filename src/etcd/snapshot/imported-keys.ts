@@ -4,7 +4,6 @@ import { MIN_TTL_MS } from "../../store/commands.ts";
 import { ALL_KEYS } from "../../store/key-range.ts";
 import { DEFAULT_STATE_LIMITS, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../store/limits.ts";
 import { FORGOTTEN, type KeyVersion, NO_LEASE } from "../../store/records.ts";
-import { emptyState } from "../../engine/state/snapshot-format.ts";
 import { StoreState } from "../../store/store-state.ts";
 import { createTables } from "../../store/all-tables.ts";
 import type { UserList } from "../../store/users/user-table.ts";
@@ -66,7 +65,7 @@ export class ImportedKeys {
       if (!tables.leases.has(lease)) tables.leases.grant(lease, MIN_TTL_MS, 0, 0);
       tables.leasedKeys.add(lease, key);
     }
-    return new StoreState(DEFAULT_STATE_LIMITS, emptyState(), tables);
+    return new StoreState(DEFAULT_STATE_LIMITS, tables);
   }
 
   #follows({ key, revision, record }: KeyVersion): boolean {

@@ -1,5 +1,6 @@
 import type { ResetOptions } from "../../api/types.ts";
 import { atLimit } from "../../base/errors/limit-reached.ts";
+import type { Fork } from "../../engine/state/commands.ts";
 import { type Caller, revokedError } from "./access-control.ts";
 import type {
   Backup,
@@ -32,7 +33,6 @@ import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from ".
 import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
 import type { KeySet, Rights } from "../../security/access/rights.ts";
-import type { Fork } from "../../store/alarms.ts";
 import type { Membership } from "../../api/cluster/membership.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */

@@ -1,8 +1,8 @@
 import { COMMANDS } from "../../store/command-table.ts";
+import type { StoreMember } from "../../store/member/store-member.ts";
 import type { Result } from "../../store/results.ts";
 import { plainGauges } from "./gauges.ts";
 import { Tally, type TallySeries } from "./tally.ts";
-import type { Member } from "../../engine/member/member.ts";
 import { NO_ENTRIES } from "../../store/all-tables.ts";
 import type { MemberMetrics } from "./metrics.ts";
 
@@ -34,7 +34,7 @@ const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[
   ["denied", "denied"],
 ];
 
-export function sampleStore(member: Member | null): StoreSample {
+export function sampleStore(member: StoreMember | null): StoreSample {
   return {
     revision: member?.state.revision ?? 0,
     watches: member?.watches.size ?? 0,

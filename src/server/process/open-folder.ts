@@ -1,5 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
+import type { MachineIdentity } from "../../engine/state-machine.ts";
 import { type Fence, fenceOf } from "../../engine/storage/folder/fence-file.ts";
 import { holdFencedFolder } from "../../engine/storage/folder/fenced-folder.ts";
 import type { FileSystem, MemberFolder, Storage, StorageListener } from "../../engine/storage/interface.ts";
@@ -21,11 +22,12 @@ export interface FolderOptions {
 /** Opens the data folder, and waits first while another process holds its lock. */
 export function openFolder(
   options: FolderOptions,
+  machine: MachineIdentity,
   fileSystem: FileSystem,
   listener: StorageListener,
   log: Logger,
 ): Promise<Folder> {
-  return openWhenFree(() => openOrFence(options, fileSystem, listener), {
+  return openWhenFree(() => openOrFence(options, machine, fileSystem, listener), {
     forMs: (options.waitForFolder ?? 0) * 1_000,
     nowMs: () => systemClock.nowMs(),
     pause: (ms) => pause(ms),
@@ -38,10 +40,16 @@ export function openFolder(
   });
 }
 
-async function openOrFence(options: FolderOptions, fileSystem: FileSystem, listener: StorageListener): Promise<Folder> {
+async function openOrFence(
+  options: FolderOptions,
+  machine: MachineIdentity,
+  fileSystem: FileSystem,
+  listener: StorageListener,
+): Promise<Folder> {
   const { data: folder, name: memberName } = options;
   try {
     return await openStorage({
+      newestVersion: machine.versions.newest,
       fileSystem,
       folder,
       memberName,

@@ -1,6 +1,6 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { DEFAULT_KEEP_HISTORY_MS } from "../../store/member/history-keeper.ts";
-import type { Retention } from "../../engine/member/memory/memory-plan.ts";
+import { DEFAULT_KEEP_HISTORY_MS, type Retention } from "../../store/member/history-keeper.ts";
+import { STORE } from "../../store/store-state.ts";
 import { StoreService } from "../service/store-service.ts";
 import type { MemberOptions } from "./options.ts";
 import type { Plugin } from "./plugin.ts";
@@ -22,12 +22,7 @@ export async function startStore(
 ): Promise<RunningMember<StoreService>> {
   const { historyMinutes } = options;
   const ms = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
-  return startMember(
-    options,
-    { name: "store" },
-    (parts) => new StoreService(parts, options.retention ?? { ms }),
-    plugin,
-  );
+  return startMember(options, STORE, (parts) => new StoreService(parts, options.retention ?? { ms }), plugin);
 }
 
 /** Returns the time in milliseconds. */

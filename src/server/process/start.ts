@@ -1,5 +1,7 @@
 import { hostname } from "node:os";
 import { pino, type Logger } from "pino";
+import type { StateMachine } from "../../engine/state-machine.ts";
+import type { ReplicatedState } from "../../engine/state/replicated-state.ts";
 import { Gate } from "../gate/gate.ts";
 import { HostNames } from "../http/host-names.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
@@ -78,7 +80,7 @@ export interface RunningMember<S> {
  */
 export async function startMember<S extends MemberService>(
   options: MemberOptions,
-  machine: { readonly name: string },
+  machine: StateMachine<ReplicatedState>,
   createService: (parts: ServiceParts) => S,
   plugin?: Plugin<S>,
 ): Promise<RunningMember<S>> {
@@ -96,7 +98,7 @@ export async function startMember<S extends MemberService>(
   const parts = { options, machine, plugin, settings, output, log, limits, fileSystem, names, fetch, disk };
   return limits.within(async () => {
     await plugin?.beforeFolderOpens(parts);
-    const folder = await openFolder(options, fileSystem, disk, log);
+    const folder = await openFolder(options, machine, fileSystem, disk, log);
     try {
       await plugin?.afterFolderOpens(parts);
       const note = "fence" in folder ? null : await loadNote(fileSystem, options.data, folder);
@@ -110,7 +112,7 @@ export async function startMember<S extends MemberService>(
 
 interface ProcessParts<S> extends FolderParts {
   readonly options: MemberOptions;
-  readonly machine: { readonly name: string };
+  readonly machine: StateMachine<ReplicatedState>;
   readonly plugin: Plugin<S> | undefined;
   readonly output: LogOutput;
   readonly limits: LimitReports;
@@ -146,7 +148,7 @@ class MemberProcess<S extends MemberService> {
   constructor(parts: ProcessParts<S>, createService: (parts: ServiceParts) => S) {
     this.#parts = parts;
     this.#log = parts.log;
-    this.#codec = codecUpTo(parts.options.holdStateVersion, parts.folder.stateVersion);
+    this.#codec = codecUpTo(parts.machine, parts.options.holdStateVersion, parts.folder.stateVersion);
     const relocation = new Relocation(this.#searchDomains);
     this.#addresses = new PeerAddresses(parts.options.peersFile, (address) =>
       relocation.correct(address, this.#ownAddress()),
@@ -392,7 +394,7 @@ class MemberProcess<S extends MemberService> {
     const member = this.#service.createMember({
       storage,
       bootstrap,
-      state: await restoreState(storage),
+      state: await restoreState(storage, this.#parts.machine),
       links: {
         send: (to, message, lane, decoded) => {
           if (decoded.type === "paxos") this.#service.memberMetrics.messageSent(decoded.message.type);

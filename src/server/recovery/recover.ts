@@ -8,12 +8,13 @@ import { requireKnownFormat } from "../../engine/storage/folder/identity-file.ts
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { StorageOptions } from "../../engine/storage/open.ts";
 import { type FolderContents, readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
+import { STORE, type StoreState } from "../../store/store-state.ts";
 import { openIdle, writeSoleMember } from "./sole-member.ts";
 import type { Inheritance } from "../../api/cluster/begin-cluster.ts";
 import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */
-export interface RecoveryPlan extends Pick<FolderContents, "missing" | "fence" | "damage" | "logDamaged"> {
+export interface RecoveryPlan extends Pick<FolderContents<StoreState>, "missing" | "fence" | "damage" | "logDamaged"> {
   readonly member: string;
   readonly cluster: string;
   /** The members of the old configuration that will not be part of the new cluster. */
@@ -65,12 +66,12 @@ export async function recoverFolder(options: RecoverOptions): Promise<Recovered 
   const { fileSystem, folder } = options;
   await requireMemberData(fileSystem, folder);
   const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
-  let old: FolderContents;
+  let old: FolderContents<StoreState>;
   let recovered: Recovered | null;
   try {
     await requireKnownFormat(fileSystem, folder);
     await finishSwap(fileSystem, folder);
-    old = await readFolder(fileSystem, folder);
+    old = await readFolder(fileSystem, folder, STORE);
     recovered = await prepare(options, old);
   } finally {
     await unlock();
@@ -86,7 +87,7 @@ export async function recoverFolder(options: RecoverOptions): Promise<Recovered 
 /**
  * Asks for confirmation, builds the new contents and commits the switch. The files move when the folder is next opened.
  */
-async function prepare(options: RecoverOptions, old: FolderContents): Promise<Recovered | null> {
+async function prepare(options: RecoverOptions, old: FolderContents<StoreState>): Promise<Recovered | null> {
   const { bootstrap, identity, state, knownChosen, missing, fence, damage, logDamaged } = old;
   const { configuration, slot } = old.handle;
   const self = allMembers(configuration).find(({ id: memberId }) => memberId === identity.id);
@@ -124,7 +125,7 @@ async function prepare(options: RecoverOptions, old: FolderContents): Promise<Re
  */
 async function buildSuccessor(
   options: RecoverOptions,
-  old: FolderContents,
+  old: FolderContents<StoreState>,
   address: string,
   from: Inheritance,
 ): Promise<{ cluster: string; memberId: string }> {

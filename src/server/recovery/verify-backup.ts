@@ -4,11 +4,11 @@ import { retry } from "../../api/calls/retry.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { encodeCommand } from "../../store/commands.ts";
+import { StoreMember } from "../../store/member/store-member.ts";
 import type { Result } from "../../store/results.ts";
-import type { StoreState } from "../../store/store-state.ts";
+import { STORE, type StoreState } from "../../store/store-state.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import { restoreState } from "../../engine/member/apply/restore-state.ts";
-import { Member } from "../../engine/member/member.ts";
 import type { MemberObserver, PeerLinks } from "../../engine/member/member-parts.ts";
 import { DeferredListener } from "../process/open-folder.ts";
 import { restoreBackup } from "./restore-backup.ts";
@@ -79,17 +79,17 @@ async function restore({ fileSystem, folder, read }: VerifyOptions): Promise<Che
 
 async function withMember(
   { fileSystem, folder }: VerifyOptions,
-  use: (member: Member) => Promise<void>,
+  use: (member: StoreMember) => Promise<void>,
 ): Promise<void> {
   const disk = new DeferredListener();
   const storage = await openIdle({ fileSystem, folder, storage: STORAGE }, NAME, disk);
   try {
     const { bootstrap } = storage;
     assert(bootstrap !== null, "a restored folder belongs to a cluster");
-    const member = new Member({
+    const member = new StoreMember({
       storage,
       bootstrap,
-      state: await restoreState(storage),
+      state: await restoreState(storage, STORE),
       links: NO_LINKS,
       clock: systemClock,
       nonceSeed: drawNonceSeed(),
@@ -107,7 +107,7 @@ async function withMember(
 }
 
 /** Opens a session. That goes through the log like any write, and needs neither an unused key nor a permission. */
-function write(member: Member): Promise<Result> {
+function write(member: StoreMember): Promise<Result> {
   return new Promise((resolve, reject) => {
     const command = encodeCommand({ type: "openSession" });
     member.write(command, (outcome) => (outcome instanceof SynodError ? reject(outcome) : resolve(outcome)));

@@ -1,4 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
+import type { StateMachine } from "../../engine/state-machine.ts";
+import { encodeEngineCommand, type Fork } from "../../engine/state/commands.ts";
+import type { ReplicatedState, ResultOf } from "../../engine/state/replicated-state.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { EventHistory } from "./event-history.ts";
 import type {
@@ -37,6 +40,7 @@ import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
 import { readFolder } from "../../engine/member/disk/read-folder.ts";
 import { findUnreachable } from "../../engine/membership/probe-peers.ts";
 import { MembershipService } from "../../engine/membership/membership-service.ts";
+import type { WriteDone } from "../../engine/member/writes/write.ts";
 import { Member } from "../../engine/member/member.ts";
 import { explainLostVoters } from "../../api/cluster/lost-voters.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
@@ -47,15 +51,13 @@ import { sampleMember } from "../metrics/member-sample.ts";
 import { healthOf, type Problem } from "../../engine/member/health/verdict.ts";
 import { checkReset } from "../../engine/membership/reset.ts";
 import type { SecurityStatus } from "../../api/cluster/security-status.ts";
-import type { Fork } from "../../store/alarms.ts";
-import { encodeCommand } from "../../store/commands.ts";
 import type { MemberParts } from "../../engine/member/member-parts.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
 
 const NO_MEMBERS: Configuration = { voters: [], learners: [], removed: [] };
 
 export interface ServiceParts {
-  readonly machine: { readonly name: string };
+  readonly machine: StateMachine<ReplicatedState>;
   readonly storage: MemberFolder;
   /** Where the storage keeps its files. */
   readonly files: { readonly fileSystem: FileSystem; readonly folder: string };
@@ -89,7 +91,7 @@ export interface ServiceParts {
  * Implements the API's `Service` for a member of any state machine. Before the member is bootstrapped, or if its folder
  * is fenced, most requests are refused.
  */
-export class MemberService implements Service {
+export class MemberService<M extends Member = Member> implements Service {
   readonly eventHistory: EventHistory;
   readonly memberMetrics: MemberMetrics;
   readonly #scrape = shareScrapes(() => this.memberMetrics.scrape());
@@ -98,7 +100,7 @@ export class MemberService implements Service {
   protected readonly parts: ServiceParts;
   readonly #storage: MemberFolder;
   readonly #writePause = new WritePause();
-  #member: Member | null = null;
+  #member: M | null = null;
   #fence: Fence | null = null;
   #links: () => LinkStatus[] = () => [];
   #bootstrap: Promise<void> = Promise.resolve();
@@ -121,20 +123,20 @@ export class MemberService implements Service {
     });
   }
 
-  createMember(parts: MemberParts): Member {
-    return new Member(parts);
+  createMember(parts: MemberParts<M["state"]>): M {
+    return new Member(parts) as Member as M;
   }
 
   close(): void {
     this.memberMetrics.close();
   }
 
-  get member(): Member | null {
+  get member(): M | null {
     return this.#member;
   }
 
   /** The member, if it can answer membership requests. Throws a coded error if there is none or it is fenced. */
-  protected runningMember(): Member {
+  protected runningMember(): M {
     const member = this.#member;
     if (member === null) throw this.noMember();
     if (member.fenceNow !== null) throw fenceError(member.fenceNow);
@@ -166,7 +168,7 @@ export class MemberService implements Service {
     await this.ask((done) => member.read(done));
     const { forks } = member.state;
     for (const fork of forks) {
-      const command = encodeCommand({ type: "setAlarm", alarm: { kind: "FORK", ...fork }, raised: false });
+      const command = encodeEngineCommand({ type: "setForkAlarm", fork, raised: false });
       await this.ask((done) => member.write(command, done));
     }
     // The caller's next look at this member must show the change.
@@ -200,7 +202,7 @@ export class MemberService implements Service {
 
   async #begin(bootstrap: BootstrapRecord): Promise<void> {
     const { member, links } = await this.parts.begin(bootstrap);
-    this.#member = member;
+    this.#member = member as M;
     this.#links = links;
   }
 
@@ -229,7 +231,7 @@ export class MemberService implements Service {
   }
 
   /** Submits a command of the member's state machine. `done` is called exactly once. */
-  submit(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+  submit(command: Uint8Array, done: WriteDone<ResultOf<M["state"]>>): void {
     const member = this.#member;
     if (member === null) return done(this.noMember());
     this.#writePause.began(performance.now());
@@ -238,7 +240,7 @@ export class MemberService implements Service {
       this.#writePause.ended(performance.now(), !failed);
       done(failed ? this.#explain(outcome) : outcome);
     };
-    this.parts.limits.within(() => member.write(command, finish));
+    this.parts.limits.within(() => member.write(command, finish as WriteDone));
   }
 
   protected ask(request: (done: (outcome: unknown) => void) => void): Promise<void> {
@@ -430,7 +432,7 @@ export class MemberService implements Service {
   async #knownMembers(): Promise<readonly MemberInfo[]> {
     const { fileSystem, folder } = this.parts.files;
     if (this.#member === null)
-      this.#salvaged ??= readFolder(fileSystem, folder).then(
+      this.#salvaged ??= readFolder(fileSystem, folder, this.parts.machine).then(
         ({ handle }) => handle.configuration,
         () => null,
       );

@@ -12,20 +12,21 @@ import type { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
 import { Lane } from "../../net/scheduler/lane.ts";
 import { throttle } from "../../net/scheduler/throttle.ts";
+import type { Retention } from "../../store/member/history-keeper.ts";
+import { StoreMember } from "../../store/member/store-member.ts";
+import { type Result, separateResults } from "../../store/results.ts";
 import type { RosterContents } from "../../store/roster-table.ts";
+import type { StoreState } from "../../store/store-state.ts";
 import { answerInTurns } from "./answer-in-turns.ts";
 import { takeBackup } from "./take-backup.ts";
-import { Member } from "../../engine/member/member.ts";
-import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
-import type { Retention } from "../../engine/member/memory/memory-plan.ts";
-import { separateResults } from "../../store/leases/joined-renewals.ts";
+import type { MemberParts } from "../../engine/member/member-parts.ts";
 import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
 import { MemberService, type ServiceParts } from "./member-service.ts";
 
 const WATCHES_LANE = new Lane("watches");
 
 /** Adds the store's calls to those that every member serves: keys, leases, watches and backups. */
-export class StoreService extends MemberService {
+export class StoreService extends MemberService<StoreMember> {
   readonly #retention: Retention;
   readonly #ownLane = new Lane("member");
   readonly #metrics = new StoreMetrics(this.memberMetrics, () => sampleStore(this.member));
@@ -36,20 +37,16 @@ export class StoreService extends MemberService {
     this.#retention = retention;
   }
 
-  override createMember(parts: MemberParts): Member {
-    return new Member({ ...parts, ...this.#storeParts(parts.observer) });
-  }
-
-  #storeParts(observer: MemberObserver): Partial<MemberParts> {
-    return {
-      retention: this.#retention,
-      deferWatches: (task) => WATCHES_LANE.defer(task),
-      observer: {
-        ...observer,
-        applied: (results) => this.#metrics.commandsApplied(separateResults(results)),
+  override createMember(parts: MemberParts<StoreState>): StoreMember {
+    const applied = (results: readonly Result[]): void => this.#metrics.commandsApplied(separateResults(results));
+    return new StoreMember(
+      { ...parts, observer: { ...parts.observer, applied } },
+      {
+        retention: this.#retention,
+        deferWatches: (task) => WATCHES_LANE.defer(task),
         watchEnded: (code) => this.#metrics.watchEnded(code),
       },
-    };
+    );
   }
 
   override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {

@@ -2,14 +2,14 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Backup } from "../../api/service.ts";
 import { type BackupFacts, backupBytes } from "../../store/backup/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Member } from "../../engine/member/member.ts";
+import type { StoreMember } from "../../store/member/store-member.ts";
 
 /** A backup waits for a command that is only partly applied. These are the poll interval and the timeout. */
 const APPLYING_PAUSE_MS = 10;
 const APPLYING_WAIT_MS = 10_000;
 
 /** The parts of the member that a backup uses. */
-export type BackedUp = Pick<Member, "state" | "refusal"> & { readonly memory: { readonly full: boolean } };
+export type BackedUp = Pick<StoreMember, "state" | "refusal"> & { readonly memory: { readonly full: boolean } };
 
 /** Takes a backup of the member's state. Throws if the member cannot be read now. */
 export async function takeBackup(

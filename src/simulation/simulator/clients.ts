@@ -1,9 +1,9 @@
 import { utf8 } from "../../base/codec/utf8.ts";
 import { ERRORS } from "../../base/errors/table.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import type { StoreMember } from "../../store/member/store-member.ts";
 import { LastSeen } from "../linearizability/last-seen.ts";
 import type { Operation, Outcome, Request } from "../linearizability/operation.ts";
-import type { Member } from "../../engine/member/member.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
 import { encodeCommand, type RetryToken } from "../../store/commands.ts";
@@ -368,7 +368,7 @@ export class Clients {
     computer: Computer,
     { unreachable, noAnswer }: { readonly unreachable: T; readonly noAnswer: T },
     done: (outcome: T) => void,
-    ask: (member: Member, answer: (outcome: T) => void) => void,
+    ask: (member: StoreMember, answer: (outcome: T) => void) => void,
   ): void {
     const { member, boot } = computer;
     if (member === null) return void this.#world.after(NOTICE_MS, () => done(unreachable));

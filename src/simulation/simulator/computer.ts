@@ -2,10 +2,9 @@ import { InvariantError } from "../../base/codec/assert.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
-import { Member } from "../../engine/member/member.ts";
 import type { MemberObserver } from "../../engine/member/member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
-import { PEER_CODEC, type PeerCodec } from "../../engine/member/peers/peer-codec.ts";
+import { type PeerCodec, peerCodec } from "../../engine/member/peers/peer-codec.ts";
 import {
   HISTORY,
   DISK,
@@ -21,6 +20,8 @@ import { type MemberId, memberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 import type { Limits } from "../../paxos/interface.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { RecoveredState } from "../../paxos/records.ts";
+import { StoreMember } from "../../store/member/store-member.ts";
+import { STORE, storeMachine } from "../../store/store-state.ts";
 import { MAX_MEMBER_IDS, memberIdOf, memberNumber } from "../scenario/names.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
@@ -115,8 +116,8 @@ export class Computer {
   #storage: Storage | null = null;
   readonly #whenEnded = new Set<() => void>();
   /** The message codec of the current boot. */
-  #codec: PeerCodec = PEER_CODEC;
-  #member: Member | null = null;
+  #codec: PeerCodec = peerCodec(STORE);
+  #member: StoreMember | null = null;
   /** The applied slot at which the checker last saw this member's state. */
   #checkedSlot = -1;
   /** The clock of the current boot. */
@@ -143,7 +144,7 @@ export class Computer {
     );
   }
 
-  get member(): Member | null {
+  get member(): StoreMember | null {
     return this.#member;
   }
 
@@ -268,7 +269,7 @@ export class Computer {
       if (boot === this.#boot && !isNamed(bootstrap, storage.identity)) return this.#retireNow();
       await storage.saveBootstrap(bootstrap);
     }
-    const state = await restoreState(storage, stateLimits);
+    const state = await restoreState(storage, storeMachine(stateLimits));
     if (boot !== this.#boot) return;
     if (this.#disk.wasRestored) {
       if (!this.#options.isRemembered(this.number, storage.stats().records)) return this.#retireNow();
@@ -278,7 +279,7 @@ export class Computer {
     if (!this.#disk.wasRestored) checker.recovered(this.number, storage.recovered);
     this.#storage = storage;
     this.#starting = false;
-    this.#member = new Member({
+    this.#member = new StoreMember({
       storage: this.#checkedStorage(storage),
       bootstrap,
       state,
@@ -304,7 +305,7 @@ export class Computer {
   }
 
   /** A client reads as soon as the process runs. It must see all that the log marks as chosen. */
-  #expectReplayed(member: Member, chosenThrough: number): void {
+  #expectReplayed(member: StoreMember, chosenThrough: number): void {
     member.readLocally((error) => {
       if (error !== null || member.appliedSlot >= chosenThrough) return;
       this.#options.world.fail(new Violation(`member ${this.number} answered a read before it had replayed its log`));
@@ -518,7 +519,7 @@ export class Computer {
     this.#notifyLink(peer, (member, memberId) => member.linkDown(memberId));
   }
 
-  #notifyLink(peer: number, notify: (member: Member, memberId: MemberId) => void): void {
+  #notifyLink(peer: number, notify: (member: StoreMember, memberId: MemberId) => void): void {
     this.whenAwake(this.#boot, () => this.#member === null || notify(this.#member, MEMBER_IDS[peer] as MemberId));
   }
 

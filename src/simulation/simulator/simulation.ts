@@ -2,7 +2,7 @@ import { checkHistory } from "../linearizability/checker.ts";
 import { MAX_STEP_MS } from "../../engine/member/writes/log-clock.ts";
 import { withBounds } from "../../base/codec/bound.ts";
 import { STATE_VERSIONS } from "../../base/codec/formats.ts";
-import { PEER_CODEC, type PeerCodec } from "../../engine/member/peers/peer-codec.ts";
+import { type PeerCodec, peerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { ballotsEqual, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import { slot } from "../../paxos/ids.ts";
@@ -10,7 +10,7 @@ import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import { memberNumber, scenarioConfiguration } from "../scenario/names.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
-import { StoreState } from "../../store/store-state.ts";
+import { STORE, StoreState } from "../../store/store-state.ts";
 import { Administrator } from "./administrator.ts";
 import { type Bounds, boundsFor } from "./bounds.ts";
 import { clientTrace } from "./client-trace.ts";
@@ -157,7 +157,7 @@ class Simulation {
 
   #codecOf(computer: number): PeerCodec {
     const { update } = this.#options;
-    if (update === undefined) return PEER_CODEC;
+    if (update === undefined) return peerCodec(STORE);
     return this.#updated.has(computer) ? update.to : update.from;
   }
 
@@ -378,12 +378,12 @@ class Simulation {
   /** Leases are no longer being renewed, so each must expire within its TTL plus a short delay (rule 25, leases). */
   async #expectLeasesEnd(): Promise<void> {
     // A removed member keeps the state that it had when it left.
-    const hasLeases = (): boolean => this.#members.some(({ member }) => member?.state.hasLeases === true);
+    const hasDeadlines = (): boolean => this.#members.some(({ member }) => member?.state.hasDeadlines === true);
     const boundMs =
       MAX_TTL_MS * Math.max(...this.#plan.clockRates, 1 / Math.min(...this.#plan.clockRates)) +
       this.#bounds.lateLeaseMs;
-    await this.#world.run(this.#world.nowMs + boundMs, () => !hasLeases());
-    if (hasLeases()) throw new NoProgress(`a lease that nobody renews did not end within ${boundMs} ms`);
+    await this.#world.run(this.#world.nowMs + boundMs, () => !hasDeadlines());
+    if (hasDeadlines()) throw new NoProgress(`a lease that nobody renews did not end within ${boundMs} ms`);
   }
 
   #hasConverged(): boolean {

@@ -3,7 +3,8 @@ import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { BACKUP_FORMAT } from "../../base/codec/formats.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { StateRestorer } from "../../engine/state/restorer.ts";
-import type { StoreState } from "../store-state.ts";
+import { CounterReader } from "../foreign-state.ts";
+import { STORE, type StoreState } from "../store-state.ts";
 import { type BackupFacts, DIGEST_BYTES, FIRST_LINE, MAX_HEAD_BYTES } from "./backup-format.ts";
 import { readId, readOrigin, readTime } from "../../engine/storage/folder/origin.ts";
 import { integer, object, textLike } from "../../base/input/checks.ts";
@@ -48,7 +49,7 @@ export async function readFactsOnly(parts: AsyncIterable<Uint8Array>): Promise<B
  */
 export class BackupReader {
   readonly #digest = createHash("sha256");
-  readonly #restorer = new StateRestorer(undefined, { isForeign: true });
+  readonly #restorer = new StateRestorer(STORE, CounterReader);
   #facts: BackupFacts | null = null;
   /**
    * Bytes that have not been consumed yet. At first this is the incomplete header. Later it is the most recent bytes,
@@ -71,6 +72,7 @@ export class BackupReader {
     if (this.#held.length < DIGEST_BYTES || !this.#digest.digest().equals(this.#held))
       throw badBackup("its end is missing, or its bytes were changed");
     const state = restoring(() => this.#restorer.finish());
+    restoring(() => state.checkForeign());
     const { slot, revision, keys } = this.#facts;
     if (state.slot !== slot || state.revision !== revision || state.counts.keys !== keys)
       throw badBackup("it holds another state than it says");

@@ -1,18 +1,11 @@
+import type { JoinedWrites } from "../../engine/state-machine.ts";
 import { COMMANDS, isRenewal } from "../command-table.ts";
-import type { Result } from "../results.ts";
-
-/** The writes in a proposal, and its commands, excluding the one that advances log time. */
-interface Joined<T> {
-  /** Ordered to match their results. */
-  readonly writes: readonly T[];
-  readonly commands: Uint8Array[];
-}
 
 /**
  * Merges all renewals among `writes` into one command, which is cheaper for the members than one command per renewal.
  * The merged command comes last, so that a renewal still finds a lease that was granted right before it.
  */
-export function joinRenewals<T extends { readonly command: Uint8Array }>(writes: readonly T[]): Joined<T> {
+export function joinRenewals<T extends { readonly command: Uint8Array }>(writes: readonly T[]): JoinedWrites<T> {
   const renewals = writes.filter(({ command }) => isRenewal(command));
   if (renewals.length < 2) return { writes, commands: writes.map(({ command }) => command) };
   const others = writes.filter(({ command }) => !isRenewal(command));
@@ -35,10 +28,4 @@ function joined(renewals: readonly Uint8Array[]): Uint8Array {
     end += renewal.length - 1;
   }
   return command;
-}
-
-/** Expands the results of a proposal to one per write, including writes that share a command. */
-export function separateResults(results: readonly Result[]): readonly Result[] {
-  const last = results.at(-1);
-  return last?.type === "leasesRenewed" ? [...results.slice(0, -1), ...last.results] : results;
 }

@@ -1,9 +1,10 @@
-import type { Context } from "../../engine/member/context.ts";
+import type { MemberClock } from "../../engine/member/member-parts.ts";
+import type { Member } from "../../engine/member/member.ts";
 import type { StoreState } from "../store-state.ts";
-import { NO_RETRY } from "../commands.ts";
-import type { WriteRouter } from "../../engine/member/writes/write-router.ts";
-import type { MemoryGuard } from "../../engine/member/memory/memory-guard.ts";
-import type { Retention } from "../../engine/member/memory/memory-plan.ts";
+import { encodeCommand, NO_RETRY } from "../commands.ts";
+
+/** How much history to keep while it fits in memory. The time can be infinite. */
+export type Retention = { readonly ms: number } | { readonly revisions: number };
 
 /**
  * Ten minutes. Watchers reconnect within seconds. Every five minutes, the Kubernetes API server compacts history older
@@ -24,38 +25,39 @@ const NOTES = 10;
  * history is treated as new.
  */
 export class HistoryKeeper {
-  readonly #context: Context;
-  readonly #writes: WriteRouter;
-  readonly #memory: MemoryGuard;
+  readonly #member: Member<StoreState>;
+  readonly #clock: Pick<MemberClock, "nowMs">;
+  readonly #maxBytes: number;
   readonly #retention: Retention;
   /** Revision samples, oldest first. */
   readonly #notes: { readonly atMs: number; readonly revision: number }[] = [];
   #counted: { readonly atMs: number; readonly revision: number } | null = null;
   #compacting = false;
 
-  constructor(context: Context, writes: WriteRouter, memory: MemoryGuard) {
-    this.#context = context;
-    this.#writes = writes;
-    this.#memory = memory;
-    this.#retention = context.parts.retention ?? { ms: DEFAULT_KEEP_HISTORY_MS };
+  constructor(member: Member<StoreState>, clock: Pick<MemberClock, "nowMs">, maxBytes: number, retention?: Retention) {
+    this.#member = member;
+    this.#clock = clock;
+    this.#maxBytes = maxBytes;
+    this.#retention = retention ?? { ms: DEFAULT_KEEP_HISTORY_MS };
   }
 
   /** Call this often: the shorter the interval, the sooner memory is freed. */
   tick(): void {
-    const history = this.#context.state;
+    const history = this.#member.state;
     const keep = this.#retention;
     const expired = "ms" in keep ? this.#olderThan(keep.ms) : this.#beyond(keep.revisions);
-    if (this.#compacting || !this.#context.mayPropose) return;
+    if (this.#compacting || !this.#member.mayPropose) return;
     const revision = Math.max(expired, this.#surplus(history));
     if (revision <= history.compactRevision) return;
     this.#compacting = true;
-    this.#writes.submitOwn({ type: "compact", revision, retry: NO_RETRY }, () => (this.#compacting = false));
+    const command = encodeCommand({ type: "compact", revision, retry: NO_RETRY });
+    this.#member.writeAsLeader(command, () => (this.#compacting = false));
   }
 
   /** History before the returned revision has expired. Returns 0 if nothing has. */
   #olderThan(keepMs: number): number {
-    const { revision } = this.#context.state;
-    const nowMs = this.#context.clock.nowMs();
+    const { revision } = this.#member.state;
+    const nowMs = this.#clock.nowMs();
     const last = this.#notes.at(-1);
     if (last === undefined || nowMs - last.atMs >= keepMs / NOTES) this.#notes.push({ atMs: nowMs, revision });
     // Keep only the newest of the samples that are past the retention period.
@@ -66,17 +68,17 @@ export class HistoryKeeper {
 
   /** The same for a number of revisions. */
   #beyond(revisions: number): number {
-    const atMs = this.#context.clock.nowMs();
+    const atMs = this.#clock.nowMs();
     this.#counted ??= { atMs, revision: 0 };
     if (atMs - this.#counted.atMs >= COUNT_REVISIONS_MS)
-      this.#counted = { atMs, revision: this.#context.state.revision - revisions };
+      this.#counted = { atMs, revision: this.#member.state.revision - revisions };
     return this.#counted.revision;
   }
 
   /** The revision to compact to so that history fits its memory budget; 0 if it already fits. */
   #surplus({ revision, compactRevision, bytes }: StoreState): number {
-    if (bytes.history === 0 || this.#context.applier.freeing) return 0;
-    if (this.#memory.tight) return revision;
-    return bytes.history < this.#context.plan.historyBytes ? 0 : Math.ceil((compactRevision + revision) / 2);
+    if (bytes.history === 0 || this.#member.freeing) return 0;
+    if (this.#member.memory.tight) return revision;
+    return bytes.history < this.#maxBytes ? 0 : Math.ceil((compactRevision + revision) / 2);
   }
 }

@@ -1,6 +1,6 @@
-import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { keyToText } from "../key.ts";
+import type { Sender } from "../../engine/state/sender.ts";
 
 /** The most bytes that the keys under a prefix may take; see `PrefixSizes`. */
 export interface ByteQuota {
@@ -12,11 +12,7 @@ export interface ByteQuota {
  * The identity behind a command, and what its access rules allow. The command carries all of it through the log, so its
  * result never depends on the rules that one member has loaded.
  */
-export interface Owner {
-  /** Empty for a client without an identity, and for a member's own commands. */
-  readonly name: string;
-  /** Whether it may use only the leases and sessions that it made. */
-  readonly confined: boolean;
+export interface Owner extends Sender {
   /** Null means no limit of its own. */
   readonly maxLeases: number | null;
   readonly quotas: readonly ByteQuota[];
@@ -48,7 +44,9 @@ export function encodeOwner({ name, confined, maxLeases, quotas }: Owner): Uint8
 export function ownerEnd(bytes: Uint8Array): number {
   if (bytes[0] !== OWNER_CODE) return 0;
   if (bytes.length < HEAD_BYTES) return bytes.length;
-  return HEAD_BYTES + new DataView(bytes.buffer, bytes.byteOffset).getUint32(1, true);
+  let length = 0;
+  for (let at = HEAD_BYTES - 1; at > 0; at--) length = length * 256 + (bytes[at] as number);
+  return HEAD_BYTES + length;
 }
 
 /** The owner of a command that has one. The prefixes are views. Throws `DecodeError`. */
@@ -58,16 +56,4 @@ export function ownerOf(bytes: Uint8Array): Owner {
   const quotas = reader.list(MIN_QUOTA_BYTES, () => ({ prefix: reader.bytes(), maxBytes: reader.u53() }));
   reader.end();
   return { name, confined, maxLeases: leases === 0 ? null : leases - 1, quotas };
-}
-
-/** Whether an owner may use a lease or a session. */
-export function mayUse({ name, confined }: Owner, thing: { readonly owner: string }): boolean {
-  return !confined || thing.owner === name;
-}
-
-/** Reads the name of an owner that fills the rest of a snapshot record. Throws `DecodeError`. */
-export function readOwnerName(reader: ByteReader): string {
-  const name = reader.remaining === 0 ? "" : keyToText(reader.raw(reader.remaining));
-  if (name === null) throw new DecodeError("the name of an owner is not UTF-8");
-  return name;
 }

@@ -3,11 +3,11 @@ import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
+import { readOwnerName } from "../../engine/state/sender.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import type { StateLimits } from "../limits.ts";
 import { numberMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
 import { OwnerCounts } from "../../engine/state/owner-counts.ts";
-import { readOwnerName } from "../owners/owner.ts";
 import {
   partsOf,
   readRecordedResult,
@@ -15,7 +15,8 @@ import {
   RESULT_PART_BYTES,
   writeRecordedResult,
 } from "../../engine/state/recorded-result.ts";
-import type { ExpiringTable, FrozenTable } from "../../engine/state/state-table.ts";
+import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
+import { STORE_RESULTS, type StoreResult } from "../results.ts";
 
 /** A request that had an idempotency key, and its result. Immutable, so snapshots can share it. */
 interface IdempotencyEntry {
@@ -27,7 +28,7 @@ interface IdempotencyEntry {
   readonly key: ByteString;
   /** Log time at which the request was executed. */
   readonly timeMs: number;
-  readonly recorded: RecordedResult;
+  readonly recorded: RecordedResult<StoreResult>;
 }
 
 /** The entries of one owner. There is at least one. */
@@ -51,7 +52,7 @@ const ENTRY_BYTES = 224;
  *
  * Each owner has keys of its own. When the table is full, the owner that has most loses its oldest key.
  */
-export class IdempotencyTable implements ExpiringTable {
+export class IdempotencyTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #limits: StateLimits;
   readonly #byOwner = new Map<string, OwnEntries>();
@@ -77,13 +78,13 @@ export class IdempotencyTable implements ExpiringTable {
     return this.size * ENTRY_BYTES + this.#keyBytes + this.#parts * RESULT_PART_BYTES;
   }
 
-  find(owner: string, key: ByteString, logTimeMs: number): RecordedResult | null {
+  find(owner: string, key: ByteString, logTimeMs: number): RecordedResult<StoreResult> | null {
     const entry = this.#byOwner.get(owner)?.byKey.get(key);
     return entry === undefined || this.#isExpired(entry, logTimeMs) ? null : entry.recorded;
   }
 
   /** Records the result of a request whose key was not found. */
-  record(owner: string, key: ByteString, recorded: RecordedResult, logTimeMs: number): void {
+  record(owner: string, key: ByteString, recorded: RecordedResult<StoreResult>, logTimeMs: number): void {
     const expired = this.#byOwner.get(owner)?.byKey.get(key);
     if (expired !== undefined) this.#remove(expired);
     const ordinal = this.#nextOrdinal;
@@ -117,7 +118,7 @@ export class IdempotencyTable implements ExpiringTable {
         const scratch = new ByteWriter();
         for (const { ordinal, timeMs, owner, key, recorded } of entries.values()) {
           scratch.reset().u8(RECORD_KIND).u53(ordinal).u53(timeMs).bytes(bytesOf(key));
-          yield void writer.bytes(writeRecordedResult(scratch, recorded).raw(utf8(owner)).view());
+          yield void writer.bytes(writeRecordedResult(STORE_RESULTS, scratch, recorded).raw(utf8(owner)).view());
         }
       },
     };
@@ -131,7 +132,7 @@ export class IdempotencyTable implements ExpiringTable {
     const ordinal = reader.u53();
     const timeMs = reader.u53();
     const key = byteStringOf(reader.bytes());
-    const recorded = readRecordedResult(reader);
+    const recorded = readRecordedResult(STORE_RESULTS, reader);
     this.#add({ ordinal, owner: this.#entriesOf(readOwnerName(reader)).owner, key, timeMs, recorded });
   }
 
@@ -148,8 +149,8 @@ export class IdempotencyTable implements ExpiringTable {
     own.byAge.set(entry.ordinal, entry);
     this.#byAge.set(entry.ordinal, entry);
     this.#oldest ??= entry;
-    this.#parts += partsOf(entry.recorded);
-    this.#partsOf.add(entry.owner, partsOf(entry.recorded));
+    this.#parts += partsOf(STORE_RESULTS, entry.recorded);
+    this.#partsOf.add(entry.owner, partsOf(STORE_RESULTS, entry.recorded));
     this.#keyBytes += entry.key.length;
   }
 
@@ -163,8 +164,8 @@ export class IdempotencyTable implements ExpiringTable {
     own.byAge.delete(entry.ordinal);
     if (own.byKey.size === 0) this.#byOwner.delete(entry.owner);
     this.#byAge.delete(entry.ordinal);
-    this.#parts -= partsOf(entry.recorded);
-    this.#partsOf.add(entry.owner, -partsOf(entry.recorded));
+    this.#parts -= partsOf(STORE_RESULTS, entry.recorded);
+    this.#partsOf.add(entry.owner, -partsOf(STORE_RESULTS, entry.recorded));
     this.#keyBytes -= entry.key.length;
     if (entry === this.#oldest) this.#oldest = firstOf(this.#byAge);
   }

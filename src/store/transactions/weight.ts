@@ -1,4 +1,4 @@
-import { LIMITS } from "../../base/errors/limits.ts";
+import { BYTES_PER_WEIGHT, FULL_WEIGHT, LIGHT_WEIGHT } from "../../engine/state/weight.ts";
 import { isOneKey, type KeyRange, oneKey } from "../key-range.ts";
 import { MAX_ANSWER_BYTES, sizeOf } from "../read-range.ts";
 import type { KeyStore } from "../keys/key-store.ts";
@@ -6,28 +6,11 @@ import { countCompares, countOperations } from "./check.ts";
 import { costOf } from "./cost.ts";
 import type { Operation, Transaction } from "./transaction.ts";
 
-/** The weight of the most expensive transaction that the budget allows. The unit is the time to scan one key. */
-export const FULL_WEIGHT = LIMITS.scannedKeys.value;
-/**
- * The least weight of a transaction that scans or copies. Its cost can grow to the full budget before it is applied, so
- * only a few of them may be on their way at once.
- */
-export const LIGHT_WEIGHT = Math.floor(FULL_WEIGHT / 64);
-
-/** Storing or sending this many bytes weighs as much as scanning one key. */
-const BYTES_PER_KEY = 64;
-/** A smaller command counts as an ordinary write. */
-const FREE_BYTES = 64 * 1024;
 /** A step or a condition takes about as long as scanning this many keys. The first few count as an ordinary write. */
 const KEYS_PER_PART = 4;
 const FREE_PARTS = 16;
 /** The size of a range is guessed from this many of its records. */
 const SAMPLE = 4;
-
-/** The weight of any command for its own bytes. All members must store those before a later write can commit. */
-export function weightOfSize(bytes: number): number {
-  return bytes < FREE_BYTES ? 0 : Math.floor(bytes / BYTES_PER_KEY);
-}
 
 /**
  * Estimates how much work a transaction causes beyond an ordinary write, from 0 to `FULL_WEIGHT`: its steps, its cost,
@@ -38,7 +21,9 @@ export function weightOf(store: KeyStore, transaction: Transaction): number {
   const { scannedKeys, copiedBytes } = costOf(store, transaction, "estimate");
   const parts = Math.max(0, countOperations(transaction) + countCompares(transaction) - FREE_PARTS);
   const weight =
-    parts * KEYS_PER_PART + scannedKeys + Math.floor((copiedBytes + answerBytes(store, transaction)) / BYTES_PER_KEY);
+    parts * KEYS_PER_PART +
+    scannedKeys +
+    Math.floor((copiedBytes + answerBytes(store, transaction)) / BYTES_PER_WEIGHT);
   return Math.min(FULL_WEIGHT, scansOrCopies(transaction) ? Math.max(weight, LIGHT_WEIGHT) : weight);
 }
 

@@ -46,6 +46,7 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
     case "changeUsers":
     case "compact":
     case "setAlarm":
+    case "setForkAlarm":
     case "swapRoster":
     case "openSession":
     case "closeSession":

@@ -1,9 +1,10 @@
-import { PEER_CODEC } from "../../../src/engine/member/peers/peer-codec.ts";
+import { peerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { Computer, type ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { STORE } from "../../../src/store/store-state.ts";
 
 /** Links that lose nothing. */
 export const LOSSLESS = { jitterMs: 0, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
@@ -15,7 +16,7 @@ const DEFAULTS = {
   snapshotBytes: 64 * 1024 * 1024,
   syncMs: () => 0.5,
   callMs: () => 0,
-  codec: () => PEER_CODEC,
+  codec: () => peerCodec(STORE),
   isRemembered: () => false,
 };
 

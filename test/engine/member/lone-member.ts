@@ -1,5 +1,4 @@
 import { expect, onTestFinished } from "vitest";
-import { Member } from "../../../src/engine/member/member.ts";
 import type { MemberParts } from "../../../src/engine/member/member-parts.ts";
 import {
   decodePeerMessage,
@@ -10,7 +9,8 @@ import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import type { LogRecord } from "../../../src/paxos/records.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
-import { StoreState } from "../../../src/store/store-state.ts";
+import { StoreMember } from "../../../src/store/member/store-member.ts";
+import { STORE, StoreState } from "../../../src/store/store-state.ts";
 import type { Fence } from "../../../src/engine/storage/folder/fence-file.ts";
 import type { Storage, StorageStats } from "../../../src/engine/storage/interface.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
@@ -43,7 +43,7 @@ const STATS: StorageStats = {
  * moves in `passes`.
  */
 export class LoneMember {
-  readonly member: Member;
+  readonly member: StoreMember;
   readonly records: LogRecord[] = [];
   readonly sent: PeerMessage[] = [];
   readonly fences: Fence[] = [];
@@ -63,7 +63,7 @@ export class LoneMember {
     storage: Partial<Storage> = {},
     options: Pick<MemberParts, "thrifty" | "limits" | "passesIdleTicks"> = {},
   ) {
-    this.member = new Member({
+    this.member = new StoreMember({
       ...options,
       storage: this.#storage(storage),
       bootstrap: BOOTSTRAP,
@@ -84,7 +84,7 @@ export class LoneMember {
         fenced: (fence) => void this.fences.push(fence),
       },
       links: {
-        send: (_to, bytes) => this.sent.push(decodePeerMessage(bytes)) > 0,
+        send: (_to, bytes) => this.sent.push(decodePeerMessage(bytes, STORE.results)) > 0,
         flush: () => {},
         setPeers: () => {},
       },
@@ -104,7 +104,7 @@ export class LoneMember {
     });
     onTestFinished(() => this.member.stop());
     this.member.linkUp(LEADER, 1);
-    this.member.receive(LEADER, encodePeerMessage(EMPTY_HISTORY));
+    this.member.receive(LEADER, encodePeerMessage(EMPTY_HISTORY, STORE.results));
   }
 
   #storage(over: Partial<Storage>): Storage {
@@ -146,7 +146,7 @@ export class LoneMember {
 
   /** Delivers a message from a peer and runs everything that follows from it. */
   async receive(message: PeerMessage, from = LEADER): Promise<void> {
-    this.member.receive(from, encodePeerMessage(message));
+    this.member.receive(from, encodePeerMessage(message, STORE.results));
     await new Promise((resolve) => setImmediate(resolve));
   }
 }

@@ -87,7 +87,7 @@ describe("with a round trip of 300 ms, syncs of 1 s and 20 Mbit/s", () => {
     const ttlMs = 30_000;
     const grant = encodeCommand({ type: "grantLease", id: 7n, ttlMs, nonce: 1, retry: NO_RETRY });
     const granted = await cluster.write(leader, grant);
-    const livedMs = granted.ms + (await cluster.until(() => !leader.state.hasLeases));
+    const livedMs = granted.ms + (await cluster.until(() => !leader.state.hasDeadlines));
     expect(livedMs).toBeGreaterThanOrEqual(ttlMs);
     expect(livedMs).toBeLessThanOrEqual(ttlMs + 3 * COMMIT_MS);
   });

@@ -1,12 +1,12 @@
 import { expect } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { Member } from "../../../src/engine/member/member.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../../src/engine/member/memory/memory-plan.ts";
 import { parseClimate, periodAt, syncMsOf } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { Computer } from "../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
+import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { put } from "../../store/helpers.ts";
 import { createComputers, LOSSLESS } from "./computers.ts";
 
@@ -54,15 +54,15 @@ export class SlowCluster {
     for (const computer of this.#computers) computer.start();
   }
 
-  get leader(): Member {
-    return this.members.find(({ leads }) => leads) as Member;
+  get leader(): StoreMember {
+    return this.members.find(({ leads }) => leads) as StoreMember;
   }
 
-  get followers(): [Member, Member] {
-    return this.members.filter(({ leads }) => !leads) as [Member, Member];
+  get followers(): [StoreMember, StoreMember] {
+    return this.members.filter(({ leads }) => !leads) as [StoreMember, StoreMember];
   }
 
-  get members(): Member[] {
+  get members(): StoreMember[] {
     return this.#computers.flatMap(({ member }) => member ?? []);
   }
 
@@ -72,7 +72,7 @@ export class SlowCluster {
   }
 
   /** Returns a function that starts the member again. */
-  kill(member: Member): () => void {
+  kill(member: StoreMember): () => void {
     const computer = this.#computerOf(member);
     computer.kill();
     return () => computer.start();
@@ -91,13 +91,13 @@ export class SlowCluster {
   }
 
   /** Calls a member the way its process would. */
-  call(member: Member, task: () => void): void {
+  call(member: StoreMember, task: () => void): void {
     const computer = this.#computerOf(member);
     computer.whenAwake(computer.boot, task);
   }
 
   /** Starts a request at `member`, and runs until it has ended. An answer without a type counts as "ok". */
-  async request(member: Member, start: (done: (answer: object | null) => void) => void): Promise<Ending> {
+  async request(member: StoreMember, start: (done: (answer: object | null) => void) => void): Promise<Ending> {
     let outcome = "";
     const done = (answer: object | null): void => void (outcome = outcomeOf(answer));
     this.call(member, () => start(done));
@@ -105,11 +105,11 @@ export class SlowCluster {
     return { outcome, ms };
   }
 
-  write(member: Member, command: Uint8Array): Promise<Ending> {
+  write(member: StoreMember, command: Uint8Array): Promise<Ending> {
     return this.request(member, (done) => member.write(command, done));
   }
 
-  #computerOf(member: Member): Computer {
+  #computerOf(member: StoreMember): Computer {
     return this.#computers.find((computer) => computer.member === member) as Computer;
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { MAX_UNSYNCED_BYTES } from "../../../src/engine/member/health/member-health.ts";
-import type { Member } from "../../../src/engine/member/member.ts";
+import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { put } from "../../store/helpers.ts";
 import { SlowCluster } from "./slow-cluster.ts";
 
@@ -15,7 +15,7 @@ describe.each([3, 5])("among %i voters, every handover takes one ballot and ends
     const cluster = await SlowCluster.start(climate, { size });
     for (const index of SUCCESSORS) {
       const { leader } = cluster;
-      const target = cluster.members[index] as Member;
+      const target = cluster.members[index] as StoreMember;
       if (target === leader) continue;
       const ballot = { round: leader.status().ballot.round + 1, memberId: target.self };
       await cluster.write(leader, put("key", "value"));
@@ -31,7 +31,7 @@ it.each(["sync=0/1000/0", "sync=0/0/1000", "rtt=0/300/0", "rtt=0/0/300"])(
   "with %s, an idle leader that stops hands over to the fast follower",
   async (climate) => {
     const cluster = await SlowCluster.start(climate);
-    const [first] = cluster.members as [Member];
+    const [first] = cluster.members as [StoreMember];
     const { leader } = cluster;
     cluster.call(leader, () => leader.transferLeadership(first.self));
     await cluster.pass(12_000);
@@ -43,7 +43,7 @@ it.each(["sync=0/1000/0", "sync=0/0/1000", "rtt=0/300/0", "rtt=0/0/300"])(
 it.each([1, 2, 3, 4, 5, 6])("a leader that stops does not win against its slow successor (seed %i)", async (seed) => {
   const cluster = await SlowCluster.start("sync=1000/0", { seed });
   const { leader } = cluster;
-  cluster.call(leader, () => leader.transferLeadership((cluster.members[0] as Member).self, { stopping: true }));
+  cluster.call(leader, () => leader.transferLeadership((cluster.members[0] as StoreMember).self, { stopping: true }));
   await cluster.pass(5_000);
   expect([leader.leads, cluster.serves]).toEqual([false, true]);
 });
@@ -52,7 +52,7 @@ describe("a leader whose disk alone is slow", () => {
   async function start(): Promise<SlowCluster> {
     const cluster = await SlowCluster.start("sync=250/0");
     const { leader } = cluster;
-    cluster.call(leader, () => leader.transferLeadership((cluster.members[0] as Member).self));
+    cluster.call(leader, () => leader.transferLeadership((cluster.members[0] as StoreMember).self));
     await cluster.pass(5_000);
     return cluster;
   }
@@ -62,7 +62,7 @@ describe("a leader whose disk alone is slow", () => {
     ["hands over when its disk falls ever further behind", 100_000, false],
   ])("%s", async (_, bytes, leads) => {
     const cluster = await start();
-    const [slow] = cluster.members as [Member];
+    const [slow] = cluster.members as [StoreMember];
     for (let count = 0; count < 150 && slow.leads; count++) {
       expect((await cluster.write(slow, put("key", "v".repeat(bytes)))).outcome).toBe("written");
       await cluster.pass(20);

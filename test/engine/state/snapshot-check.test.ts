@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { SnapshotCheck } from "../../../src/engine/state/snapshot-check.ts";
+import { STORE } from "../../../src/store/store-state.ts";
 import { bytesOfSnapshot, Machine, put } from "../../store/helpers.ts";
 
 const machine = new Machine();
@@ -8,7 +9,7 @@ const { checksum } = machine.state;
 const bytes = bytesOfSnapshot(machine.state.snapshot());
 
 function check(pieces: readonly Uint8Array[], expected = checksum): void {
-  const snapshot = new SnapshotCheck();
+  const snapshot = new SnapshotCheck(STORE);
   for (const piece of pieces) snapshot.push(piece);
   snapshot.finish(expected);
 }

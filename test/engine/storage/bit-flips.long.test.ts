@@ -1,3 +1,4 @@
+import { STORE } from "../../../src/store/store-state.ts";
 import { listKeys } from "../../store/helpers.ts";
 import { crc32 } from "node:zlib";
 import { beforeAll, describe, expect, it, vi } from "vitest";
@@ -73,7 +74,7 @@ async function digestOf(files: FlippedFiles): Promise<string> {
   });
   try {
     const { identity, bootstrap, recovered } = storage;
-    const state = await restoreState(storage);
+    const state = await restoreState(storage, STORE);
     for (const { slot, value } of recovered.entries) {
       const decoded = decodeValue(value);
       if (slot <= recovered.chosenThrough && decoded.kind === "commands") state.applySlot(slot, decoded.commands);

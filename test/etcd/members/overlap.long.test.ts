@@ -1,8 +1,8 @@
 import { expect, it, vi } from "vitest";
-import type { Member } from "../../../src/engine/member/member.ts";
 import { memberId } from "../../../src/paxos/ids.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import type { DurableWriter } from "../../../src/engine/storage/interface.ts";
+import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { freeUrl, PATIENCE, start } from "../peer-port/members.ts";
 import { add, change, founder, joining, list, started } from "./in-process.ts";
 
@@ -55,7 +55,7 @@ it("the leader can be removed although its successor has yet to hear from a dist
     return started(await start(url, joining(name, url, a.url)));
   };
   const [near, far] = [await join("near"), await join("far")];
-  const member = far.service.member as Member;
+  const member = far.service.member as StoreMember;
   const receive = member.receive.bind(member);
   vi.spyOn(member, "receive").mockImplementation((...given) => void setTimeout(() => receive(...given), 250));
   await a.etcd("kv/put", { key: btoa("key") });

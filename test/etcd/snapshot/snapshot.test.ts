@@ -6,7 +6,7 @@ import { type EtcdSnapshot, readSnapshot } from "../../../src/etcd/snapshot/read
 import { writeSnapshot } from "../../../src/etcd/snapshot/write-snapshot.ts";
 import { ALL_KEYS } from "../../../src/store/key-range.ts";
 import { StateRestorer } from "../../../src/engine/state/restorer.ts";
-import type { StoreState } from "../../../src/store/store-state.ts";
+import { STORE, type StoreState } from "../../../src/store/store-state.ts";
 import { finish } from "../../../src/store/steps.ts";
 import { KeyStore } from "../../../src/store/keys/key-store.ts";
 import { bytes, compact, del, get, grant, key, put, run } from "../builders.ts";
@@ -28,7 +28,7 @@ const read = (file: Buffer): EtcdSnapshot =>
 /** The state that a member has when it starts on the imported folder. */
 function imported(file: Buffer): StoreState {
   const { keys, leases } = read(file);
-  const restorer = new StateRestorer();
+  const restorer = new StateRestorer(STORE);
   for (const chunk of keys.finish(leases).snapshot().chunks()) restorer.push(chunk);
   return restorer.finish();
 }

@@ -9,7 +9,7 @@ import { encodeValue } from "../../../src/paxos/value.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import type { LogRecord } from "../../../src/paxos/records.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
-import { StoreState } from "../../../src/store/store-state.ts";
+import { STORE, StoreState } from "../../../src/store/store-state.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import type { FileSystem, BootstrapRecord, Storage } from "../../../src/engine/storage/interface.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
@@ -128,7 +128,7 @@ async function look(fileSystem: FileSystem, path: string): Promise<"old" | "new"
       entries: [],
       snapshot: { slot: 7, cluster: NEW_CLUSTER, leaderBallot: ballot(3) },
     });
-    const state = await restoreState(storage);
+    const state = await restoreState(storage, STORE);
     const found = listKeys(state).items.map(({ key, value }) => [text(key), text(value)]);
     expect(found).toEqual(["k1", "k2", "k3", "k4", "k5", "k7"].map((key) => [key, `value of ${key}`]));
     return "new";
@@ -187,7 +187,7 @@ describe("recovering a member's folder", () => {
     await oldFolder(real, folder);
     await recovery(real, folder);
     const storage = await open(real, folder);
-    const state = await restoreState(storage);
+    const state = await restoreState(storage, STORE);
     await storage.close();
     expect(state.revision).toBeGreaterThan(10 ** 12);
     expect(state.apply(state.slot + 1, encodeCommand({ type: "openSession" }))).toMatchObject({

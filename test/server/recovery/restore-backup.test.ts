@@ -4,6 +4,7 @@ import { BackupReader, type ReadBackup } from "../../../src/store/backup/backup-
 import { restoreState } from "../../../src/engine/member/apply/restore-state.ts";
 import { restoreBackup } from "../../../src/server/recovery/restore-backup.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
+import { STORE } from "../../../src/store/store-state.ts";
 import { withCaller } from "../../../src/store/users/caller.ts";
 import { commitReset } from "../../../src/engine/storage/folder/folder-swap.ts";
 import { writeSealed } from "../../../src/engine/storage/folder/sealed-document.ts";
@@ -49,7 +50,7 @@ async function look(fileSystem: FileSystem): Promise<"empty" | "restored"> {
       return "empty";
     }
     expect(storage.bootstrap.cluster).toBe(CLUSTER);
-    expect((await restoreState(storage)).counts.keys).toBe(1);
+    expect((await restoreState(storage, STORE)).counts.keys).toBe(1);
     return "restored";
   } finally {
     await storage.close();
@@ -123,7 +124,7 @@ it("gives new revisions even to a cluster that was never written to", async () =
   const files = new FlippedFiles(new Map()).fileSystem();
   await restore(files, new Machine());
   const storage = await open(files);
-  expect((await restoreState(storage)).revision).toBeGreaterThan(10 ** 12);
+  expect((await restoreState(storage, STORE)).revision).toBeGreaterThan(10 ** 12);
   await storage.close();
 });
 
@@ -141,7 +142,7 @@ it("restores etcd's users, but not their tokens", async () => {
   const files = new FlippedFiles(new Map());
   await restore(files.fileSystem(), machine);
   const storage = await open(files.fileSystem());
-  const { users, tokens } = await restoreState(storage);
+  const { users, tokens } = await restoreState(storage, STORE);
   await storage.close();
   expect([users.enabled, tokens.get("token")]).toEqual([true, undefined]);
   expect(users.allUsers()).toEqual(machine.state.users.allUsers());
@@ -156,6 +157,6 @@ it("keeps reservations in a snapshot, but not in a restored cluster", async () =
   const files = new FlippedFiles(new Map());
   await restore(files.fileSystem(), machine);
   const storage = await open(files.fileSystem());
-  expect((await restoreState(storage)).roster.entries).toEqual([]);
+  expect((await restoreState(storage, STORE)).roster.entries).toEqual([]);
   await storage.close();
 });

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { Member } from "../../../src/engine/member/member.ts";
-import { PEER_CODEC } from "../../../src/engine/member/peers/peer-codec.ts";
+import { peerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { Clients } from "../../../src/simulation/simulator/clients.ts";
@@ -11,6 +10,8 @@ import type { Path } from "../../../src/simulation/simulator/partitions.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
+import type { StoreMember } from "../../../src/store/member/store-member.ts";
+import { STORE } from "../../../src/store/store-state.ts";
 import { del, put } from "../../store/helpers.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
 
@@ -40,7 +41,7 @@ async function cluster(leader: number, full: number, paths: readonly Path[]) {
         snapshotBytes: 1_000_000,
         syncMs: () => 0.5,
         callMs: () => 0,
-        codec: () => PEER_CODEC,
+        codec: () => peerCodec(STORE),
         isRemembered: () => false,
       }),
   );
@@ -91,7 +92,7 @@ it("a leader whose quorum needs a full disk stays if there is no better candidat
     ]),
   );
   const { world, computerOf } = await cluster(5, 3, apart);
-  const leading = (): Member | null | undefined =>
+  const leading = (): StoreMember | null | undefined =>
     [3, 4, 5].map((number) => computerOf(number).member).find((member) => member?.leads);
   const ask = async (command: Uint8Array): Promise<string> => {
     let result = "nothing";

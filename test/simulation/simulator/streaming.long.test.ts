@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { Member } from "../../../src/engine/member/member.ts";
 import { planMemory } from "../../../src/engine/member/memory/memory-plan.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
@@ -9,6 +8,7 @@ import { drainPromises } from "../../../src/simulation/simulator/drain-promises.
 import { Computer, type ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
+import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { createComputers, LOSSLESS } from "../../engine/member/computers.ts";
 
 const KIB = 1024;
@@ -45,8 +45,8 @@ class Cluster {
     return this.computers[number - 1] as Computer;
   }
 
-  get leader(): Member {
-    return this.computer(1).member as Member;
+  get leader(): StoreMember {
+    return this.computer(1).member as StoreMember;
   }
 
   get hasCaughtUp(): boolean {

@@ -1,9 +1,10 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { crc32 } from "../../../src/base/codec/crc32.ts";
-import { PEER_CODEC, type PeerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
+import { type PeerCodec, peerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { simulate, type SimulationReport } from "../../../src/simulation/simulator/simulation.ts";
+import { STORE } from "../../../src/store/store-state.ts";
 import { addNextVersion, NEXT_VERSION, useNextPut } from "../../support/next-release/next-version.ts";
 
 const SEEDS = 12;
@@ -20,7 +21,7 @@ async function updates(from: PeerCodec, to: PeerCodec): Promise<readonly Simulat
 }
 
 describe("a rolling update to a release with another message format", () => {
-  const LATER = PEER_CODEC.newest + 1;
+  const LATER = peerCodec(STORE).newest + 1;
   const HEAD_BYTES = 5;
   /** Number of messages written and read, by version. */
   const spoken = { written: new Map<number, number>(), read: new Map<number, number>() };
@@ -35,7 +36,7 @@ describe("a rolling update to a release with another message format", () => {
     newest: LATER,
     encode(message, version) {
       count(spoken.written, version);
-      const bytes = PEER_CODEC.encode(message, version);
+      const bytes = peerCodec(STORE).encode(message, version);
       if (version < LATER) return bytes;
       const marked = new Uint8Array(HEAD_BYTES + bytes.length);
       marked[0] = 0xff;
@@ -45,17 +46,18 @@ describe("a rolling update to a release with another message format", () => {
     },
     decode(bytes, version) {
       count(spoken.read, version);
-      if (version < LATER) return PEER_CODEC.decode(bytes, version);
+      if (version < LATER) return peerCodec(STORE).decode(bytes, version);
       const inner = bytes.subarray(HEAD_BYTES);
       const sum = new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(1);
       if (bytes[0] !== 0xff || sum !== crc32(inner)) throw new DecodeError("not written by the later release");
-      return PEER_CODEC.decode(inner, version);
+      return peerCodec(STORE).decode(inner, version);
     },
   };
 
   it("keeps the members safe", async () => {
-    for (const { acknowledged } of await updates(PEER_CODEC, LATER_CODEC)) expect(acknowledged).toBeGreaterThan(0);
-    for (const version of [PEER_CODEC.newest, LATER]) {
+    for (const { acknowledged } of await updates(peerCodec(STORE), LATER_CODEC))
+      expect(acknowledged).toBeGreaterThan(0);
+    for (const version of [peerCodec(STORE).newest, LATER]) {
       expect(spoken.written.get(version)).toBeGreaterThan(1_000);
       expect(spoken.read.get(version)).toBeGreaterThan(1_000);
     }
@@ -67,7 +69,7 @@ describe("a rolling update to a release with the next version of the state", () 
   beforeAll(() => useNextPut((key) => key === "k1"));
 
   it("raises the state once all members understand the next version, and then none can roll back", async () => {
-    const reports = await updates(PEER_CODEC, { ...PEER_CODEC, newest: NEXT_VERSION });
+    const reports = await updates(peerCodec(STORE), { ...peerCodec(STORE), newest: NEXT_VERSION });
     // A member that is gone for good blocks the new state version until it is removed.
     expect(reports.filter(({ stateVersion }) => stateVersion === NEXT_VERSION).length).toBeGreaterThan(SEEDS / 2);
     expect(reports.some(({ reached }) => reached.has("effect refusedFolder"))).toBe(true);

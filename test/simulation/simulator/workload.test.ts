@@ -6,12 +6,14 @@ import { simulate } from "../../../src/simulation/simulator/simulation.ts";
 
 /** It needs a second release, so only `upgrade.long.test.ts` has it. */
 const IN_UPGRADES = "upgradeStateVersion";
+/** It needs a copied folder, so only the simulation of a lifetime has it. */
+const IN_LIFETIMES = "setForkAlarm";
 
 it("a run with all kinds of clients chooses every command of the table", async () => {
   const clients = { clients: 2, sessions: 1, coordinators: 8, tenants: 2 };
   const overrides = { ...clients, size: 3, faultPhaseMs: 5_000, climate: "fast" };
   const { reached } = await simulate({ seed: 4, drainPromises, overrides });
-  expect(Object.keys(COMMANDS).filter((type) => !reached.has(`command ${type}`))).toEqual([IN_UPGRADES]);
+  expect(Object.keys(COMMANDS).filter((type) => !reached.has(`command ${type}`))).toEqual([IN_UPGRADES, IN_LIFETIMES]);
 });
 
 it("some seeds have all kinds of clients", () => {

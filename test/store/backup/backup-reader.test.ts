@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import { type BackupFacts, backupBytes, FIRST_LINE, MAX_HEAD_BYTES } from "../../../src/store/backup/backup-format.ts";
 import { BackupReader, type ReadBackup } from "../../../src/store/backup/backup-reader.ts";
 import { BACKUP_FORMAT } from "../../../src/base/codec/formats.ts";
-import { emptyState } from "../../../src/engine/state/snapshot-format.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import { contents, del, Machine, put } from "../helpers.ts";
 import { factsOf } from "./facts.ts";
@@ -78,7 +77,7 @@ describe("a backup", () => {
   });
 
   it("is refused if its state has a later version (check 39)", () => {
-    const newer = new StoreState(undefined, emptyState(2));
+    const newer = new StoreState().resumeAt({ ...new StoreState().position, version: 2 });
     const parts = Array.from(backupBytes(FACTS, newer.snapshot().chunks()), (part) => Buffer.from(part));
     expect(() => read(Buffer.concat(parts))).toThrow("the state has version 2, which this release does not know");
   });

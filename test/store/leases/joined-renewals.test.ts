@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { decodeCommand, encodeCommand } from "../../../src/store/commands.ts";
 import type { LeaseId } from "../../../src/store/records.ts";
-import { refused, type Result } from "../../../src/store/results.ts";
+import { refused, type StoreResult } from "../../../src/store/results.ts";
 import { put } from "../helpers.ts";
 import { WriteWorld } from "../../engine/member/writes/write-world.ts";
 
 const renew = (id: LeaseId): Uint8Array => encodeCommand({ type: "renewLease", id });
-const renewed = (id: LeaseId): Result => ({ type: "leaseRenewed", id, ttlMs: 10_000 });
+const renewed = (id: LeaseId): StoreResult => ({ type: "leaseRenewed", id, ttlMs: 10_000 });
 
 function leading(batchCommands = 100): WriteWorld {
   const world = new WriteWorld({ batchCommands });
@@ -31,7 +31,7 @@ describe("the renewals of one turn", () => {
     const answers = [renew(7n), put("a", "1"), renew(8n), renew(9n), put("b", "1")].map((each) => world.submit(each));
     world.router.route();
     const results = [renewed(7n), refused("SYNOD_ERR_NO_SUCH_LEASE"), renewed(9n)];
-    world.router.applied(world.lastId, [
+    world.applied(world.lastId, [
       { type: "timeAdvanced" },
       { type: "written", revision: 2 },
       { type: "written", revision: 3 },
@@ -62,7 +62,7 @@ describe("the renewals of one turn", () => {
     world.router.route();
     expect(sent(world)[1]).toEqual([{ type: "renewLeases", ids: [1n, 2n, 3n] }]);
     const results = [renewed(1n), renewed(2n), renewed(3n)];
-    world.router.applied(world.lastId, [{ type: "timeAdvanced" }, { type: "leasesRenewed", results }]);
+    world.applied(world.lastId, [{ type: "timeAdvanced" }, { type: "leasesRenewed", results }]);
     expect([...answers, late]).toEqual(results.map((result) => [result]));
   });
 

@@ -31,7 +31,7 @@ describe("a grant", () => {
     const machine = new Machine();
     machine.advanceTo(5_000);
     expect(machine.grant(7n, 2_000)).toEqual({ type: "leaseGranted", id: 7n, ttlMs: 2_000, remainingMs: 2_000 });
-    expect(machine.state.hasLeases).toBe(true);
+    expect(machine.state.hasDeadlines).toBe(true);
     expect(machine.state.answer({ type: "leases" })).toEqual({
       type: "leases",
       revision: 1,
@@ -86,7 +86,7 @@ describe("a lease", () => {
     expect(leaseOf(machine, 7n)).toEqual({ lease: { id: 7n, ttlMs: 2_000, remainingMs: 0 }, keys: ["a"] });
     expect(machine.advanceTo(3_001)).toEqual({ type: "timeAdvanced" });
     expect(leaseOf(machine, 7n)).toEqual({ lease: null, keys: [] });
-    expect([machine.text("a"), machine.state.revision, machine.state.hasLeases]).toEqual([null, 3, false]);
+    expect([machine.text("a"), machine.state.revision, machine.state.hasDeadlines]).toEqual([null, 3, false]);
   });
 
   test("does not end by the time of a deposed leader, whose entry follows one of its successor", () => {
@@ -149,7 +149,7 @@ describe("a lease", () => {
     expect(machine.revoke(7n)).toEqual({ type: "leaseRevoked", revision: 1, deleted: 0 });
     machine.grant(8n, 1_000);
     machine.advanceTo(5_000);
-    expect([machine.state.hasLeases, machine.state.revision]).toEqual([false, 1]);
+    expect([machine.state.hasDeadlines, machine.state.revision]).toEqual([false, 1]);
   });
 
   test("can be granted again after its end, without its old keys", () => {

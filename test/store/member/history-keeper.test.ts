@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { HistoryKeeper } from "../../../src/store/member/history-keeper.ts";
-import type { Retention } from "../../../src/engine/member/memory/memory-plan.ts";
+import { decodeCommand } from "../../../src/store/commands.ts";
+import { HistoryKeeper, type Retention } from "../../../src/store/member/history-keeper.ts";
 import { fake } from "../../engine/member/fake.ts";
 
 const MINUTE = 60_000;
@@ -22,19 +22,16 @@ class World {
   constructor(retention: Retention = { ms: 10 * MINUTE }) {
     this.keeper = new HistoryKeeper(
       fake(() => ({
-        parts: { retention },
-        plan: { historyBytes: 100 },
-        clock: { nowMs: () => this.nowMs },
         state: {
           revision: this.revision,
           compactRevision: this.compactRevision,
           bytes: { history: this.historyBytes ?? this.revision - this.compactRevision },
         },
         mayPropose: this.leads,
-        applier: { freeing: this.isFreeing },
-      })),
-      fake(() => ({
-        submitOwn: (command, done) => {
+        freeing: this.isFreeing,
+        memory: { tight: this.isTight },
+        writeAsLeader: (bytes, done) => {
+          const command = decodeCommand(bytes);
           if (command.type !== "compact") return;
           this.proposed.push(command.revision);
           this.finish = () => {
@@ -43,7 +40,9 @@ class World {
           };
         },
       })),
-      fake(() => ({ tight: this.isTight })),
+      { nowMs: () => this.nowMs },
+      100,
+      retention,
     );
   }
 

@@ -5,10 +5,8 @@ import type { Slot } from "../../../paxos/ids.ts";
 import type { ChosenEntry } from "../../../paxos/interface.ts";
 import { afterBarrier, type SnapshotHandle } from "../../../paxos/records.ts";
 import { decodeValue } from "../../../paxos/value.ts";
-import { COMMANDS } from "../../../store/command-table.ts";
-import type { Result } from "../../../store/results.ts";
-import type { StoreState } from "../../../store/store-state.ts";
-import { commandStart } from "../../../store/users/caller.ts";
+import type { Result } from "../../state-machine.ts";
+import type { ReplicatedState } from "../../state/replicated-state.ts";
 import type { BootstrapRecord } from "../../storage/interface.ts";
 import type { Timers } from "../../../base/time/clock.ts";
 import type { Epoch } from "../../../paxos/epochs.ts";
@@ -18,8 +16,7 @@ import { extendEpochs, type Timeline } from "../forks/timeline.ts";
 export interface ApplyListener {
   /** The state now includes `entry`. There is one result for each of its commands. */
   applied?(entry: ChosenEntry, results: readonly Result[]): void;
-  /** The next command compacts history, perhaps all of it. */
-  compacting?(): void;
+  applying?(command: Uint8Array): void;
 }
 
 /**
@@ -28,7 +25,7 @@ export interface ApplyListener {
  */
 const BUDGET_MS = 5;
 /**
- * How many steps of memory reclamation to run per turn. Each command leaves about one version to free and one to move.
+ * How many steps of memory reclamation to run per turn.
  */
 const RECLAIM_STEPS = bound("reclaimSteps", 1_024);
 /** How many small commands to apply between clock checks. A larger one can have a thousand steps. */
@@ -45,7 +42,7 @@ type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
  */
 export class Applier {
   readonly #clock: Pick<Timers, "nowMs">;
-  #state: StoreState;
+  #state: ReplicatedState;
   #handle: AppliedPrefix;
   #queue: ChosenEntry[] = [];
   #done = 0;
@@ -60,7 +57,7 @@ export class Applier {
 
   constructor(
     clock: Pick<Timers, "nowMs">,
-    start: { state: StoreState; snapshot: SnapshotHandle | null; bootstrap: BootstrapRecord },
+    start: { state: ReplicatedState; snapshot: SnapshotHandle | null; bootstrap: BootstrapRecord },
   ) {
     this.#clock = clock;
     this.#state = start.state;
@@ -76,7 +73,7 @@ export class Applier {
     this.#epochs = this.#handle.epochs;
   }
 
-  get state(): StoreState {
+  get state(): ReplicatedState {
     return this.#state;
   }
 
@@ -139,7 +136,7 @@ export class Applier {
     return this.#freeing || more;
   }
 
-  /** Whether the memory of compacted history is still being freed. */
+  /** Whether the state is still freeing memory. */
   get freeing(): boolean {
     return this.#freeing;
   }
@@ -186,7 +183,7 @@ export class Applier {
     const { commands, results } = this.#partial;
     while (results.length < commands.length) {
       const command = commands[results.length] as Uint8Array;
-      if (command[commandStart(command)] === COMMANDS.compact.code) listener.compacting?.();
+      listener.applying?.(command);
       const result = this.#applyCommand(slot, command, untilMs);
       if (result === null) return false;
       results.push(result);
@@ -219,7 +216,7 @@ export class Applier {
   }
 
   /** Replaces the state with a snapshot's. Drops queued entries up to the snapshot's slot and keeps the later ones. */
-  install(handle: SnapshotHandle, state: StoreState): void {
+  install(handle: SnapshotHandle, state: ReplicatedState): void {
     assert(handle.slot >= this.slot, "installing a snapshot never moves the state to an earlier slot");
     assert(state.checksum === handle.checksum, "a restored state has the checksum of its snapshot");
     this.#queue = this.#queue.slice(this.#done).filter((entry) => entry.slot > handle.slot);

@@ -1,8 +1,8 @@
 import { bound } from "../../../base/codec/bound.ts";
 import { DecodeError } from "../../../base/codec/byte-reader.ts";
-import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../../store/limits.ts";
+import type { StateMachine } from "../../state-machine.ts";
+import type { ReplicatedState } from "../../state/replicated-state.ts";
 import { StateRestorer } from "../../state/restorer.ts";
-import { StoreState } from "../../../store/store-state.ts";
 import { decodeOrCorrupt } from "../../storage/errors.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 
@@ -10,25 +10,25 @@ import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 const READ_BYTES = bound("restoreReadBytes", 1024 * 1024, 100);
 
 /**
- * Restores the state from the newest snapshot on disk; an empty state if there is none. `limits` must be the same on
- * all members. Throws `SYNOD_ERR_CORRUPT` if the snapshot is damaged.
+ * Restores the state from the newest snapshot on disk; an empty state if there is none. Throws `SYNOD_ERR_CORRUPT` if
+ * the snapshot is damaged.
  */
-export async function restoreState(
+export async function restoreState<S extends ReplicatedState>(
   storage: Pick<Storage, "openSnapshot">,
-  limits: StateLimits = DEFAULT_STATE_LIMITS,
-): Promise<StoreState> {
+  machine: StateMachine<S>,
+): Promise<S> {
   const reader = await storage.openSnapshot();
-  if (reader === null) return new StoreState(limits);
+  if (reader === null) return machine.create();
   try {
-    return await restore(reader, limits);
+    return await restore(reader, machine);
   } finally {
     await reader.close();
   }
 }
 
-async function restore(reader: SnapshotReader, limits: StateLimits): Promise<StoreState> {
+async function restore<S extends ReplicatedState>(reader: SnapshotReader, machine: StateMachine<S>): Promise<S> {
   const name = `the snapshot of slot ${reader.handle.slot}`;
-  const restorer = new StateRestorer(limits);
+  const restorer = new StateRestorer(machine);
   // The disk reads the next part while this one is restored, so there are two buffers.
   const length = Math.min(READ_BYTES.value, reader.size);
   const buffers = [new Uint8Array(length), new Uint8Array(length)];

@@ -1,10 +1,11 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
+import type { MachineIdentity, StateMachine } from "../../state-machine.ts";
+import type { ReplicatedState } from "../../state/replicated-state.ts";
 import { Applier } from "../apply/applier.ts";
 import { restoreState } from "../apply/restore-state.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
 import { encodeValue } from "../../../paxos/value.ts";
-import { StoreState } from "../../../store/store-state.ts";
 import { isDamage } from "../../storage/errors.ts";
 import { loadBootstrap } from "../../storage/folder/bootstrap-file.ts";
 import { type Fence, readFence } from "../../storage/folder/fence-file.ts";
@@ -28,10 +29,10 @@ import { type SalvagedLog, salvageLog } from "../../storage/recovery/salvage-log
 import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";
 
 /** The contents of a data folder, with every entry of its log applied. */
-export interface FolderContents {
+export interface FolderContents<S extends ReplicatedState = ReplicatedState> {
   readonly identity: Identity;
   readonly bootstrap: BootstrapRecord;
-  readonly state: StoreState;
+  readonly state: S;
   readonly handle: Omit<SnapshotHandle, "promised">;
   /** The highest round that the member is known to have promised. */
   readonly round: number;
@@ -56,11 +57,15 @@ interface Reading {
  * Reads all that is intact in a folder, even in a fenced one. It takes no lock and changes nothing. Throws
  * `SYNOD_ERR_NOT_BOOTSTRAPPED`, `SYNOD_ERR_VERSION`, or `SYNOD_ERR_CORRUPT` if too little is left.
  */
-export async function readFolder(fileSystem: FileSystem, folder: string): Promise<FolderContents> {
+export async function readFolder<S extends ReplicatedState>(
+  fileSystem: FileSystem,
+  folder: string,
+  machine: StateMachine<S>,
+): Promise<FolderContents<S>> {
   const reading: Reading = { fileSystem, folder, damage: [] };
-  const { identity, record, mark } = await readDocuments(reading);
+  const { identity, record, mark } = await readDocuments(reading, machine);
   const fence = await unlessDamaged(reading, readFence(fileSystem, folder));
-  const { state, snapshot, newestSlot } = await readSnapshot(reading);
+  const { state, snapshot, newestSlot } = await readSnapshot(reading, machine);
   const bootstrap = record ?? standInRecord(reading, snapshot?.cluster ?? mark?.cluster ?? null);
   const log = { fileSystem, folder: join(folder, LOG_FOLDER), memberId: identity.id };
   const intact = await unlessDamaged(reading, readLog(log, { snapshot, bootstrapped: true, mark: mark?.batch ?? 0 }));
@@ -102,9 +107,9 @@ function noMemberData(folder: string): SynodError {
   return new SynodError("SYNOD_ERR_NOT_BOOTSTRAPPED", `There is no member data in ${folder}. Nothing was changed.`);
 }
 
-async function readDocuments(reading: Reading) {
+async function readDocuments(reading: Reading, { versions }: MachineIdentity) {
   const { fileSystem, folder, damage } = reading;
-  const owner = await unlessDamaged(reading, readIdentity(fileSystem, folder));
+  const owner = await unlessDamaged(reading, readIdentity(fileSystem, folder, versions.newest));
   const record = await unlessDamaged(reading, loadBootstrap(fileSystem, folder));
   const progress = await readProgress(fileSystem, folder);
   const identity = owner?.identity ?? (progress === null ? null : { name: progress.name, id: progress.id });
@@ -132,7 +137,7 @@ function standInRecord(reading: Reading, cluster: string | null): BootstrapRecor
 }
 
 /** Restores the newest snapshot that is intact, apart from single flipped bits. */
-async function readSnapshot(reading: Reading) {
+async function readSnapshot<S extends ReplicatedState>(reading: Reading, machine: StateMachine<S>) {
   const folder = join(reading.folder, SNAPSHOT_FOLDER);
   const slots = snapshotSlots((await unlessDamaged(reading, reading.fileSystem.list(folder))) ?? []);
   const newestSlot = slots.at(-1) ?? 0;
@@ -140,14 +145,16 @@ async function readSnapshot(reading: Reading) {
     const path = join(folder, snapshotName(slot));
     const restore = async (salvage: boolean) => {
       const file = await SnapshotFile.open(reading.fileSystem, path, slot, { salvage });
-      const state = await restoreState({ openSnapshot: async () => file.reader() }).finally(() => file.release());
+      const state = await restoreState({ openSnapshot: async () => file.reader() }, machine).finally(() =>
+        file.release(),
+      );
       if (salvage) reading.damage.push(`${path} has flipped bits, which were corrected with its checksums`);
       return { state, snapshot: file.handle, newestSlot };
     };
     const restored = (await unlessDamaged(reading, restore(false))) ?? (await unlessDamaged(reading, restore(true)));
     if (restored !== null) return restored;
   }
-  return { state: new StoreState(), snapshot: null, newestSlot };
+  return { state: machine.create(), snapshot: null, newestSlot };
 }
 
 /**

@@ -3,7 +3,7 @@ import { SynodError } from "../../../base/errors/synod-error.ts";
 import { isQuorum } from "../../../paxos/configuration.ts";
 import type { Epoch } from "../../../paxos/epochs.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
-import type { Fork } from "../../../store/alarms.ts";
+import { encodeEngineCommand, type Fork } from "../../state/commands.ts";
 import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { Context } from "../context.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
@@ -11,7 +11,6 @@ import { type Boot, findRollback, mergeBoots, newsIn, overlapping } from "./boot
 import type { HistoryReport } from "./history-report.ts";
 import { type Checkpoint, RecentChecksums } from "./recent-checksums.ts";
 import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "./timeline.ts";
-import { encodeCommand } from "../../../store/commands.ts";
 
 /** A member that has just started gets this many ticks to find its own side, before it gives way to the other. */
 const PATIENCE_TICKS = 2;
@@ -244,8 +243,8 @@ export class ForkGuard {
       voter === self || (peers.has(voter) && (this.#links.get(voter)?.sameAt ?? 0) >= dissenter.slot);
     if (dissenter.raising || !isQuorum(core.configuration, confirms)) return;
     dissenter.raising = true;
-    const alarm = { kind: "FORK", id, name: dissenter.name } as const;
-    this.#writes.submit(encodeCommand({ type: "setAlarm", alarm, raised: true }), () => (dissenter.raising = false));
+    const alarm = encodeEngineCommand({ type: "setForkAlarm", fork: { id, name: dissenter.name }, raised: true });
+    this.#writes.submit(alarm, () => (dissenter.raising = false));
     this.#context.schedule();
   }
 

@@ -2,7 +2,7 @@ import { type Configuration, isQuorum, isVoter } from "../../../paxos/configurat
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Message } from "../../../paxos/messages.ts";
 import { decodeValue } from "../../../paxos/value.ts";
-import { growsState } from "../../../store/growth.ts";
+import type { CommandRules } from "../../state-machine.ts";
 
 /**
  * Tracks which members have a full disk, and whether a quorum that this member can reach has free space (rule 15, full
@@ -98,10 +98,10 @@ export class DiskSpace {
  * Whether storing the message's values would grow the state. A member that is nearly out of space ignores such
  * messages, as if they were lost.
  */
-export function bringsGrowth(message: Message): boolean {
+export function bringsGrowth(message: Message, { grows }: CommandRules): boolean {
   if (message.type !== "accept" && message.type !== "chosenEntries") return false;
   return message.values.some((bytes) => {
     const value = decodeValue(bytes);
-    return value.kind === "commands" && value.commands.some(growsState);
+    return value.kind === "commands" && value.commands.some(grows);
   });
 }

@@ -77,7 +77,9 @@ export class SpaceGuard {
   /** Whether to process a message. A rejected message is dropped as if it had been lost. */
   mayTake(message: Message): boolean {
     if (message.type === "transferLeadership") return this.#space.mayLead(this.#context.core.configuration);
-    return !this.#space.full || !this.#context.parts.storage.stats().scarce || !bringsGrowth(message);
+    return (
+      !this.#space.full || !this.#context.parts.storage.stats().scarce || !bringsGrowth(message, this.#context.commands)
+    );
   }
 
   #update(): void {

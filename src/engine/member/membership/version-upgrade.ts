@@ -1,6 +1,6 @@
-import { STATE_VERSIONS } from "../../../base/codec/formats.ts";
 import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
+import { encodeEngineCommand } from "../../state/commands.ts";
 import type { Context } from "../context.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 
@@ -47,7 +47,7 @@ export class VersionUpgrade {
     return this.#context.others.filter(
       ({ id }) =>
         (this.#context.peers.versionOf(id) ?? 0) >= version &&
-        (this.#allowed.get(id) ?? STATE_VERSIONS.first) < version,
+        (this.#allowed.get(id) ?? this.#context.machine.versions.first) < version,
     );
   }
 
@@ -57,7 +57,7 @@ export class VersionUpgrade {
     if (version === this.#context.state.version || this.#context.parts.storage.stateVersion < version) return;
     if (this.#undecided(version).length > 0) return;
     this.#proposing = true;
-    this.#writes.submitOwn({ type: "upgradeStateVersion", version }, () => {
+    this.#writes.submitOwn(encodeEngineCommand({ type: "upgradeStateVersion", version }), () => {
       this.#proposing = false;
     });
   }

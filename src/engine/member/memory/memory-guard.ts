@@ -1,6 +1,6 @@
 import { allMembers } from "../../../paxos/configuration.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
-import type { StateBytes } from "../../../store/all-tables.ts";
+import type { StateMemory } from "../../state/replicated-state.ts";
 import type { Context } from "../context.ts";
 
 /** The memory that a member's state uses, and its quota, in bytes. */
@@ -40,7 +40,7 @@ export class MemoryGuard {
 
   /** This member's own memory usage and quota. */
   get own(): MemoryUse {
-    return { usedBytes: usedBytes(this.#context.state.bytes), quotaBytes: this.#quotaBytes };
+    return { usedBytes: usedBytes(this.#context.state.memory), quotaBytes: this.#quotaBytes };
   }
 
   /**
@@ -48,8 +48,11 @@ export class MemoryGuard {
    * it must not block writes.
    */
   get counted(): MemoryUse {
-    const { bytes } = this.#context.state;
-    return { usedBytes: usedBytes({ ...bytes, store: bytes.store - bytes.leftOver }), quotaBytes: this.#quotaBytes };
+    const { memory } = this.#context.state;
+    return {
+      usedBytes: usedBytes({ ...memory, buffers: memory.buffers - memory.leftOver }),
+      quotaBytes: this.#quotaBytes,
+    };
   }
 
   /** Whether the state has reached any member's quota, as far as this member knows. */
@@ -87,7 +90,7 @@ export class MemoryGuard {
 }
 
 /** Objects on the JavaScript heap count twice; see `planMemory`. */
-function usedBytes({ store, heap, deletions }: StateBytes): number {
-  const bytes = store + 2 * heap;
+function usedBytes({ buffers, heap, deletions }: StateMemory): number {
+  const bytes = buffers + 2 * heap;
   return Math.max(bytes, Math.floor((bytes + deletions) / MAX_OVERSHOOT));
 }

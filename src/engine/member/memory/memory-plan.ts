@@ -96,6 +96,3 @@ export function planHeap(processBytes: number): HeapPlan {
     oldBytes: Math.max((PROCESS_BYTES + rest) / 2, planMemory(processBytes, Infinity).quotaBytes),
   };
 }
-
-/** How much history to keep while it fits in memory. The time can be infinite. */
-export type Retention = { readonly ms: number } | { readonly revisions: number };

@@ -1,7 +1,7 @@
 import { isConfiguration } from "../../../paxos/configuration.ts";
 import type { Message } from "../../../paxos/messages.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
-import { traitsOf } from "../../../store/command-table.ts";
+import type { CommandRules } from "../../state-machine.ts";
 import type { PeerMessage } from "./peer-messages.ts";
 import { MAX_EPOCHS } from "../forks/timeline.ts";
 
@@ -14,18 +14,23 @@ type PaxosCheck = (message: Message) => string | null;
  * The rule that this message breaks; null if there is none (rule 27a, sound messages). `faultInPaxos` checks a message
  * against the state of the core.
  */
-export function faultOfPeer(message: PeerMessage, cluster: string, faultInPaxos: PaxosCheck): string | null {
+export function faultOfPeer(
+  message: PeerMessage,
+  cluster: string,
+  rules: Required<CommandRules>,
+  faultInPaxos: PaxosCheck,
+): string | null {
   if (message.type === "paxos") return faultInPaxos(message.message);
-  if (message.type === "forward") return faultInForwarded(message.commands);
+  if (message.type === "forward") return faultInForwarded(message.commands, rules);
   if (message.type === "snapshotChunk") return faultInSnapshot(message.handle, cluster, faultInPaxos);
   return null;
 }
 
 /** The leader would put these commands into the log, where they would stop every member at every start. */
-function faultInForwarded(commands: readonly Uint8Array[]): string | null {
+function faultInForwarded(commands: readonly Uint8Array[], rules: Required<CommandRules>): string | null {
   for (const command of commands) {
     if (command.length > MAX_COMMAND_BYTES) return "it forwards a command that is too large";
-    if (traitsOf(command)?.sender === "leader") return "it forwards a command that only a leader makes";
+    if (rules.isLeaderOnly(command)) return "it forwards a command that only a leader makes";
   }
   return null;
 }

@@ -1,4 +1,4 @@
-import { STATE_VERSIONS } from "../../../base/codec/formats.ts";
+import type { StateMachine } from "../../state-machine.ts";
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from "./peer-messages.ts";
 
 /**
@@ -22,14 +22,16 @@ export interface PeerCodec {
  * state version from being raised, so all members can roll back to that release. The cap is never lower than `current`,
  * the version that the data folder already allows. If `held` is undefined, there is no cap.
  */
-export function codecUpTo(held: number | undefined, current: number): PeerCodec {
-  const newest = Math.min(STATE_VERSIONS.newest, Math.max(held ?? Infinity, current));
-  return { ...PEER_CODEC, newest };
+export function codecUpTo(machine: StateMachine, held: number | undefined, current: number): PeerCodec {
+  const newest = Math.min(machine.versions.newest, Math.max(held ?? Infinity, current));
+  return { ...peerCodec(machine), newest };
 }
 
-export const PEER_CODEC: PeerCodec = Object.freeze({
-  oldest: STATE_VERSIONS.first,
-  newest: STATE_VERSIONS.newest,
-  encode: encodePeerMessage,
-  decode: decodePeerMessage,
-});
+export function peerCodec({ versions, results }: StateMachine): PeerCodec {
+  return {
+    oldest: versions.first,
+    newest: versions.newest,
+    encode: (message) => encodePeerMessage(message, results),
+    decode: (bytes) => decodePeerMessage(bytes, results),
+  };
+}

@@ -6,6 +6,8 @@ import { readBallot, readConfiguration, readSlot, writeBallot, writeConfiguratio
 import type { Slot } from "../../../paxos/ids.ts";
 import { isUrgent, readMessage, writeMessage } from "../../../paxos/message-codec.ts";
 import type { Message } from "../../../paxos/messages.ts";
+import type { Result, ResultRules } from "../../state-machine.ts";
+import { readAnyResult, writeAnyResult } from "../../state/results.ts";
 import { readError, writeError } from "./error-codec.ts";
 import {
   readMemberAnswer,
@@ -17,7 +19,6 @@ import {
 } from "../membership/member-request-codec.ts";
 import { type HealthReport, readProblem, writeProblem } from "../health/verdict.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
-import { readResult, writeResult, type Result } from "../../../store/results.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
 import { type HistoryReport, readHistoryReport, writeHistoryReport } from "../forks/history-report.ts";
 
@@ -100,7 +101,7 @@ const MAX_SHARED_MESSAGE = 512;
 const shared = new ByteWriter(SHARED_BYTES);
 
 /** Encodes a message. The result may be sent to several peers. */
-export function encodePeerMessage(message: PeerMessage): Uint8Array {
+export function encodePeerMessage(message: PeerMessage, results: ResultRules): Uint8Array {
   const size = sizeHint(message);
   const writer = size <= MAX_SHARED_MESSAGE ? shared.reset() : new ByteWriter(size);
   switch (message.type) {
@@ -112,7 +113,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       return writer.take();
     case "forwarded":
       writer.u8(FORWARDED).u53(message.id).u32(message.answers.length);
-      for (const { index, outcome } of message.answers) writeOutcome(writer.u32(index), outcome);
+      for (const { index, outcome } of message.answers) writeOutcome(writer.u32(index), outcome, results);
       return writer.take();
     case "snapshotRequest":
       return writer
@@ -178,21 +179,21 @@ function sizeHint(message: PeerMessage): number {
 }
 
 /** Decodes a message from a peer. Its byte arrays are views into `bytes`. Throws `DecodeError`. */
-export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
+export function decodePeerMessage(bytes: Uint8Array, results: ResultRules): PeerMessage {
   const reader = new ByteReader(bytes);
   const kind = reader.u8();
   if (kind === PAXOS) return { type: "paxos", message: readMessage(reader) };
-  const message = readNodeMessage(reader, kind);
+  const message = readNodeMessage(reader, kind, results);
   reader.end();
   return message;
 }
 
-function readNodeMessage(reader: ByteReader, kind: number): PeerMessage {
+function readNodeMessage(reader: ByteReader, kind: number, results: ResultRules): PeerMessage {
   switch (kind) {
     case FORWARD:
       return { type: "forward", id: reader.u53(), commands: reader.list(4, () => reader.bytes()) };
     case FORWARDED:
-      return { type: "forwarded", id: reader.u53(), answers: reader.list(6, () => readAnswer(reader)) };
+      return { type: "forwarded", id: reader.u53(), answers: reader.list(6, () => readAnswer(reader, results)) };
     case SNAPSHOT_REQUEST:
       return {
         type: "snapshotRequest",
@@ -236,13 +237,13 @@ function readNodeMessage(reader: ByteReader, kind: number): PeerMessage {
   }
 }
 
-function writeOutcome(writer: ByteWriter, outcome: Result | SynodError): void {
+function writeOutcome(writer: ByteWriter, outcome: Result | SynodError, results: ResultRules): void {
   if (outcome instanceof SynodError) writeError(writer.u8(1), outcome);
-  else writeResult(writer.u8(0), outcome);
+  else writeAnyResult(results, writer.u8(0), outcome);
 }
 
-function readAnswer(reader: ByteReader): ForwardedAnswer {
-  return { index: reader.u32(), outcome: reader.boolean() ? readError(reader) : readResult(reader) };
+function readAnswer(reader: ByteReader, results: ResultRules): ForwardedAnswer {
+  return { index: reader.u32(), outcome: reader.boolean() ? readError(reader) : readAnyResult(results, reader) };
 }
 
 function writeHandle(writer: ByteWriter, handle: SnapshotHandle): ByteWriter {

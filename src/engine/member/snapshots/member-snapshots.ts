@@ -94,6 +94,7 @@ export class MemberSnapshots {
     if (this.#fetch !== null && !this.#fetch.ended) return;
     this.#fetch = new SnapshotFetch(
       {
+        machine: this.#context.machine,
         partBytes: this.#partBytes,
         nowMs: () => this.#context.clock.nowMs(),
         send: (to, message) => this.#context.peers.send(to, message),

@@ -1,6 +1,7 @@
 import { bound } from "../../../base/codec/bound.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
+import type { MachineIdentity } from "../../state-machine.ts";
 import { SnapshotCheck } from "../../state/snapshot-check.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { MAX_WINDOW_PARTS } from "./snapshot-server.ts";
@@ -18,6 +19,7 @@ const MIN_WINDOW_PARTS = 16;
 const WINDOW_MS = 500;
 
 export interface SnapshotFetchDeps {
+  readonly machine: MachineIdentity;
   /** The maximum bytes of snapshot data per message. */
   readonly partBytes: number;
   nowMs(): number;
@@ -42,7 +44,7 @@ export class SnapshotFetch {
   readonly from: MemberId;
   readonly minSlot: Slot;
   readonly #deps: SnapshotFetchDeps;
-  readonly #check = new SnapshotCheck();
+  readonly #check: SnapshotCheck;
   readonly #startedAtMs: number;
   #handle: SnapshotHandle | null = null;
   #size = 0;
@@ -67,6 +69,7 @@ export class SnapshotFetch {
 
   constructor(deps: SnapshotFetchDeps, from: MemberId, minSlot: Slot) {
     this.#deps = deps;
+    this.#check = new SnapshotCheck(deps.machine);
     this.from = from;
     this.minSlot = minSlot;
     this.#startedAtMs = deps.nowMs();

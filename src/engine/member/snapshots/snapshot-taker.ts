@@ -61,7 +61,7 @@ export class SnapshotTaker {
   /** Writes the state as it is now. */
   async take(): Promise<void> {
     const { applier, core, state } = this.#context;
-    state.forgetWork();
+    state.workSinceSnapshot = 0;
     const handle = { ...applier.handle(), promised: core.ballot };
     const snapshot: StateSnapshot = state.snapshot();
     try {

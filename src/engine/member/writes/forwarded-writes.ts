@@ -1,18 +1,18 @@
 import { bound } from "../../../base/codec/bound.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
-import type { Result } from "../../../store/results.ts";
-import { recordBytes } from "../../../store/transactions/result-codec.ts";
+import type { Result } from "../../state-machine.ts";
+import { dataBytesOf } from "../../state/results.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import type { WriteRouter } from "./write-router.ts";
 import type { Context } from "../context.ts";
 import type { WriteDone, WriteSource } from "./write.ts";
 
-/** A message is sent once its answers hold this many bytes of records. One answer adds up to about 4 MiB. */
+/** A message is sent once its answers hold this many bytes of data. One answer adds up to about 4 MiB. */
 const MESSAGE_BYTES = bound("answerMessageBytes", 256 * 1024);
 /** While a link has this many bytes queued, the peer's writes that have large answers are not proposed. */
 const CONGESTED_BYTES = bound("congestedBytes", 4 * 1024 * 1024, 500);
-/** Beyond this many queued bytes, answers with records are given up. The log needs the rest of the link's queue. */
+/** Beyond this many queued bytes, answers with data are given up. The log needs the rest of the link's queue. */
 const OVERFLOW_BYTES = bound("overflowBytes", 16 * 1024 * 1024, 500);
 
 /** The answers to one batch that were not sent yet. */
@@ -59,7 +59,7 @@ export class ForwardedWrites {
   }
 
   #add(reply: Reply, index: number, outcome: Result | SynodError): void {
-    const bytes = "type" in outcome && outcome.type === "transaction" ? recordBytes(outcome) : 0;
+    const bytes = "type" in outcome ? dataBytesOf(this.#context.machine.results, outcome) : 0;
     const fits = bytes === 0 || this.#context.peers.queuedBytes(reply.peer) < OVERFLOW_BYTES.value;
     reply.answers.push({ index, outcome: fits ? outcome : new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") });
     if (fits) reply.bytes += bytes;

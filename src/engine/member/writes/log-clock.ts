@@ -10,7 +10,7 @@ export interface LogTime {
 /** The part of the state that determines log time. */
 export interface LogTimeState {
   readonly logTimeMs: number;
-  readonly hasLeases: boolean;
+  readonly hasDeadlines: boolean;
 }
 
 /**
@@ -66,7 +66,7 @@ export class LogClock {
     // A leader that has just restarted applies the log of earlier leaders only after it has won. Until then, its state
     // has an old log time.
     if (aheadMs < 0) this.#offsetMs -= aheadMs;
-    if (applied.hasLeases) this.#offsetMs -= Math.max(0, aheadMs - this.#maxAheadMs());
+    if (applied.hasDeadlines) this.#offsetMs -= Math.max(0, aheadMs - this.#maxAheadMs());
     const timeMs = Math.floor(this.#offsetMs + this.#awakeMs);
     return { timeMs, ballot: this.#ballotBytes };
   }

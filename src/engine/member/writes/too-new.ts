@@ -1,10 +1,9 @@
-import { STATE_VERSIONS } from "../../../base/codec/formats.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { Context } from "../context.ts";
 
 /** The error for a command that the state version does not support yet. It names the members to wait for. */
-export function tooNewError({ newestVersion, state, others, peers }: Context): SynodError {
-  if (newestVersion === state.version && newestVersion < STATE_VERSIONS.newest)
+export function tooNewError({ machine, newestVersion, state, others, peers }: Context): SynodError {
+  if (newestVersion === state.version && newestVersion < machine.versions.newest)
     return new SynodError(
       "SYNOD_ERR_UPDATING",
       "The setting holdStateVersion keeps the cluster's state at an earlier version, which does not support this request. Nothing was changed. Remove that setting first.",

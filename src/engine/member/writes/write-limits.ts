@@ -22,8 +22,8 @@ export interface WriteLimits {
   readonly windowBytes: number;
   /** How often log time advances while there are writes. */
   readonly logTimeMs: number;
-  /** How often log time advances while there are leases, even without writes. */
-  readonly leaseTimeMs: number;
+  /** How often log time advances while the state has deadlines, even without writes. */
+  readonly deadlineTimeMs: number;
 }
 
 const MAX_WRITES = bound("pendingWrites", LIMITS.pendingWrites.value, 4);
@@ -41,6 +41,6 @@ export function defaultWriteLimits(maxBytes: number): WriteLimits {
     turnBytes: TURN_BYTES.value,
     windowBytes: WINDOW_BYTES.value,
     logTimeMs: 1_000,
-    leaseTimeMs: 250,
+    deadlineTimeMs: 250,
   };
 }

@@ -1,7 +1,5 @@
-import { byteStringOf } from "../../../store/key.ts";
 import { OwnerCounts } from "../../state/owner-counts.ts";
-import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../../store/transactions/weight.ts";
-import { commandStart } from "../../../store/users/caller.ts";
+import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../state/weight.ts";
 
 /** A lane takes writes until it holds this much weight. The last one may overshoot, so a lane never blocks for good. */
 const LANE_WEIGHT = FULL_WEIGHT / 2;
@@ -28,17 +26,16 @@ const emptyLane = (): Lane => ({ weight: 0, parties: new OwnerCounts() });
 const bytesInWindow = ({ command: { length } }: PacedWrite): number => (weightOfSize(length) === 0 ? length : 0);
 
 /** Tells the identities behind commands apart. All clients without one are the same party. */
-export function partyOf(command: Uint8Array): string {
-  return byteStringOf(command.subarray(0, commandStart(command)));
+export function partyOf(command: Uint8Array, senderBytes: number): string {
+  return senderBytes === 0 ? "" : command.subarray(0, senderBytes).join();
 }
 
 /**
  * Limits the weight of the writes that are proposed or forwarded, and not applied (rule 26, bounded work). The budget
  * of the state machine bounds one command. This bounds how many expensive ones the next write can find ahead of it.
  *
- * Ordinary transactions, light scans and heavy writes have a lane each, so no kind can starve another. A party that
- * keeps a lane full does not shut out the others. Writes that are too small to have a weight for their size share a
- * window of bytes.
+ * Ordinary, light and heavy writes have a lane each, so no kind can starve another. A party that keeps a lane full does
+ * not shut out the others. Writes that are too small to have a weight for their size share a window of bytes.
  */
 export class WritePacer {
   readonly #lanes = { ordinary: emptyLane(), light: emptyLane(), heavy: emptyLane() };

@@ -1,20 +1,16 @@
 import { atLimit } from "../../../base/errors/limit-reached.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
-import { STATE_VERSIONS } from "../../../base/codec/formats.ts";
 import { LIMITS } from "../../../base/errors/limits.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../base/errors/table.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { ProposalFailure } from "../../../paxos/interface.ts";
-import { COMMANDS, isSafeToRetry, needsLogTime, stateVersionOf, traitsOf } from "../../../store/command-table.ts";
-import { encodeCommand, type Command } from "../../../store/commands.ts";
-import { growsState } from "../../../store/growth.ts";
-import type { Result } from "../../../store/results.ts";
-import { isForgotten } from "../../../store/retries/retries.ts";
-import { weightOfSize } from "../../../store/transactions/weight.ts";
+import type { Result } from "../../state-machine.ts";
+import { encodeEngineCommand } from "../../state/commands.ts";
+import { isForgotten } from "../../state/results.ts";
+import { weightOfSize } from "../../state/weight.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
-import { joinRenewals, separateResults } from "../../../store/leases/joined-renewals.ts";
 import { partyOf, WritePacer } from "./write-pacer.ts";
 import type { Context } from "../context.ts";
 import { ANSWERED, type Batch, type Write, type WriteDone, type WriteSource } from "./write.ts";
@@ -33,8 +29,8 @@ const REFUSAL_MS = 10;
 const PEER_HEADSTART_MS = 500;
 /** The share of `maxBytes` that expensive writes may take while they wait. */
 const PACED_SHARE = 3 / 4;
-/** How many lease renewals a member accepts beyond `maxWrites`. */
-const RENEWAL_RESERVE = bound("renewalReserve", 4_096);
+/** How many urgent writes a member accepts beyond `maxWrites`. */
+const URGENT_RESERVE = bound("renewalReserve", 4_096);
 /** An upper bound for the size of a command that advances log time. */
 const LOG_TIME_BYTES = 32;
 /** An upper bound for the bytes that a proposal adds to each command, even when it holds only one. */
@@ -53,7 +49,7 @@ const NOT_SERVED: ReadonlySet<ErrorCode> = new Set([
 
 /** More specific than the error's default message, which also covers disks. */
 const NO_MEMORY =
-  "The state has reached the members' memory quota. Nothing was changed. Delete keys, or give the members more memory.";
+  "The state has reached the members' memory quota. Nothing was changed. Delete data, or give the members more memory.";
 
 /**
  * Accepts writes from clients and peers, and answers each exactly once.
@@ -63,8 +59,8 @@ const NO_MEMORY =
  *   this member promised, so that the write is there when the candidate wins.
  * - Otherwise the write waits for a leader until its deadline.
  *
- * A write that a leader may have received is sent again only if a session or an idempotency key makes the retry safe
- * (rule 22, exactly once).
+ * A write that a leader may have received is sent again only if the machine says that the retry is safe (rule 22,
+ * exactly once).
  */
 export class WriteRouter {
   readonly #context: Context;
@@ -145,8 +141,8 @@ export class WriteRouter {
   }
 
   /** Submits a command of this leader. If it loses its role, the next leader makes its own decision. */
-  submitOwn(command: Command, done: WriteDone): void {
-    this.submit(encodeCommand(command), done, { isCongested: () => false });
+  submitOwn(command: Uint8Array, done: WriteDone): void {
+    this.submit(command, done, { isCongested: () => false });
     this.#context.schedule();
   }
 
@@ -154,9 +150,8 @@ export class WriteRouter {
   submit(command: Uint8Array, done: WriteDone, source: WriteSource | null = null): void {
     const { maxWrites, maxBytes } = this.#limits;
     const isFull = this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes;
-    // A flood of other writes must not cost anybody a lease.
-    const goesFirst = (isFull || this.#exceedsWindow) && traitsOf(command) === COMMANDS.renewLease;
-    if (isFull && !(goesFirst && this.#held < maxWrites + RENEWAL_RESERVE.value))
+    const goesFirst = (isFull || this.#exceedsWindow) && this.#context.commands.isUrgent(command);
+    if (isFull && !(goesFirst && this.#held < maxWrites + URGENT_RESERVE.value))
       return done(atLimit("pendingWrites", new SynodError("SYNOD_ERR_BUSY")));
     this.#disordered ||= goesFirst;
     this.#held += 1;
@@ -215,8 +210,8 @@ export class WriteRouter {
    * understand them: older members would refuse them, and their states would differ (rule 25a, rolling updates).
    */
   #refuseAbove(version: number): void {
-    if (version >= STATE_VERSIONS.newest) return;
-    const isTooNew = ({ command }: Write): boolean => stateVersionOf(command) > version;
+    if (version >= this.#context.machine.versions.newest) return;
+    const isTooNew = ({ command }: Write): boolean => this.#context.commands.versionOf(command) > version;
     const refused = this.#waiting.filter(isTooNew);
     if (refused.length === 0) return;
     this.#waiting = this.#waiting.filter((write) => !isTooNew(write));
@@ -245,7 +240,7 @@ export class WriteRouter {
   #takeGrowing(): Write[] {
     const growing: Write[] = [];
     const others: Write[] = [];
-    for (const write of this.#waiting) (isGrowing(write) ? growing : others).push(write);
+    for (const write of this.#waiting) (this.#context.commands.grows(write.command) ? growing : others).push(write);
     this.#waiting = others;
     return growing;
   }
@@ -253,14 +248,15 @@ export class WriteRouter {
   #proposeTurn(taken: readonly Write[]): void {
     // With a full disk, commands that grow the state get proposals of their own, so that only those are refused.
     const full = this.#space.refusesGrowth;
+    const isGrowing = ({ command }: Write): boolean => this.#context.commands.grows(command);
     const kinds = full ? [taken.filter(isGrowing), taken.filter((write) => !isGrowing(write))] : [taken];
     kinds.forEach((writes, kind) => this.#proposeAll(writes, full && kind === 1));
   }
 
   #proposeAll(all: readonly Write[], shrinking: boolean): void {
     for (const batch of this.#split(all)) {
-      const { writes, commands } = joinRenewals(batch);
-      const prefix = this.#logTimeCommand(writes.some(({ command }) => needsLogTime(command)));
+      const { writes, commands } = this.#context.commands.join(batch);
+      const prefix = this.#logTimeCommand(writes.some(({ command }) => this.#context.commands.needsLogTime(command)));
       if (prefix !== null) commands.unshift(prefix);
       const proposalId = this.#open(writes, null, prefix === null ? 0 : 1);
       this.#context.core.step({ type: "propose", proposalId, commands, grows: !shrinking });
@@ -306,7 +302,7 @@ export class WriteRouter {
     if (!hasRoomFor(write, pacer)) return false;
     // The leader paces the work of a write. At a follower only its size counts, because later writes share its link.
     write.weight = leader === null ? this.#context.state.weigh(write.command) : weightOfSize(write.command.length);
-    if (write.weight > 0) write.party ||= partyOf(write.command);
+    if (write.weight > 0) write.party ||= partyOf(write.command, this.#context.commands.senderBytes(write.command));
     if (!hasRoomFor(write, pacer)) return false;
     pacer.add(write);
     return true;
@@ -314,10 +310,10 @@ export class WriteRouter {
 
   /** Whether `keepTime` must be called even if there are no writes. */
   get keepsTime(): boolean {
-    return this.#context.mayPropose && this.#context.state.hasLeases;
+    return this.#context.mayPropose && this.#context.state.hasDeadlines;
   }
 
-  /** Advances log time while there are leases but no writes to carry it (rule 25, leases). */
+  /** Advances log time while the state has deadlines but no writes to carry it (rule 25, leases). */
   keepTime(): void {
     if (!this.keepsTime || this.#batches.has(this.#timeBatch)) return;
     if (this.#context.core.roomBytes < LOG_TIME_BYTES + PROPOSAL_OVERHEAD_BYTES) return;
@@ -334,18 +330,18 @@ export class WriteRouter {
   #logTimeCommand(needed: boolean): Uint8Array | null {
     const { clock, logClock, core, state } = this.#context;
     const nowMs = clock.nowMs();
-    const { logTimeMs, leaseTimeMs } = this.#limits;
-    const intervalMs = state.hasLeases ? leaseTimeMs : logTimeMs;
+    const { logTimeMs, deadlineTimeMs } = this.#limits;
+    const intervalMs = state.hasDeadlines ? deadlineTimeMs : logTimeMs;
     if (!needed && nowMs - this.#logTimeAtMs < intervalMs) return null;
     this.#logTimeAtMs = nowMs;
-    const command = encodeCommand({ type: "advanceTime", ...logClock.read(core.ballot, state, nowMs) });
+    const command = encodeEngineCommand({ type: "advanceTime", ...logClock.read(core.ballot, state, nowMs) });
     assert(command.length <= LOG_TIME_BYTES, "a log time command fits the space reserved for it");
     return command;
   }
 
   /** Returns true if more writes can be sent in the next turn. If the link is full, the next tick tries again. */
   #forward(leader: MemberId): boolean {
-    this.#refuseAbove(this.#context.peers.versionOf(leader) ?? STATE_VERSIONS.first);
+    this.#refuseAbove(this.#context.peers.versionOf(leader) ?? this.#context.machine.versions.first);
     let accepted = true;
     const taken = this.#takeTurn(leader, Infinity);
     for (const writes of this.#split(taken)) {
@@ -404,7 +400,8 @@ export class WriteRouter {
     this.#heldBytes -= write.command.length;
     const isUncertain = outcome instanceof SynodError && write.maybeExecuted;
     // The state does not remember these refusals, so another copy of the write may be executed, earlier or later.
-    const isUnreliable = write.maybeExecuted && "type" in outcome && isForgotten(outcome);
+    const isUnreliable =
+      write.maybeExecuted && "type" in outcome && isForgotten(this.#context.machine.results, outcome);
     write.done(isUncertain || isUnreliable ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : outcome);
   }
 
@@ -423,7 +420,7 @@ export class WriteRouter {
   applied(proposalId: number, resultsOfCommands: readonly Result[]): void {
     const batch = this.#close(proposalId);
     if (batch === undefined) return;
-    const results = separateResults(resultsOfCommands);
+    const results = this.#context.machine.results.separate?.(resultsOfCommands) ?? resultsOfCommands;
     assert(results.length === batch.writes.length + batch.prefix, "every write has exactly one result");
     this.#lastBatchMs = this.#context.clock.nowMs() - batch.startedAtMs;
     if (batch.writes.length > 0) {
@@ -462,7 +459,7 @@ export class WriteRouter {
   #retryOrGiveUp(id: number): void {
     for (const write of this.#close(id)?.writes ?? []) {
       write.maybeExecuted = true;
-      if (isSafeToRetry(write.command)) this.#wait(write);
+      if (this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);
       else this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
     }
   }
@@ -548,8 +545,4 @@ function oldestAt(writes: readonly Write[]): number {
 
 function hasRoomFor(write: Write, pacer: WritePacer): boolean {
   return write.weight === 0 || (pacer.hasRoomFor(write) && write.source?.isCongested() !== true);
-}
-
-function isGrowing({ command }: Write): boolean {
-  return growsState(command);
 }

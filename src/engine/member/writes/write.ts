@@ -1,13 +1,13 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { ProposalFailure } from "../../../paxos/interface.ts";
-import type { Result } from "../../../store/results.ts";
+import type { Result } from "../../state-machine.ts";
 import type { PacedWrite } from "./write-pacer.ts";
 
 /** How a batch of writes ended. `memoryFull`: it was refused before it was proposed. */
 export type WriteEnd = "chosen" | "memoryFull" | ProposalFailure;
 
-export type WriteDone = (outcome: Result | SynodError) => void;
+export type WriteDone<R = Result> = (outcome: R | SynodError) => void;
 
 /** The sender of a write that must be proposed here or refused, but never forwarded. */
 export interface WriteSource {

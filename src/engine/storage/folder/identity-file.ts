@@ -62,9 +62,13 @@ export function writeIdentity(
  * Throws `SYNOD_ERR_VERSION` if this release cannot read the folder, or the new contents that wait in it. It changes
  * nothing and ignores damage. Call it before reading other files: in another format they would look corrupt.
  */
-export async function requireKnownFormat(fileSystem: FileSystem, folder: string): Promise<void> {
+export async function requireKnownFormat(
+  fileSystem: FileSystem,
+  folder: string,
+  newestVersion = STATE_VERSIONS.newest,
+): Promise<void> {
   for (const path of [folder, join(folder, RECOVERED_FOLDER)]) {
-    await readIdentity(fileSystem, path).catch((error: unknown) => {
+    await readIdentity(fileSystem, path, newestVersion).catch((error: unknown) => {
       if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_CORRUPT") throw error;
     });
   }
@@ -72,9 +76,13 @@ export async function requireKnownFormat(fileSystem: FileSystem, folder: string)
 
 /**
  * Null when the folder has no identity. Throws `SYNOD_ERR_CORRUPT`, or `SYNOD_ERR_VERSION` for another format or a
- * later state version.
+ * state version above `newestVersion`.
  */
-export async function readIdentity(fileSystem: FileSystem, folder: string): Promise<FolderOwner | null> {
+export async function readIdentity(
+  fileSystem: FileSystem,
+  folder: string,
+  newestVersion = Infinity,
+): Promise<FolderOwner | null> {
   const path = join(folder, IDENTITY_FILE);
   const document = await readSealed(fileSystem, path);
   if (document === null) return null;
@@ -85,10 +93,10 @@ export async function readIdentity(fileSystem: FileSystem, folder: string): Prom
       `The data in ${folder} has format ${String(format)}, and this release of synod reads only format ${FOLDER_FORMAT}. Nothing was changed. Use the release that wrote it, or an empty folder.`,
     );
   if (typeof stateVersion !== "number") throw corrupt(path, 0, "the state version is missing");
-  if (stateVersion > STATE_VERSIONS.newest)
+  if (stateVersion > newestVersion)
     throw new SynodError(
       "SYNOD_ERR_VERSION",
-      `The data in ${folder} has state version ${stateVersion}, which this release of synod does not know. Nothing was changed. Start the newer release again.`,
+      `The data in ${folder} has state version ${stateVersion}, which this release does not know. Nothing was changed. Start the newer release again.`,
     );
   if (typeof name !== "string") throw corrupt(path, 0, "the member name is missing");
   if (typeof id !== "string" || !isMemberId(id) || id === NO_MEMBER_ID)

@@ -1,13 +1,13 @@
 import type { SynodError } from "../../../base/errors/synod-error.ts";
-import type { Member } from "../../../engine/member/member.ts";
+import type { StoreMember } from "../../../store/member/store-member.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import { ALL_KEYS, keysWithPrefix } from "../../../store/key-range.ts";
 import { keyFromText } from "../../../store/key.ts";
 import type { Change } from "../../../store/records.ts";
 
-export type WatchRequest = Parameters<Member["watch"]>[0];
-export type WatchReader = Parameters<Member["watch"]>[1];
-export type Watch = ReturnType<Member["watch"]>;
+export type WatchRequest = Parameters<StoreMember["watch"]>[0];
+export type WatchReader = Parameters<StoreMember["watch"]>[1];
+export type Watch = ReturnType<StoreMember["watch"]>;
 type HistoryPosition = Watch["from"];
 type ChangeBatch = Parameters<WatchReader["take"]>[0];
 

@@ -1,5 +1,4 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import type { Member } from "../../../engine/member/member.ts";
 import { checkNamed } from "../../../engine/member/membership/bootstrap-check.ts";
 import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { Report } from "../../../engine/founding/founding.ts";
@@ -9,8 +8,9 @@ import type { Peer } from "../../../engine/founding/peer-list.ts";
 import { type FolderContents, readFolder } from "../../../engine/member/disk/read-folder.ts";
 import { DEFAULT_LIMITS } from "../../../engine/transport/limits.ts";
 import { type Command, encodeCommand } from "../../../store/commands.ts";
+import type { StoreMember } from "../../../store/member/store-member.ts";
 import type { Result } from "../../../store/results.ts";
-import type { StoreState } from "../../../store/store-state.ts";
+import { STORE, type StoreState } from "../../../store/store-state.ts";
 import { type Fence, type FenceKind, saveFence } from "../../../engine/storage/folder/fence-file.ts";
 import type { RestoreNote } from "../../../engine/storage/folder/restore-note.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
@@ -63,7 +63,7 @@ export class Host implements ComputerOwner {
   #record: BootstrapRecord | null = null;
   #joiner: Joiner | null = null;
   #gatherer: Gatherer | null = null;
-  #firstCallers: readonly Member[] = [];
+  #firstCallers: readonly StoreMember[] = [];
   readonly #site: Surroundings;
 
   constructor(computer: Computer, flags: Flags, site: Surroundings) {
@@ -89,7 +89,7 @@ export class Host implements ComputerOwner {
     return this.#joiner !== null;
   }
 
-  get member(): Member {
+  get member(): StoreMember {
     if (this.computer.member === null) throw new SynodError("SYNOD_ERR_STARTING");
     return this.computer.member;
   }
@@ -271,7 +271,7 @@ export class Host implements ComputerOwner {
   }
 
   /** Does nothing unless a member runs. */
-  visit(task: (member: Member) => void): void {
+  visit(task: (member: StoreMember) => void): void {
     const { member, boot } = this.computer;
     if (member !== null) this.computer.whenAwake(boot, () => task(member));
   }
@@ -304,8 +304,8 @@ export class Host implements ComputerOwner {
   }
 
   /** Reads the folder as an export would. Null if it cannot be read. */
-  readFolder(): Promise<FolderContents | null> {
-    const read = readFolder(this.computer.disk.clone().fileSystem(), FOLDER);
+  readFolder(): Promise<FolderContents<StoreState> | null> {
+    const read = readFolder(this.computer.disk.clone().fileSystem(), FOLDER, STORE);
     return read.catch((error: unknown) => (error instanceof SynodError ? null : Promise.reject(error)));
   }
 

@@ -80,8 +80,7 @@ async function checkWrites(site: Site, cluster: Cluster): Promise<void> {
 function clearAlarm(site: Site, { leader }: Cluster): void {
   site.count("outcome fork");
   site.tell("a person clears the alarm");
-  for (const fork of leader?.member.forks ?? [])
-    void leader?.write({ type: "setAlarm", alarm: { kind: "FORK", ...fork }, raised: false });
+  for (const fork of leader?.member.forks ?? []) void leader?.write({ type: "setForkAlarm", fork, raised: false });
 }
 
 async function repair(site: Site, host: Host): Promise<void> {

@@ -1,7 +1,8 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { PEER_CODEC } from "../../../engine/member/peers/peer-codec.ts";
 import type { PeerCalls } from "../../../engine/founding/joiner.ts";
+import { peerCodec } from "../../../engine/member/peers/peer-codec.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
+import { STORE } from "../../../store/store-state.ts";
 import { MAX_MEMBER_IDS } from "../../scenario/names.ts";
 import { Computer } from "../computer.ts";
 import { Network } from "../network.ts";
@@ -49,7 +50,7 @@ export class Site implements Surroundings {
       snapshotBytes: world.random.pick([2_000, 20_000, 1_000_000]),
       syncMs: () => syncMs,
       callMs: () => 0,
-      codec: () => PEER_CODEC,
+      codec: () => peerCodec(STORE),
       isRemembered: () => false,
     };
     this.spares = Array.from({ length: MAX_MEMBER_IDS }, (_, index) => {

@@ -1,4 +1,4 @@
-import type { Member } from "../../../engine/member/member.ts";
+import type { StoreMember } from "../../../store/member/store-member.ts";
 import type { Bounds } from "../bounds.ts";
 import type { Faults } from "../faults.ts";
 import type { Computer } from "../computer.ts";
@@ -101,7 +101,7 @@ export class Observer {
 
   #checkHealth(computer: Computer): void {
     const { world, faults, log } = this.#parts;
-    const { ready, reason } = (computer.member as Member).health();
+    const { ready, reason } = (computer.member as StoreMember).health();
     const problem = ready ? null : reason;
     if (problem !== (this.#problems.get(computer) ?? null))
       log(`${computer.number} is ${problem === null ? "ready" : `not ready: ${problem}`}`);

@@ -1,13 +1,22 @@
 import type { Watch, WatchReader, WatchRequest } from "../../../api/service.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
+import type { MemberClock } from "../../../engine/member/member-parts.ts";
+import type { Member } from "../../../engine/member/member.ts";
 import { ballotsEqual } from "../../../paxos/ballot.ts";
 import type { Slot } from "../../../paxos/ids.ts";
+import type { StoreState } from "../../store-state.ts";
 import { WatchHub } from "./watch-hub.ts";
-import type { Context } from "../../../engine/member/context.ts";
+
+export interface WatchOptions {
+  /** Defers the work of watches, which takes turns with that of clients. Default: the clock's `defer`. */
+  readonly deferWatches?: (task: () => void) => void;
+  /** The member ended a watch with this error code. */
+  readonly watchEnded?: (code: string) => void;
+}
 
 /** The watches of a member, which it serves only while it is up to date and in contact with a leader. */
 export class MemberWatches extends WatchHub {
-  readonly #context: Context;
+  readonly #member: Member<StoreState>;
   /** When this member was last in contact with a leader, in awake time. */
   #contactMs = 0;
   /**
@@ -15,16 +24,15 @@ export class MemberWatches extends WatchHub {
    */
   #firstChosen: Slot | null = null;
 
-  constructor(context: Context) {
-    const { clock, observer, deferWatches } = context.parts;
+  constructor(member: Member<StoreState>, clock: MemberClock, { deferWatches, watchEnded }: WatchOptions) {
     super({
       nowMs: () => clock.nowMs(),
       random: () => clock.random(),
       defer: deferWatches ?? ((task) => clock.defer(task)),
-      source: () => context.state,
-      ended: ({ code }) => observer.watchEnded?.(code),
+      source: () => member.state,
+      ended: ({ code }) => watchEnded?.(code),
     });
-    this.#context = context;
+    this.#member = member;
   }
 
   /** Begins a watch. Throws a `SynodError` if this member cannot serve it now. */
@@ -41,12 +49,12 @@ export class MemberWatches extends WatchHub {
    */
   #hasCaughtUp(): boolean {
     this.noteFirstContact();
-    return this.#firstChosen !== null && this.#context.applier.slot >= this.#firstChosen;
+    return this.#firstChosen !== null && this.#member.appliedSlot >= this.#firstChosen;
   }
 
   /** Also runs every second. Otherwise the first watch would set the target, and fail on a busy follower. */
   noteFirstContact(): void {
-    const { inContact, ballot, leaderBallot, knownChosenThrough } = this.#context.core.status();
+    const { inContact, ballot, leaderBallot, knownChosenThrough } = this.#member.status();
     if (inContact && ballotsEqual(ballot, leaderBallot)) this.#firstChosen ??= knownChosenThrough;
   }
 
@@ -55,11 +63,11 @@ export class MemberWatches extends WatchHub {
    * keys are not changing (rule 24, watches without gaps).
    */
   #refusal(): SynodError | null {
-    const { refusal, replaying, core, awake, electionMs } = this.#context;
+    const { refusal, replaying, awakeMs, electionMs } = this.#member;
     if (refusal !== null) return refusal;
     if (replaying) return new SynodError("SYNOD_ERR_STARTING");
-    if (core.status().inContact) this.#contactMs = awake.awakeMs;
-    else if (awake.awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");
+    if (this.#member.status().inContact) this.#contactMs = awakeMs;
+    else if (awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");
     return null;
   }
 

@@ -9,7 +9,7 @@ import type { SnapshotHandle } from "../../../../src/paxos/records.ts";
 import { encodeValue, type Value } from "../../../../src/paxos/value.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
-import type { Result } from "../../../../src/store/results.ts";
+import type { Result } from "../../../../src/engine/state-machine.ts";
 import { StoreState } from "../../../../src/store/store-state.ts";
 import type { BootstrapRecord } from "../../../../src/engine/storage/interface.ts";
 import { bytesOfSnapshot, put, restore, transaction, TIME_BALLOT } from "../../../store/helpers.ts";
@@ -233,8 +233,8 @@ describe("one run of the applier", () => {
     world.lookMs = 1_000;
     world.push(2, [writes("b", 100)], 7);
     expect(world.run()).toBe(true);
-    expect(world.applier.state.counts.keys).toBeGreaterThan(1);
-    expect(world.applier.state.counts.keys).toBeLessThan(101);
+    expect((world.applier.state as StoreState).counts.keys).toBeGreaterThan(1);
+    expect((world.applier.state as StoreState).counts.keys).toBeLessThan(101);
     expect(world.applier.slot).toBe(1);
     expect(world.applier.canSnapshot).toBe(false);
     expect(() => world.applier.handle()).toThrow(InvariantError);
@@ -263,10 +263,10 @@ describe("one run of the applier", () => {
     const later = encodeCommand({ type: "advanceTime", timeMs: 10_001, ballot: TIME_BALLOT });
     world.push(2, [{ kind: "commands", origin: ballot(1), commands: [later] }]);
     expect(world.run()).toBe(true);
-    expect(world.applier.state.counts.keys).toBeGreaterThan(1_000);
+    expect((world.applier.state as StoreState).counts.keys).toBeGreaterThan(1_000);
     world.lookMs = 0;
     world.runToEnd();
-    expect(world.applier.state.counts.keys).toBe(0);
+    expect((world.applier.state as StoreState).counts.keys).toBe(0);
   });
 
   it("leads to the same state and results wherever it stops", () => {

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { readFolder } from "../../../../src/engine/member/disk/read-folder.ts";
+import { STORE } from "../../../../src/store/store-state.ts";
 import { storedMember } from "./stored-member.ts";
 import { listKeys } from "../../../store/helpers.ts";
 import { CASES, DAMAGES, FILES } from "../../storage/damages.ts";
@@ -9,7 +10,7 @@ it.each(CASES)("a salvage admits every loss and changes nothing if the %s is %s"
   const disk = (await storedMember()).disk.clone();
   await DAMAGES[kind](disk, FILES[file](disk));
   disk.trace.length = 0;
-  const reading = readFolder(disk.fileSystem(), FOLDER);
+  const reading = readFolder(disk.fileSystem(), FOLDER, STORE);
   if (file === "snapshot" && kind !== "flipped")
     return expect(reading).rejects.toThrow(/cannot be salvaged. The snapshot of slot 2 is lost/);
   const { state, handle, missing, logDamaged } = await reading;
@@ -28,10 +29,10 @@ it("a salvage corrects one flipped bit in a snapshot, but not two", async () => 
   const disk = (await storedMember()).disk.clone();
   const path = FILES.snapshot(disk);
   const bytes = disk.contents(path);
-  const intact = listKeys((await readFolder(disk.fileSystem(), FOLDER)).state).items;
+  const intact = listKeys((await readFolder(disk.fileSystem(), FOLDER, STORE)).state).items;
   const readWith = (at: number, mask: number) => {
     disk.plant(path, bytes.with(at, (bytes[at] as number) ^ mask));
-    return readFolder(disk.fileSystem(), FOLDER);
+    return readFolder(disk.fileSystem(), FOLDER, STORE);
   };
   for (let at = bytes.length - 1; at >= 0; at = at > 12 ? Math.max(12, at - 211) : at - 1) {
     const { state, damage } = await readWith(at, 1 << (at % 8));
@@ -44,7 +45,7 @@ it("a salvage reads a segment page by page if the disk fails to read all of it",
   const disk = (await storedMember()).disk.clone();
   const segment = FILES["middle segment"](disk);
   disk.fail = (call) => call.kind === "read" && call.path === segment && disk.trace.at(-2)?.kind === "size";
-  expect(await readFolder(disk.fileSystem(), FOLDER)).toMatchObject({ logDamaged: true, missing: [] });
+  expect(await readFolder(disk.fileSystem(), FOLDER, STORE)).toMatchObject({ logDamaged: true, missing: [] });
 });
 
 it("a salvage does not give up a segment that it merely has no right to read", async () => {
@@ -52,5 +53,5 @@ it("a salvage does not give up a segment that it merely has no right to read", a
   const [files, segment] = [disk.fileSystem(), FILES["middle segment"](disk)];
   const denied = Object.assign(new Error("permission denied"), { code: "EACCES" });
   const open: typeof files.open = (path, mode) => (path === segment ? Promise.reject(denied) : files.open(path, mode));
-  await expect(readFolder({ ...files, open }, FOLDER)).rejects.toBe(denied);
+  await expect(readFolder({ ...files, open }, FOLDER, STORE)).rejects.toBe(denied);
 });

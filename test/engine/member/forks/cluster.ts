@@ -1,9 +1,8 @@
 import { expect, vi } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { restoreState } from "../../../../src/engine/member/apply/restore-state.ts";
-import { Member } from "../../../../src/engine/member/member.ts";
 import type { MemberObserver } from "../../../../src/engine/member/member-parts.ts";
-import { PEER_CODEC } from "../../../../src/engine/member/peers/peer-codec.ts";
+import { peerCodec } from "../../../../src/engine/member/peers/peer-codec.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import type { MembersView } from "../../../../src/engine/member/membership/member-request-codec.ts";
 import type { ConfigurationChange } from "../../../../src/paxos/configuration-change.ts";
@@ -20,19 +19,21 @@ import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-di
 import { World } from "../../../../src/simulation/simulator/world.ts";
 import { foundedAt } from "../../../../src/engine/storage/folder/origin.ts";
 import { openStorage } from "../../../../src/engine/storage/open.ts";
+import { StoreMember } from "../../../../src/store/member/store-member.ts";
+import { STORE } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
 import { LOSSLESS } from "../computers.ts";
 
 /** A real member on a simulated disk. Unlike a `Computer`, it keeps running on a folder that went back in time. */
 export class Host implements Endpoint {
-  readonly version = PEER_CODEC.newest;
-  readonly oldestVersion = PEER_CODEC.oldest;
+  readonly version = peerCodec(STORE).newest;
+  readonly oldestVersion = peerCodec(STORE).oldest;
   readonly number: number;
   disk = new SimulatedDisk(1);
   /** Changes each message that arrives. Null drops it. */
   filter: (message: PeerMessage, from: number) => PeerMessage | null = (message) => message;
   readonly #cluster: Cluster;
-  #member: Member | null = null;
+  #member: StoreMember | null = null;
   #boot = 1;
 
   constructor(cluster: Cluster, number: number) {
@@ -40,7 +41,7 @@ export class Host implements Endpoint {
     this.number = number;
   }
 
-  get member(): Member {
+  get member(): StoreMember {
     return this.#member ?? expect.unreachable(`member ${this.number} is down`);
   }
 
@@ -65,11 +66,11 @@ export class Host implements Endpoint {
     const first = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0), origin: foundedAt(0) };
     const bootstrap = storage.bootstrap ?? { ...first, ...addedIn };
     await storage.saveBootstrap(bootstrap);
-    this.#member = new Member({
+    this.#member = new StoreMember({
       storage,
       bootstrap,
       clock,
-      state: await restoreState(storage),
+      state: await restoreState(storage, STORE),
       nonceSeed: this.#boot * 1_000_000,
       snapshotBytes: 10_000,
       timings: { tickMs: 40 },
@@ -121,8 +122,8 @@ export class Host implements Endpoint {
   }
 
   receive(from: number, bytes: Uint8Array): void {
-    const message = this.filter(PEER_CODEC.decode(bytes, this.version), from);
-    if (message !== null) this.member.receive(memberIdOf(from), PEER_CODEC.encode(message, this.version));
+    const message = this.filter(peerCodec(STORE).decode(bytes, this.version), from);
+    if (message !== null) this.member.receive(memberIdOf(from), peerCodec(STORE).encode(message, this.version));
   }
 
   linkUp(peer: number, version: number): void {

@@ -6,6 +6,7 @@ import { encodePeerMessage } from "../../../../src/engine/member/peers/peer-mess
 import { PROGRESS_SAVED_MS } from "../../../../src/engine/member/sweeper.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
+import { STORE } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
 import { Cluster, type Host } from "./cluster.ts";
 import { EMPTY_HISTORY } from "./report.ts";
@@ -42,7 +43,10 @@ async function restart(cluster: Cluster, ...hosts: Host[]): Promise<void> {
 }
 
 function tell({ member }: Host, from: Host, report: Partial<HistoryReport>): void {
-  member.receive(from.member.self, encodePeerMessage({ ...EMPTY_HISTORY, name: String(from.number), ...report }));
+  member.receive(
+    from.member.self,
+    encodePeerMessage({ ...EMPTY_HISTORY, name: String(from.number), ...report }, STORE.results),
+  );
 }
 
 describe.each(["a", "b"] as const)("B went back in time after %s had led, and B and C went on", (leader) => {
@@ -145,8 +149,8 @@ it("both sides wait while neither has a quorum, and the alarm then lasts until i
   await cluster.write(b, "snapshot", 150);
   await restart(cluster, b, c);
   expect(cluster.verdicts).toEqual(A_IS_OUT);
-  const alarm = { kind: "FORK", id: a.member.self, name: "1" } as const;
-  b.member.write(encodeCommand({ type: "setAlarm", alarm, raised: false }), () => {});
+  const fork = { id: a.member.self, name: "1" };
+  b.member.write(encodeCommand({ type: "setForkAlarm", fork, raised: false }), () => {});
   await cluster.passes(3_000);
   expect(cluster.verdicts).toEqual(["forked", "ready", "ready"]);
 });
@@ -239,7 +243,7 @@ it.each(["a", "b"] as const)(
 it("a false claim of a fork and of a quorum does not stop the real quorum", async () => {
   const { cluster, a, b, c } = await founded();
   await cluster.elect(b);
-  const lie = encodePeerMessage({ ...EMPTY_HISTORY, name: "1", differsAt: slot(1), alarmed: true });
+  const lie = encodePeerMessage({ ...EMPTY_HISTORY, name: "1", differsAt: slot(1), alarmed: true }, STORE.results);
   for (let round = 0; round < 40; round++) {
     for (const host of [b, c]) host.receive(a.number, lie);
     await cluster.write(c, "served");

@@ -5,6 +5,7 @@ import type { Configuration } from "../../../../src/paxos/configuration.ts";
 import { type MemberId, slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
+import { STORE } from "../../../../src/store/store-state.ts";
 import { ballot } from "../../storage/fixtures.ts";
 import { del, put } from "../../../store/helpers.ts";
 
@@ -92,16 +93,19 @@ it("distinguishes messages that grow the state from barriers and deletes", () =>
   const deletes = encodeValue({ kind: "commands", origin: ballot(1), commands: [del("a")] });
   const puts = encodeValue({ kind: "commands", origin: ballot(1), commands: [del("a"), put("b", "v")] });
   const barrier = encodeValue({ kind: "barrier", ballot: ballot(1) });
-  expect(bringsGrowth(accept(deletes, barrier))).toBe(false);
-  expect(bringsGrowth(accept(barrier, puts))).toBe(true);
+  expect(bringsGrowth(accept(deletes, barrier), STORE.commands)).toBe(false);
+  expect(bringsGrowth(accept(barrier, puts), STORE.commands)).toBe(true);
   expect(
-    bringsGrowth({
-      type: "chosenEntries",
-      promised: ZERO_BALLOT,
-      fromSlot: slot(1),
-      values: [puts],
-      chosenThrough: slot(1),
-    }),
+    bringsGrowth(
+      {
+        type: "chosenEntries",
+        promised: ZERO_BALLOT,
+        fromSlot: slot(1),
+        values: [puts],
+        chosenThrough: slot(1),
+      },
+      STORE.commands,
+    ),
   ).toBe(true);
-  expect(bringsGrowth({ type: "prepare", ballot: ballot(1), fromSlot: slot(1) })).toBe(false);
+  expect(bringsGrowth({ type: "prepare", ballot: ballot(1), fromSlot: slot(1) }, STORE.commands)).toBe(false);
 });

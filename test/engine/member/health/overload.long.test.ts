@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { Member } from "../../../../src/engine/member/member.ts";
 import { LARGE_MEMORY } from "../../../../src/engine/member/memory/memory-plan.ts";
 import { encodeCommand, NO_RETRY } from "../../../../src/store/commands.ts";
+import type { StoreMember } from "../../../../src/store/member/store-member.ts";
 import { put } from "../../../store/helpers.ts";
 import { outcomeOf, SlowCluster } from "../slow-cluster.ts";
 
@@ -12,7 +12,7 @@ const RENEWAL = encodeCommand({ type: "renewLease", id: 7n });
 async function flood(cluster: SlowCluster, command: Uint8Array): Promise<{ outcomes: string[]; problems: unknown[] }> {
   const outcomes = new Set<string>();
   const problems = new Set<unknown>();
-  const write = (member: Member): void => member.write(command, (outcome) => outcomes.add(outcomeOf(outcome)));
+  const write = (member: StoreMember): void => member.write(command, (outcome) => outcomes.add(outcomeOf(outcome)));
   for (let ms = 0; ms < RUN_MS; ms += 100) {
     for (const member of cluster.members) cluster.call(member, () => write(member));
     await cluster.pass(100);

@@ -1,12 +1,12 @@
 import { expect } from "vitest";
 import type { Health } from "../../../../src/api/types.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
-import type { Member } from "../../../../src/engine/member/member.ts";
 import type { ConfigurationChange } from "../../../../src/paxos/configuration-change.ts";
 import { drainPromises } from "../../../../src/simulation/simulator/drain-promises.ts";
 import { Computer } from "../../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../../src/simulation/simulator/network.ts";
 import { World } from "../../../../src/simulation/simulator/world.ts";
+import type { StoreMember } from "../../../../src/store/member/store-member.ts";
 import { put } from "../../../store/helpers.ts";
 import { createComputers, LOSSLESS } from "../computers.ts";
 
@@ -60,7 +60,10 @@ export class SimulatedCluster {
   }
 
   /** Runs a request to its end. Returns "ok" or the code of the error. */
-  async outcome(computer: Computer, ask: (member: Member, done: (outcome: unknown) => void) => void): Promise<string> {
+  async outcome(
+    computer: Computer,
+    ask: (member: StoreMember, done: (outcome: unknown) => void) => void,
+  ): Promise<string> {
     let code: string | null = null;
     const done = (outcome: unknown): void => void (code = outcome instanceof SynodError ? outcome.code : "ok");
     this.world.after(0, () => computer.whenAwake(computer.boot, () => ask(memberOf(computer), done)));
@@ -69,7 +72,7 @@ export class SimulatedCluster {
   }
 }
 
-export function memberOf({ member }: Computer): Member {
+export function memberOf({ member }: Computer): StoreMember {
   if (member === null) throw new Error("The computer runs no member.");
   return member;
 }

@@ -3,6 +3,8 @@ import { VersionUpgrade } from "../../../../src/engine/member/membership/version
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
+import { decodeCommand } from "../../../../src/store/commands.ts";
+import { STORE } from "../../../../src/store/store-state.ts";
 import { fake } from "../fake.ts";
 import { tooNewError } from "../../../../src/engine/member/writes/too-new.ts";
 import type { Context } from "../../../../src/engine/member/context.ts";
@@ -32,6 +34,7 @@ class Leader {
     core: { leads: this.leads },
     others: this.peers.map((id, index) => ({ id, name: `m${index + 2}`, address: "" })),
     peers: { versionOf: (peer) => this.understood.get(peer) ?? null, send: (...sent) => this.sent.push(sent) > 0 },
+    machine: STORE,
     state: { version: this.stateVersion },
     parts: {
       observer: { warning: (_, error) => this.warnings.push(error) },
@@ -47,7 +50,8 @@ class Leader {
   readonly upgrade = new VersionUpgrade(
     this.context,
     fake(() => ({
-      submitOwn: (command, done) => {
+      submitOwn: (bytes, done) => {
+        const command = decodeCommand(bytes);
         if (command.type === "upgradeStateVersion") this.proposed.push(command.version);
         this.endProposal = done as () => void;
       },

@@ -21,7 +21,7 @@ class World {
     fake(() => ({
       plan: { quotaBytes: 100 },
       core: { configuration: scenarioConfiguration(this.members), leads: this.leads },
-      state: { bytes: { deletions: 0, leftOver: 0, store: this.store, heap: this.heap } },
+      state: { memory: { deletions: 0, leftOver: 0, buffers: this.store, heap: this.heap } },
       peers: { all: () => [SECOND, THIRD], send: (...sent) => this.sent.push(sent) > 0 },
       parts: { observer: { memorySpace: (full) => this.changes.push(full) } },
     })),

@@ -16,6 +16,7 @@ import { slot } from "../../../../src/paxos/ids.ts";
 import type { ConfigurationChange } from "../../../../src/paxos/configuration-change.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import type { Result } from "../../../../src/store/results.ts";
+import { STORE } from "../../../../src/store/store-state.ts";
 import {
   anyBallot,
   anyConfiguration,
@@ -138,7 +139,7 @@ function comparable(message: PeerMessage): unknown {
 
 function decodesOrRefuses(bytes: Uint8Array): void {
   try {
-    decodePeerMessage(bytes);
+    decodePeerMessage(bytes, STORE.results);
   } catch (error) {
     expect(error).toBeInstanceOf(DecodeError);
   }
@@ -148,7 +149,9 @@ describe("messages between members", () => {
   it("survive encoding and decoding", () => {
     fc.assert(
       fc.property(anyPeerMessage, (message) => {
-        expect(comparable(decodePeerMessage(encodePeerMessage(message)))).toEqual(comparable(message));
+        expect(comparable(decodePeerMessage(encodePeerMessage(message, STORE.results), STORE.results))).toEqual(
+          comparable(message),
+        );
       }),
       { numRuns: 1_000 },
     );
@@ -157,7 +160,8 @@ describe("messages between members", () => {
   it("preserve coded errors", () => {
     const error = new SynodError("SYNOD_ERR_BUSY", "too much");
     const decoded = decodePeerMessage(
-      encodePeerMessage({ type: "forwarded", id: 1, answers: [{ index: 0, outcome: error }] }),
+      encodePeerMessage({ type: "forwarded", id: 1, answers: [{ index: 0, outcome: error }] }, STORE.results),
+      STORE.results,
     );
     expect(decoded).toMatchObject({ answers: [{ outcome: expect.any(SynodError) }] });
   });
@@ -165,9 +169,9 @@ describe("messages between members", () => {
   it("are rejected if they are truncated or followed by more bytes", () => {
     fc.assert(
       fc.property(anyPeerMessage, fc.nat(), (message, at) => {
-        const bytes = encodePeerMessage(message);
-        expect(() => decodePeerMessage(bytes.subarray(0, at % bytes.length))).toThrow(DecodeError);
-        expect(() => decodePeerMessage(Uint8Array.of(...bytes, 0))).toThrow(DecodeError);
+        const bytes = encodePeerMessage(message, STORE.results);
+        expect(() => decodePeerMessage(bytes.subarray(0, at % bytes.length), STORE.results)).toThrow(DecodeError);
+        expect(() => decodePeerMessage(Uint8Array.of(...bytes, 0), STORE.results)).toThrow(DecodeError);
       }),
     );
   });
@@ -184,7 +188,7 @@ describe("messages between members", () => {
   it("with a flipped byte are decoded or rejected with a DecodeError", () => {
     fc.assert(
       fc.property(anyPeerMessage, fc.nat(), fc.integer({ min: 1, max: 255 }), (message, at, flip) => {
-        const bytes = encodePeerMessage(message).slice();
+        const bytes = encodePeerMessage(message, STORE.results).slice();
         bytes[at % bytes.length] = (bytes[at % bytes.length] as number) ^ flip;
         decodesOrRefuses(bytes);
       }),
@@ -193,11 +197,11 @@ describe("messages between members", () => {
   });
 
   it("of an unknown type or with an unknown error code are rejected", () => {
-    expect(() => decodePeerMessage(Uint8Array.of(KINDS))).toThrow("unknown peer message");
-    expect(() => decodePeerMessage(new Uint8Array())).toThrow(DecodeError);
+    expect(() => decodePeerMessage(Uint8Array.of(KINDS), STORE.results)).toThrow("unknown peer message");
+    expect(() => decodePeerMessage(new Uint8Array(), STORE.results)).toThrow(DecodeError);
     for (const code of ["SYNOD_ERR_FUTURE", "toString"]) {
       const forwarded = new ByteWriter().u8(2).u53(1).u32(1).u32(0).u8(1).text(code).text("").finish();
-      expect(() => decodePeerMessage(forwarded)).toThrow("unknown error code");
+      expect(() => decodePeerMessage(forwarded, STORE.results)).toThrow("unknown error code");
     }
   });
 
@@ -206,7 +210,7 @@ describe("messages between members", () => {
     ["forwarded", 2],
   ])("with a count larger than their size are rejected before anything is allocated (%s)", (_, kind) => {
     const lying = new ByteWriter().u8(kind).u53(1).u32(0xffffffff).finish();
-    expect(() => decodePeerMessage(lying)).toThrow(/count/);
+    expect(() => decodePeerMessage(lying, STORE.results)).toThrow(/count/);
   });
 });
 

@@ -7,7 +7,7 @@ import { SnapshotFetch } from "../../../../src/engine/member/snapshots/snapshot-
 import { SnapshotServer } from "../../../../src/engine/member/snapshots/snapshot-server.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
-import { StoreState } from "../../../../src/store/store-state.ts";
+import { STORE, StoreState } from "../../../../src/store/store-state.ts";
 import type { SnapshotReader, Storage } from "../../../../src/engine/storage/interface.ts";
 
 const SERVER = memberIdOf(1);
@@ -82,6 +82,7 @@ class Transfer {
     this.server = this.newServer();
     this.fetch = new SnapshotFetch(
       {
+        machine: STORE,
         partBytes: PART_BYTES,
         nowMs: () => this.nowMs,
         send: (_to, message) => void this.toServer.push(message),

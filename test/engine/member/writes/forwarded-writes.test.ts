@@ -6,6 +6,7 @@ import { ForwardedWrites } from "../../../../src/engine/member/writes/forwarded-
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import type { Result } from "../../../../src/store/results.ts";
 import { DEFAULT_LIMITS } from "../../../../src/engine/transport/limits.ts";
+import { STORE } from "../../../../src/store/store-state.ts";
 import { Machine, put } from "../../../store/helpers.ts";
 import { plain } from "../outcome.ts";
 import type { WriteDone, WriteSource } from "../../../../src/engine/member/writes/write.ts";
@@ -22,12 +23,13 @@ class Leader {
   queuedBytes = 0;
   readonly writes = new ForwardedWrites(
     fake(() => ({
+      machine: STORE,
       peers: {
         queuedBytes: () => this.queuedBytes,
         send: (_, message) => {
           if (message.type !== "forwarded") throw new Error(`unexpected ${message.type}`);
           this.messages.push([message.id, ...message.answers.map(({ index, outcome }) => [index, plain(outcome)])]);
-          this.sizes.push(encodePeerMessage(message).length);
+          this.sizes.push(encodePeerMessage(message, STORE.results).length);
           this.queuedBytes += this.sizes.at(-1) as number;
           return true;
         },

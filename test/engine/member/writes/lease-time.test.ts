@@ -6,10 +6,10 @@ import { WriteWorld } from "./write-world.ts";
 const GRANT = encodeCommand({ type: "grantLease", id: 7n, ttlMs: 1_000, nonce: 1, retry: { kind: "none" } });
 const RENEW = encodeCommand({ type: "renewLease", id: 7n });
 
-function leading(hasLeases = true): WriteWorld {
-  const world = new WriteWorld({ logTimeMs: 1_000, leaseTimeMs: 250 });
+function leading(hasDeadlines = true): WriteWorld {
+  const world = new WriteWorld({ logTimeMs: 1_000, deadlineTimeMs: 250 });
   world.leads = true;
-  world.hasLeases = hasLeases;
+  world.hasDeadlines = hasDeadlines;
   return world;
 }
 

@@ -5,7 +5,7 @@ import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 
 const ballot = (round: number): Ballot => ({ round, memberId: memberIdOf(1) });
 
-const at = (logTimeMs: number, hasLeases = false): LogTimeState => ({ logTimeMs, hasLeases });
+const at = (logTimeMs: number, hasDeadlines = false): LogTimeState => ({ logTimeMs, hasDeadlines });
 
 /** Lets the clock tick every 100 ms. */
 function tick(clock: LogClock, fromMs: number, toMs: number): void {

@@ -57,6 +57,10 @@ const CASES: Record<CommandType, Case> = {
     command: () => ({ type: "setAlarm", alarm: { kind: "NOSPACE", member: 0n }, raised: true }),
     meanwhile: () => {},
   },
+  setForkAlarm: {
+    command: () => ({ type: "setForkAlarm", fork: { id: "a", name: "one" }, raised: true }),
+    meanwhile: () => {},
+  },
   openSession: { command: () => ({ type: "openSession" }), meanwhile: (machine) => machine.openSession() },
   closeSession: {
     command: () => ({ type: "closeSession", session: 1 }),

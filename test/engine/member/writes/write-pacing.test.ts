@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { LIMITS } from "../../../../src/base/errors/limits.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
+import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../../../src/engine/state/weight.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
 import { encodeOwner, NOBODY } from "../../../../src/store/owners/owner.ts";
 import type { Result } from "../../../../src/store/results.ts";
-import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../../../src/store/transactions/weight.ts";
 import { withCaller } from "../../../../src/store/users/caller.ts";
 import { put, withKey } from "../../../store/helpers.ts";
 import { WriteWorld } from "./write-world.ts";

@@ -166,12 +166,12 @@ describe("a leader's writes", () => {
     const answers = ["a", "b", "c"].map((key) => world.submit(put(key, "")));
     world.router.route();
     const [first, second] = world.sent;
-    world.router.applied(first?.id as number, [
+    world.applied(first?.id as number, [
       { type: "timeAdvanced" },
       { type: "written", revision: 1 },
       { type: "written", revision: 2 },
     ]);
-    world.router.applied(second?.id as number, [{ type: "written", revision: 3 }]);
+    world.applied(second?.id as number, [{ type: "written", revision: 3 }]);
     expect(answers).toEqual([1, 2, 3].map((revision) => [{ type: "written", revision }]));
   });
 
@@ -180,7 +180,7 @@ describe("a leader's writes", () => {
     submitAll(world, "ab");
     world.router.route();
     world.nowMs = 250;
-    world.router.applied(world.lastId, [
+    world.applied(world.lastId, [
       { type: "timeAdvanced" },
       { type: "written", revision: 1 },
       { type: "written", revision: 2 },
@@ -196,7 +196,7 @@ describe("the limits on unanswered writes", () => {
     expect(world.submit(put("c", ""))).toEqual(["SYNOD_ERR_BUSY"]);
     world.router.route();
     expect(world.submit(put("d", ""))).toEqual(["SYNOD_ERR_BUSY"]);
-    world.router.applied(world.lastId, [
+    world.applied(world.lastId, [
       { type: "timeAdvanced" },
       { type: "written", revision: 1 },
       { type: "written", revision: 2 },
@@ -220,7 +220,7 @@ describe("the limits on unanswered writes", () => {
     const world = leading({ maxBytes: SIZE });
     submitAll(world, "a");
     world.router.route();
-    world.router.applied(world.lastId, [{ type: "timeAdvanced" }, { type: "written", revision: 1 }]);
+    world.applied(world.lastId, [{ type: "timeAdvanced" }, { type: "written", revision: 1 }]);
     expect(world.submit(put("b", ""))).toEqual([]);
   });
 });

@@ -1,11 +1,13 @@
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../../src/base/errors/table.ts";
 import { WriteRouter } from "../../../../src/engine/member/writes/write-router.ts";
+import { withEngineCommands } from "../../../../src/engine/state/commands.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { decodeCommand } from "../../../../src/store/commands.ts";
 import { keyToText } from "../../../../src/store/key.ts";
 import type { Result } from "../../../../src/store/results.ts";
+import { STORE } from "../../../../src/store/store-state.ts";
 import { withoutCaller } from "../../../../src/store/users/caller.ts";
 import { plain } from "../outcome.ts";
 import { TIME_BALLOT } from "../../../store/helpers.ts";
@@ -13,6 +15,8 @@ import type { WriteEnd } from "../../../../src/engine/member/writes/write.ts";
 import type { WriteLimits } from "../../../../src/engine/member/writes/write-limits.ts";
 import { fake } from "../fake.ts";
 import { LARGE_MEMORY } from "../../../../src/engine/member/memory/memory-plan.ts";
+
+const COMMAND_RULES = withEngineCommands(STORE.commands);
 
 /** A batch that the router sent. `to` is null if it was proposed here. */
 export interface SentBatch {
@@ -29,7 +33,7 @@ export class WriteWorld {
   nowMs = 0;
   logTimeMs = 0;
   leads = false;
-  hasLeases = false;
+  hasDeadlines = false;
   roomBytes = Infinity;
   campaigns = false;
   full = false;
@@ -58,12 +62,14 @@ export class WriteWorld {
         waitMs: () => timeoutMs,
         logClock: { read: () => ({ timeMs: this.logTimeMs, ballot: TIME_BALLOT }) },
         plan: LARGE_MEMORY,
+        machine: STORE,
+        commands: COMMAND_RULES,
         others: [],
         mayPropose: this.leads,
         linkedLeader: this.leader,
         linkedCandidate: this.candidate,
         state: {
-          hasLeases: this.hasLeases,
+          hasDeadlines: this.hasDeadlines,
           version: this.stateVersion,
           weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
         },
@@ -100,8 +106,16 @@ export class WriteWorld {
   /** Submits a write. Returns its answers, including later ones. */
   submit(command: Uint8Array, fromPeer = false): (Result | ErrorCode)[] {
     const answers: (Result | ErrorCode)[] = [];
-    this.router.submit(command, (outcome) => void answers.push(plain(outcome)), fromPeer ? this.peer : null);
+    this.router.submit(
+      command,
+      (outcome) => void answers.push(plain(outcome as Result | SynodError)),
+      fromPeer ? this.peer : null,
+    );
     return answers;
+  }
+
+  applied(id: number, results: readonly Result[]): void {
+    this.router.applied(id, results);
   }
 
   /** Answers the first writes of a forwarded batch. */

@@ -1,0 +1,88 @@
+// The seam between the engine and what it replicates. README.md explains how to write a machine.
+import type { ByteReader } from "../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../base/codec/byte-writer.ts";
+import type { ErrorCode } from "../base/errors/table.ts";
+
+/** The first byte of an encoded command or result is its code. A machine may use the codes below this one. */
+export const FIRST_ENGINE_CODE = 240;
+
+/** Tells machines and their releases apart. */
+export interface MachineIdentity {
+  /** A member refuses the folders and the peers of a machine with another name. */
+  readonly name: string;
+  /**
+   * The state versions that this release understands. Every log begins with `first`, which is 1. The state rises to
+   * `newest` once all members understand that (rule 25a, rolling updates).
+   */
+  readonly versions: { readonly first: number; readonly newest: number };
+}
+
+/** A deterministic state machine. Its state `S` extends `ReplicatedState`, and its commands have the results `R`. */
+export interface StateMachine<S = unknown, R extends Result = Result> extends MachineIdentity {
+  /** Returns a new state, to which nothing was applied. */
+  create(): S;
+  readonly commands: CommandRules;
+  readonly results: ResultRules<R>;
+}
+
+/** What the engine asks about an encoded command. The bytes may be malformed, and no method may throw. */
+export interface CommandRules {
+  /** Whether it can make the state larger. It is then refused while disks or memory are full (rule 15, full disk). */
+  grows(command: Uint8Array): boolean;
+  /** Whether it may be sent again when its outcome is unknown (rule 22, exactly once). */
+  isSafeToRetry(command: Uint8Array): boolean;
+  /** Whether the leader must set log time right before it. Other commands may see a time that is a second old. */
+  needsLogTime?(command: Uint8Array): boolean;
+  /** The first state version that knows it. It is refused until the state has that version. */
+  versionOf?(command: Uint8Array): number;
+  /** Whether it overtakes other writes on an overloaded member. */
+  isUrgent?(command: Uint8Array): boolean;
+  /** Whether only a leader makes it. A peer that forwards it breaks the rules (rule 27a, sound messages). */
+  isLeaderOnly?(command: Uint8Array): boolean;
+  /** The length of a prefix that says who sent it. Senders get fair shares of the expensive writes. */
+  senderBytes?(command: Uint8Array): number;
+  /** Merges writes of one proposal into fewer commands. `ResultRules.separate` then gives each write its result. */
+  join?<W extends { readonly command: Uint8Array }>(writes: readonly W[]): JoinedWrites<W>;
+}
+
+export interface JoinedWrites<W> {
+  /** In the order of their results. */
+  readonly writes: readonly W[];
+  readonly commands: Uint8Array[];
+}
+
+/** The result of a command. It is immutable, and the same on every member. */
+export interface Result {
+  readonly type: string;
+}
+
+/** The result of a command that changed nothing. Every machine has one. */
+export interface Refusal extends Result {
+  readonly type: "refused";
+  readonly code: ErrorCode;
+}
+
+/** How the engine sends, remembers and compares a machine's results. */
+export interface ResultRules<R extends Result = Result> {
+  refusal(code: ErrorCode): R & Refusal;
+  /** Appends the result's code, and then its fields. */
+  write(writer: ByteWriter, result: R): ByteWriter;
+  /** Reads the fields after `code`. The result must keep no view of a snapshot's bytes. Throws `DecodeError`. */
+  read(reader: ByteReader, code: number): R;
+  /** Mixes the result into a checksum, with the functions of base/codec/digest.ts. */
+  mix(checksum: number, result: R): number;
+  /** Its size in a session, in parts of up to 64 encoded bytes. It must not exceed 1 MiB there. Default: 1. */
+  parts?(result: R): number;
+  /** The bytes of data in a result that can be large. A link that is congested gives up such results. */
+  dataBytes?(result: R): number;
+  /** Whether sessions do not remember it, so that another copy of the command can still succeed. */
+  isForgotten?(result: R): boolean;
+  /** Undoes `CommandRules.join` for the results of one proposal. */
+  separate?(results: readonly R[]): readonly R[];
+}
+
+/**
+ * Work that is done in steps. Each step takes well under a millisecond, so that a large command does not hold up the
+ * event loop (rule 26, bounded work).
+ */
+export type Steps<T> = Generator<void, T, undefined>;

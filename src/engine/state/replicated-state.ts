@@ -1,0 +1,323 @@
+import { assert } from "../../base/codec/assert.ts";
+import { DecodeError } from "../../base/codec/byte-reader.ts";
+import { Digest, mix, mixInteger } from "../../base/codec/digest.ts";
+import type { Result, StateMachine, Steps } from "../state-machine.ts";
+import { decodeEngineCommand, type Fork, isEngineCode, type SessionToken } from "./commands.ts";
+import { ForkTable } from "./fork-table.ts";
+import { continueAfter } from "./new-cluster-numbers.ts";
+import { type EngineResult, mixAnyResult } from "./results.ts";
+import { ANYBODY, type Sender } from "./sender.ts";
+import { DEFAULT_SESSION_LIMITS, type SessionLimits } from "./session-limits.ts";
+import { SessionTable } from "./session-table.ts";
+import type { StatePosition } from "./snapshot-format.ts";
+import { StateSnapshot } from "./snapshot.ts";
+import type { StateTable } from "./state-table.ts";
+import { weightOfSize } from "./weight.ts";
+
+/** A result, or the steps that produce it. */
+export type Execution<R> = R | EngineResult | Steps<R | EngineResult>;
+
+/** All results that a state can give. */
+export type ResultOf<S extends ReplicatedState> = ReturnType<S["apply"]>;
+
+/** A state's approximate memory use, in bytes (rule 15a, full memory). */
+export interface StateMemory {
+  /** Objects on the JavaScript heap. */
+  readonly heap: number;
+  readonly buffers: number;
+  /** The part of `buffers` that only a later write can free. */
+  readonly leftOver: number;
+  /** The memory that deleting everything would add for a while. */
+  readonly deletions: number;
+}
+
+const SESSION_CLOSED: EngineResult = Object.freeze({ type: "sessionClosed" });
+const TIME_ADVANCED: EngineResult = Object.freeze({ type: "timeAdvanced" });
+
+/**
+ * What the state of every machine has: log time, a version, sessions, alarms about forks, and a checksum. A machine
+ * extends it with its own data and commands. The whole state must be a pure function of the log.
+ */
+export abstract class ReplicatedState<R extends Result = Result> {
+  readonly machine: StateMachine<ReplicatedState, R>;
+  /**
+   * The cost of the commands since the last snapshot beyond their size, in bytes of log that would take as long to
+   * replay. A machine may add to it, and then gets a snapshot sooner. It is not replicated.
+   */
+  workSinceSnapshot = 0;
+  readonly #sessions: SessionTable<R>;
+  readonly #forks = new ForkTable();
+  readonly #head = new Digest();
+  readonly #body = new Digest();
+  #digested = false;
+  /** The remaining steps of the current command, if it takes several. */
+  #unfinished: Steps<R | EngineResult> | null = null;
+  #slot = 0;
+  #version: number;
+  #logTimeMs = 0;
+  /** The ballot of the leader that last set log time. */
+  #timeBallot: Uint8Array = new Uint8Array();
+  #checksum = 0;
+
+  constructor(machine: StateMachine<ReplicatedState, R>, limits: SessionLimits = DEFAULT_SESSION_LIMITS) {
+    this.machine = machine;
+    this.#version = machine.versions.first;
+    this.#sessions = new SessionTable(limits, machine.results);
+  }
+
+  // A machine must supply these two.
+
+  /**
+   * Applies one of the machine's commands, and keeps no reference to it. A `DecodeError` refuses the command, so throw
+   * it before any change, and not from a step. Between steps, readers must see the state as it was before the command.
+   */
+  protected abstract execute(command: Uint8Array): Execution<R>;
+
+  /** The machine's data, for snapshots. Always the same tables in the same order. */
+  protected abstract get ownTables(): readonly StateTable[];
+
+  // A machine may override these.
+
+  /** Runs after every command, also after the engine's. */
+  protected commandEnded(): void {}
+
+  /** Runs when a leader has set log time. Returns the work that this causes, if there is any. */
+  protected timeAdvanced(): Steps<void> | null {
+    return null;
+  }
+
+  /** Whether something ends by log time. The leader then keeps that time running, even without writes. */
+  get hasDeadlines(): boolean {
+    return false;
+  }
+
+  /** A number that grows with each change that followers should see at once. */
+  get revision(): number {
+    return this.#slot;
+  }
+
+  /** An override must add `super.memory.heap`, which counts the sessions. */
+  get memory(): StateMemory {
+    return { heap: this.#sessions.bytes, buffers: 0, leftOver: 0, deletions: 0 };
+  }
+
+  /** Estimates the work that a command causes beyond an ordinary write. The leader paces writes by it. */
+  weigh(command: Uint8Array): number {
+    return weightOfSize(command.length);
+  }
+
+  /** Frees memory, in a number of steps of about a microsecond. Returns whether there is more to free. */
+  reclaim(_maxSteps: number): boolean {
+    return false;
+  }
+
+  /** A small state at the same position. It takes this one's place while a snapshot is loaded. */
+  emptied(): ReplicatedState {
+    return this.machine.create().resumeAt(this.position);
+  }
+
+  /**
+   * Makes this the first state of a new cluster, after the old one lost its quorum. The old one may have opened
+   * sessions that are missing here, so all sessions end, and their ids continue above any that it could have issued.
+   */
+  beginNewCluster(nowMs: number): void {
+    this.#forks.clear();
+    this.#timeBallot = new Uint8Array();
+    this.#sessions.restart((next) => continueAfter(next, nowMs));
+  }
+
+  // A machine calls these while it applies a command.
+
+  /**
+   * Says where the body of the command begins, and returns the body's digest. Two commands with the same token are the
+   * same request if their codes and bodies are equal.
+   */
+  protected digest(command: Uint8Array, bodyStart: number, code = command[0] ?? 0): Digest {
+    this.#digested = true;
+    this.#head.of(command, 0, bodyStart, 0);
+    this.#body.of(command, bodyStart, command.length, code);
+    return this.#body;
+  }
+
+  /**
+   * The first result of a repeated command, or a refusal (rule 22, exactly once). Null means that the machine must
+   * execute the command, and then call `remember`. `body` comes from `digest`.
+   */
+  protected earlierResult(token: SessionToken, body: Digest, sender: Sender = ANYBODY): R | null {
+    return this.#sessions.answer(token, body, this.#logTimeMs, sender);
+  }
+
+  /** Keeps the result of the command that `earlierResult` let pass, and returns it. */
+  protected remember(result: R): R {
+    this.#sessions.remember(this.#body, result);
+    return result;
+  }
+
+  /** Mixes an integer into the checksum, such as a hash of the whole state. Members that differ raise a fork alarm. */
+  protected mixIntoChecksum(value: number): void {
+    this.#checksum = mixInteger(this.#checksum, value);
+  }
+
+  /** Applies one of the engine's commands. A machine calls it only for one that follows a sender's prefix. */
+  protected executeEngineCommand(bytes: Uint8Array, sender: Sender): Execution<R> {
+    const command = decodeEngineCommand(bytes);
+    switch (command.type) {
+      case "openSession":
+        return { type: "sessionOpened", session: this.#sessions.open(this.#logTimeMs, sender.name) };
+      case "closeSession":
+        this.#sessions.close(command.session, sender);
+        return SESSION_CLOSED;
+      case "advanceTime":
+        return this.#advanceTime(command.timeMs, command.ballot);
+      case "upgradeStateVersion":
+        return this.#upgradeVersion(command.version);
+      case "setForkAlarm":
+        return this.#forks.set(command.fork, command.raised) ?? this.machine.results.refusal("SYNOD_ERR_BUSY");
+    }
+  }
+
+  // Everybody may read these.
+
+  /** The slot of the last command applied, 0 before the first one. Slots without commands do not count. */
+  get slot(): number {
+    return this.#slot;
+  }
+
+  /** See `MachineIdentity.versions`. */
+  get version(): number {
+    return this.#version;
+  }
+
+  /** The latest time in the log, in milliseconds. It begins at 0 and never goes back. See `LogClock`. */
+  get logTimeMs(): number {
+    return this.#logTimeMs;
+  }
+
+  /** A running 32-bit checksum of all applied commands, their slots and results (rule 6, same slot, same state). */
+  get checksum(): number {
+    return this.#checksum >>> 0;
+  }
+
+  /** The alarms about forks. The oldest comes first. */
+  get forks(): readonly Fork[] {
+    return this.#forks.raised;
+  }
+
+  get sessions(): { readonly size: number; readonly bytes: number } {
+    return this.#sessions;
+  }
+
+  /** Whether a command is only partly applied. */
+  get isBusy(): boolean {
+    return this.#unfinished !== null;
+  }
+
+  // The engine drives the state with these.
+
+  /** Applies one command to completion. See `begin`. */
+  apply(slot: number, command: Uint8Array): R | EngineResult {
+    let result = this.begin(slot, command);
+    while (result === null) result = this.resume();
+    return result;
+  }
+
+  /**
+   * Applies one command of a slot. Slots come in order, and so do the commands of a slot. Returns null if the command
+   * needs more time: then call `resume` until it returns the result.
+   */
+  begin(slot: number, command: Uint8Array): R | EngineResult | null {
+    assert(slot >= this.#slot, () => `slots are applied in order: ${slot} after ${this.#slot}`);
+    assert(this.#unfinished === null, "a command is applied to its end before the next one begins");
+    this.#slot = slot;
+    this.#digested = false;
+    const execution = this.#execute(command);
+    if (!this.#digested) this.digest(command, command.length);
+    if ("type" in execution) return this.#finish(execution);
+    this.#unfinished = execution;
+    return this.resume();
+  }
+
+  /** Applies the next part of the command that `begin` did not finish. */
+  resume(): R | EngineResult | null {
+    assert(this.#unfinished !== null, "there is a command to resume");
+    const step = this.#unfinished.next();
+    if (step.done !== true) return null;
+    this.#unfinished = null;
+    return this.#finish(step.value);
+  }
+
+  /** A frozen copy of the current state, in O(1). */
+  snapshot(): StateSnapshot {
+    assert(this.#unfinished === null, "a snapshot is taken between two commands");
+    const tables = this.tables.map((table) => table.freeze());
+    return new StateSnapshot(this.position, tables);
+  }
+
+  /** All tables, in the order of a snapshot. */
+  get tables(): readonly StateTable[] {
+    return [...this.ownTables, this.#sessions, this.#forks];
+  }
+
+  get position(): StatePosition {
+    const { slot, version, logTimeMs, checksum } = this;
+    return { slot, version, logTimeMs, timeBallot: this.#timeBallot, checksum };
+  }
+
+  /** Makes a new state continue from the position of another. */
+  resumeAt(position: StatePosition): this {
+    this.#slot = position.slot;
+    this.#version = position.version;
+    this.#logTimeMs = position.logTimeMs;
+    this.#timeBallot = position.timeBallot;
+    this.#checksum = position.checksum;
+    return this;
+  }
+
+  #execute(command: Uint8Array): Execution<R> {
+    const { versions, commands, results } = this.machine;
+    try {
+      if (isEngineCode(command[0])) return this.executeEngineCommand(command, ANYBODY);
+      // Refuse commands that are newer than the state version, as members of an older release do.
+      const isTooNew = this.#version < versions.newest && (commands.versionOf?.(command) ?? 0) > this.#version;
+      return isTooNew ? results.refusal("SYNOD_ERR_BAD_REQUEST") : this.execute(command);
+    } catch (error) {
+      if (error instanceof DecodeError) return results.refusal("SYNOD_ERR_BAD_REQUEST");
+      throw error;
+    }
+  }
+
+  /** The checksum also covers the number of sessions, because results do not show what expired. */
+  #finish(result: R | EngineResult): R | EngineResult {
+    this.#sessions.expire(this.#logTimeMs);
+    this.commandEnded();
+    let sum = mixInteger(this.#checksum, this.#slot);
+    sum = mix(mix(mix(mix(sum, this.#head.low), this.#head.high), this.#body.low), this.#body.high);
+    sum = mix(mixInteger(sum, this.#logTimeMs), this.#sessions.size);
+    this.#checksum = mixAnyResult(this.machine.results, sum, result);
+    return result;
+  }
+
+  /**
+   * After a membership change, a deposed leader's entry can follow its successor's entries in the log. Its time comes
+   * from a different clock, which may be ahead. So it must not end what the successor has granted (rule 25, leases).
+   */
+  #advanceTime(timeMs: number, ballot: Uint8Array): Execution<R> {
+    const order = ballot.reduce((found, byte, at) => found || byte - (this.#timeBallot[at] ?? 0), 0);
+    if (order < 0) return TIME_ADVANCED;
+    this.#timeBallot = ballot;
+    this.#logTimeMs = Math.max(this.#logTimeMs, timeMs);
+    const steps = this.timeAdvanced();
+    return steps === null ? TIME_ADVANCED : resultAfter(steps, TIME_ADVANCED);
+  }
+
+  #upgradeVersion(version: number): EngineResult {
+    assert(version <= this.machine.versions.newest, "the state version is raised once all members understand it");
+    this.#version = Math.max(this.#version, version);
+    return { type: "stateVersionUpgraded", version: this.#version };
+  }
+}
+
+function* resultAfter<T>(steps: Steps<void>, result: T): Steps<T> {
+  yield* steps;
+  return result;
+}

@@ -1,0 +1,24 @@
+import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import { fromUtf8 } from "../../base/codec/utf8.ts";
+
+/** The identity behind a command. It owns the sessions that it opens. */
+export interface Sender {
+  /** Empty for a client without an identity, and for a member's own commands. */
+  readonly name: string;
+  /** Whether it may use only what it owns. */
+  readonly confined: boolean;
+}
+
+export const ANYBODY: Sender = Object.freeze({ name: "", confined: false });
+
+/** Whether a sender may use something that has an owner, such as a session. */
+export function mayUse({ name, confined }: Sender, thing: { readonly owner: string }): boolean {
+  return !confined || thing.owner === name;
+}
+
+/** Reads the name of an owner that fills the rest of a snapshot record. Throws `DecodeError`. */
+export function readOwnerName(reader: ByteReader): string {
+  const name = reader.remaining === 0 ? "" : fromUtf8(reader.raw(reader.remaining));
+  if (name === null) throw new DecodeError("the name of an owner is not UTF-8");
+  return name;
+}

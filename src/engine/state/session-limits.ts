@@ -1,0 +1,29 @@
+import { LIMITS } from "../../base/errors/limits.ts";
+
+/** The largest `sessionWindow`. A session with that many parts, plus the largest result, fits in one snapshot record. */
+export const MAX_SESSION_WINDOW = 8192;
+
+/** All members of a cluster must use the same limits. Otherwise their states diverge. */
+export interface SessionLimits {
+  /** The maximum number of open sessions. Opening another ends the least recently used one. */
+  readonly maxSessions: number;
+  /** A session ends after this many milliseconds of log time without use. */
+  readonly sessionIdleMs: number;
+  /**
+   * The maximum number of results that one session keeps. A sequence number more than this far above the last
+   * acknowledged one is refused as busy. At most 8,192.
+   */
+  readonly sessionWindow: number;
+  /**
+   * The maximum number of results across all sessions. Beyond it, the least recently used sessions are evicted. Must be
+   * at least `sessionWindow`. A large result counts once for each of its parts.
+   */
+  readonly maxSessionResults: number;
+}
+
+export const DEFAULT_SESSION_LIMITS: SessionLimits = Object.freeze({
+  maxSessions: LIMITS.sessions.value,
+  sessionIdleMs: LIMITS.sessionIdleMs.value,
+  sessionWindow: LIMITS.sessionWindow.value,
+  maxSessionResults: LIMITS.sessionResults.value,
+});

@@ -1,0 +1,18 @@
+import type { CommandRules } from "../engine/state-machine.ts";
+import { COMMANDS, isSafeToRetry, needsLogTime, stateVersionOf, traitsOf } from "./command-table.ts";
+import { growsState } from "./growth.ts";
+import { joinRenewals } from "./leases/joined-renewals.ts";
+import { commandStart } from "./users/caller.ts";
+
+/** What the engine needs to know about the store's commands. */
+export const STORE_COMMANDS: CommandRules = {
+  grows: growsState,
+  isSafeToRetry,
+  needsLogTime,
+  versionOf: stateVersionOf,
+  // A flood of other writes must not cost anybody a lease.
+  isUrgent: (command) => traitsOf(command) === COMMANDS.renewLease,
+  isLeaderOnly: (command) => traitsOf(command)?.sender === "leader",
+  senderBytes: commandStart,
+  join: joinRenewals,
+};
