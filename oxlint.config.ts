@@ -21,7 +21,9 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "base/input": "base/errors",
   "net/scheduler": "base/errors",
   "base/system": "base/errors base/time",
-  "net/ledger": "base/errors base/system",
+  net: `base/errors ${TIME}`,
+  "net/ledger": "base/errors net",
+  "net/listener": "net net/ledger",
   paxos: "base/codec",
   // The seam: state-machine.ts, and the state that every machine extends.
   engine: BASICS,

@@ -1,7 +1,7 @@
-import type { AddressInfo } from "node:net";
-import { listenError, listenOptions, parseListen } from "../base/system/host-port.ts";
+import { parseListen } from "../base/system/host-port.ts";
 import { createCountedServer } from "../net/ledger/http-server.ts";
 import { Ledger, SMALL_SERVER_BYTES } from "../net/ledger/ledger.ts";
+import { listenOn, nameOf } from "../net/listen.ts";
 
 /** Responds to `GET /` with JSON. Rejects with `SYNOD_ERR_BAD_REQUEST` if it cannot listen on `address`. */
 export async function serveStatus(
@@ -14,15 +14,10 @@ export async function serveStatus(
     response.writeHead(!found ? 404 : allowed ? 200 : 405, { "content-type": "application/json" });
     response.end(found && allowed ? `${JSON.stringify(status())}\n` : undefined);
   });
-  const { host, port } = parseListen(address);
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", (error) => reject(listenError({ host, port }, error)));
-    server.listen(listenOptions({ host, port }), resolve);
-  });
-  const { port: chosen } = server.address() as AddressInfo;
+  const bound = await listenOn(server, parseListen(address));
   const close = (): void => {
     server.close();
     server.closeAllConnections();
   };
-  return { url: `http://${host.includes(":") ? `[${host}]` : host}:${chosen}`, close };
+  return { url: `http://${nameOf(bound)}`, close };
 }

@@ -12,7 +12,6 @@ import { parseMemberAddress } from "./value-parsers.ts";
 import { growth, peersOption } from "./new-member.ts";
 import { refuseIfServing } from "../server/recovery/old-cluster.ts";
 import type { NewMember } from "../server/recovery/restore-member.ts";
-import { unixFetch } from "../etcd/peer-port/peer-fetch.ts";
 import { SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
 
 const ANSWER = "recover";
@@ -66,7 +65,7 @@ async function recover({ data, address, peers, yes }: RecoverFlags): Promise<voi
 
 async function confirm(plan: RecoveryPlan, data: string, yes: boolean): Promise<boolean> {
   process.stdout.write(describe(plan));
-  await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS, unixFetch));
+  await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS));
   if (yes) return true;
   if (!process.stdin.isTTY)
     throw new SynodError(

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import WebSocket from "ws";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { ERRORS } from "../base/errors/table.ts";
-import { clientLookup } from "../base/system/name-lookup.ts";
+import { connect } from "../net/dialer.ts";
 import type { AnyCredentials } from "../security/credentials/credentials.ts";
 import { dial } from "../security/credentials/dial.ts";
 import { answeredError } from "../api/calls/http-call.ts";
@@ -18,7 +18,7 @@ const UNFIT_RUNTIME = "this runtime cannot hand a connection to `ws`. With Bun, 
 export function openSocket(url: string, credentials: AnyCredentials | undefined, options: SocketOptions): WebSocket {
   const socket =
     credentials === undefined
-      ? new WebSocket(url, { ...options, allowPartialTrustChain: true, lookup: clientLookup } as SocketOptions)
+      ? new WebSocket(url, { ...options, createConnection: () => connect(new URL(url)) })
       : openWith(url, credentials, options);
   socket.on("unexpected-response", (request, response) => {
     void refusalOf(url, response)

@@ -1,9 +1,8 @@
 import type { ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
-import { listenError, listenOptions } from "../base/system/host-port.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { createCountedServer } from "../net/ledger/http-server.ts";
 import { Ledger, SMALL_SERVER_BYTES } from "../net/ledger/ledger.ts";
+import { listenOn, nameOf } from "../net/listen.ts";
 
 export interface HealthServerOptions {
   readonly host: string;
@@ -35,13 +34,8 @@ export async function serveHealth({ host, port, notReady, metrics }: HealthServe
       .then(({ contentType, text }) => response.writeHead(200, { "content-type": contentType }).end(text))
       .catch(() => answer(response, 500, new SynodError("SYNOD_ERR_INTERNAL").toBody()));
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", (error) => reject(listenError({ host, port }, error)));
-    server.listen(listenOptions({ host, port }), resolve);
-  });
-  const { port: bound } = server.address() as AddressInfo;
   return {
-    url: `http://${host.includes(":") ? `[${host}]` : host}:${bound}`,
+    url: `http://${nameOf(await listenOn(server, { host, port }))}`,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

@@ -10,7 +10,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { parseArgs } from "node:util";
-import { acceptTls } from "../../src/server/http/accept-tls.ts";
+import { acceptTls } from "../support/accept-tls.ts";
 import { selfSigned } from "../../src/security/certificates/self-signed.ts";
 import { PROOF_PATH } from "../../src/security/cluster-key/call-proof.ts";
 import { readCallKeys } from "../../src/security/cluster-key/key-folder.ts";

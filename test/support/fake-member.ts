@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { ACCESS_FILE, CA_FILE, fileFingerprint, TLS_FILE } from "../../src/security/access/access-file.ts";
-import { acceptTls } from "../../src/server/http/accept-tls.ts";
+import { acceptTls } from "./accept-tls.ts";
 import { selfSigned } from "../../src/security/certificates/self-signed.ts";
 import { PROOF_PATH } from "../../src/security/cluster-key/call-proof.ts";
 import type { KeyRing } from "../../src/security/cluster-key/key-ring.ts";

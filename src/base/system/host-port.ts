@@ -24,12 +24,9 @@ export function isDialable(text: string): boolean {
   return !/^(0\.0\.0\.0|::)$|[/?#@]/.test(address.host) && URL.canParse(`http://${text}`);
 }
 
-/**
- * The options with which a Node server listens on an address. `[::]` stands for all addresses, IPv4 and IPv6. Without a
- * host, Node does the same, and uses IPv4 alone where the kernel has no IPv6.
- */
-export function listenOptions({ host, port }: HostPort): { readonly host?: string; readonly port: number } {
-  return host === "::" ? { port } : { host, port };
+/** The inverse of `parseHostPort`. */
+export function formatHostPort({ host, port }: HostPort): string {
+  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
 /** Parses the address that a process listens on. Throws `SYNOD_ERR_BAD_REQUEST` unless `text` is host:port. */
@@ -38,25 +35,4 @@ export function parseListen(text: string): HostPort {
   if (address === null)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot listen on "${text}": it is not host:port.`);
   return address;
-}
-
-/** Turns a `net.Server` error into one that explains why the process cannot listen on the address, and what to do. */
-export function listenError({ host, port }: HostPort, error: Error): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot listen on ${host}, port ${port}: ${reasonOf(error)}`);
-}
-
-function reasonOf(error: Error): string {
-  switch ((error as NodeJS.ErrnoException).code) {
-    case "EADDRINUSE":
-      return "another process uses this port. Stop that process, or choose another port.";
-    case "EADDRNOTAVAIL":
-      return "this machine does not have that address. Use one of its own, or [::] for all of them.";
-    case "ENOTFOUND":
-    case "EAI_AGAIN":
-      return "no address is known for that name. Use an IP address.";
-    case "EACCES":
-      return "this user may not use that port. Choose one above 1023.";
-    default:
-      return error.message;
-  }
 }

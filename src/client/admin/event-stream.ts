@@ -1,5 +1,5 @@
 import { type IncomingMessage, request } from "node:http";
-import { clientLookup } from "../../base/system/name-lookup.ts";
+import { connect } from "../../net/dialer.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { defaultCredentials } from "../../security/credentials/credentials.ts";
@@ -98,10 +98,7 @@ function follow(
   { url, lastEventId, onOpen, onEvent, signal, idleMs, bytesPerMs }: FollowOptions,
   dialed: Dialed | null,
 ): Promise<void> {
-  const connection =
-    dialed === null
-      ? { agent: false, lookup: clientLookup }
-      : { protocol: "http:", createConnection: () => dialed.socket };
+  const connection = { protocol: "http:", createConnection: () => dialed?.socket ?? connect(new URL(url)) };
   return new Promise((ended) => {
     const headers = {
       ...dialed?.headers,

@@ -1,3 +1,4 @@
+import { formatHostPort } from "../../base/system/host-port.ts";
 import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
 import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";
@@ -30,7 +31,7 @@ export interface PodAddress {
  * TLS despite the scheme.
  */
 export function podUrl({ ip }: PodAddress): string {
-  return `http://${ip.includes(":") ? `[${ip}]` : ip}:${MEMBER_PORT}`;
+  return `http://${formatHostPort({ host: ip, port: MEMBER_PORT })}`;
 }
 
 /**

@@ -1,13 +1,11 @@
 import type { Socket } from "node:net";
 import type { WebSocket } from "ws";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { lacksTls } from "../../net/dialer.ts";
 import { peerUrl } from "./address.ts";
 import type { Cancel, Timers } from "../../base/time/clock.ts";
 import type { TransportLimits } from "./limits.ts";
 import { backOffMs, nextLimitMs } from "../../base/time/back-off.ts";
-
-/** The socket errors that mean that the other side does not speak TLS. The second one occurs during a write. */
-const NOT_TLS: ReadonlySet<string | undefined> = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "EPROTO"]);
 
 const MAX_TIMEOUT_FACTOR = 4;
 /** Members never start at the same moment, so the first few failures are no news. */
@@ -127,7 +125,8 @@ export class Dialer {
     ws.once("error", (error: NodeJS.ErrnoException) => {
       if (attempt !== this.#attempt) return;
       if (error instanceof SynodError) this.#options.refusedTls?.(error.message);
-      else if (NOT_TLS.has(error.code)) this.#options.refusedTls?.();
+      // During a write, a peer without TLS causes EPROTO.
+      else if (lacksTls(error) || error.code === "EPROTO") this.#options.refusedTls?.();
       else this.failed(causeOf(error));
     });
     ws.once("close", () => {

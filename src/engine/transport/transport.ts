@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { WebSocket } from "ws";
 import { assert } from "../../base/codec/assert.ts";
+import { ANY_CERTIFICATE, type Route } from "../../net/dialer.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Cancel, Timers } from "../../base/time/clock.ts";
@@ -17,7 +18,7 @@ import type { LinkStatus } from "./link-status.ts";
 import { NameLookup } from "../../base/system/name-lookup.ts";
 import { Peer } from "./peer.ts";
 import type { Lane } from "./send-queue.ts";
-import { type ConnectTls, WsFactory } from "./ws-factory.ts";
+import { WsFactory } from "./ws-factory.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 
 /** The reason for closing a second connection between the same two members. */
@@ -64,10 +65,8 @@ export interface TransportOptions {
    * links are unencrypted, and only established with members that have none either.
    */
   readonly keys?: LinkKeys | null;
-  /** Encrypts the links of a cluster without keys. The HTTP server then checks the peers that dial us. */
-  readonly connectTls?: ConnectTls | undefined;
-  /** Each host:port is the name of a socket file. Only for a cluster without keys. */
-  readonly unixPeers?: boolean;
+  /** How a cluster without keys dials. With TLS, the HTTP server must check the peers that dial us. */
+  readonly route?: Route | undefined;
   /** Resolves host names, on every dial. */
   readonly names?: NameLookup;
   /** Uniform in [0, 1), for jitter. */
@@ -87,6 +86,7 @@ export class Transport {
   readonly #limits: TransportLimits;
   readonly #self: MemberId;
   readonly #ws: WsFactory;
+  readonly #route: Route;
   readonly #peers = new Map<MemberId, Peer>();
   /** The peer of each open connection; null until an inbound connection has sent its hello. */
   readonly #connections = new Map<Connection, Peer | null>();
@@ -103,7 +103,9 @@ export class Transport {
     this.#clock = options.clock ?? systemClock;
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#self = options.hello().memberId;
-    this.#ws = new WsFactory(this.#limits, options.names ?? new NameLookup());
+    this.#ws = new WsFactory(this.#limits);
+    const { keys, route, names = new NameLookup() } = options;
+    this.#route = { ...(keys ? ANY_CERTIFICATE : route), lookup: names.forSocket };
     this.#members = options.peers;
     this.#events = {
       proven: (connection) => this.#onProven(connection),
@@ -243,14 +245,13 @@ export class Transport {
   }
 
   #dialer(peer: Peer): Dialer {
-    const { keys = null, connectTls, unixPeers } = this.#options;
     return new Dialer({
-      encrypts: keys !== null || connectTls !== undefined,
+      encrypts: this.#route.tls !== undefined,
       limits: this.#limits,
       clock: this.#clock,
       random: () => this.#options.random(),
       resolve: () => (peer.info === null ? null : this.#options.resolve(peer.info)),
-      connect: (url) => this.#ws.connect(url, connectTls, unixPeers),
+      connect: (url) => this.#ws.connect(url, this.#route),
       refusedTls: (message = keys === null ? NO_COMMON_TLS : NOT_ENCRYPTED) => {
         peer.refused = message;
         const refusal = { code: CLOSE.unproven, message, hello: null };

@@ -1,6 +1,5 @@
-import { isIP, type LookupFunction } from "node:net";
-import { connect, createSecureContext, type SecureContext, type Server, type TLSSocket } from "node:tls";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { createSecureContext, type SecureContext, type Server, type TLSSocket } from "node:tls";
+import { type DialTls, serverNameOf } from "../../net/dialer.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
 import {
   type AllowedNames,
@@ -83,23 +82,17 @@ export class PeerTls {
     return `the certificate does not name the caller's address, ${remoteAddress}`;
   }
 
-  /** Dials a peer. A refused socket is destroyed before other listeners hear of its handshake. */
-  connect(host: string, port: number, lookup: LookupFunction): TLSSocket {
-    const { serverName = host, unixPeers = false } = this.#options;
-    const socket = connect({
-      ...(unixPeers ? { path: `${host}:${port}` } : { host, port, lookup }),
-      servername: isIP(serverName) === 0 ? serverName : undefined,
+  /** The settings for the next connection to a peer. */
+  dialTls(host: string): DialTls {
+    const { serverName = host } = this.#options;
+    return {
+      servername: serverNameOf(serverName),
       secureContext: this.#loaded.dialContext,
       // `#refusalOfServer` makes these checks, with etcd's rules for names.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
-    });
-    return socket.once("secureConnect", () => {
-      const refusal = this.#refusalOfServer(socket, serverName);
-      if (refusal === null) return;
-      const error = new SynodError("SYNOD_ERR_UNAUTHORIZED", `Cannot trust ${host}, port ${port}: ${refusal}.`);
-      socket.destroy(error);
-    });
+      refusalOf: (socket) => this.#refusalOfServer(socket, serverName),
+    };
   }
 
   #refusalOfServer(socket: TLSSocket, host: string): string | null {

@@ -1,36 +1,36 @@
-import type { Server as HttpServer } from "node:http";
-import type { AddressInfo, Socket } from "node:net";
-import type { TLSSocket } from "node:tls";
-import { Connections } from "../../server/http/connections.ts";
+import type { Socket } from "node:net";
+import type { Server as TlsServer, TLSSocket } from "node:tls";
 import type { Service } from "../../api/service.ts";
-import { type ListenAddress, listenOn } from "../../base/system/listen.ts";
-import type { TlsMaterial } from "../../security/certificates/tls-settings.ts";
+import type { ListenAddress } from "../../net/listen.ts";
+import { Listener, peek, type Protocols, type Serve, TLS_START } from "../../net/listener/listener.ts";
+import { type AllowedNames, createTlsServer, isSameTls, refusalOf, type TlsMaterial } from "../../security/certificates/tls-settings.ts";
+import type { TlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { GrpcServer } from "../../net/grpc/server.ts";
-import { takeListener } from "../../base/system/node-internals.ts";
+import { socketBelow } from "../../base/system/node-internals.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
 import { handleCalls } from "../router.ts";
 import { commonNameOf, identifyByCertificate } from "./common-name.ts";
-import { HandshakeQueue } from "./handshake-queue.ts";
 import { type GatewayOptions, JsonGateway } from "./json-gateway.ts";
-import type { Listener } from "./listeners.ts";
-import { type HandshakeOptions, TlsHandshakes } from "./tls-handshakes.ts";
+import type { Listener as EtcdListener } from "./listeners.ts";
 
 /** HTTP/2 connections start with these bytes. No HTTP/1.1 method does. */
 const HTTP2_START = Buffer.from("PRI");
-/** The first byte of every TLS connection. */
-const TLS_START = 0x16;
+/** A proxy offers both, and sends all of its clients over the one that we choose. gRPC needs h2. */
+const TLS_OPTIONS = { ALPNProtocols: ["h2", "http/1.1"], rejectUnauthorized: true };
 /** How long a new connection has to send its first request, in milliseconds. */
 const SILENT_MS = 10_000;
-const SWEEP_MS = 1_000;
 const IDLE_HTTP_MS = 10 * 60_000;
 const TCP_KEEPALIVE_MS = 30_000;
 
-export interface EtcdPortOptions extends HandshakeOptions {
+export interface EtcdPortOptions {
+  readonly policy: TlsPolicy;
+  readonly allowed: AllowedNames;
+  onRefusal(socket: Socket, reason: string): void;
   readonly ledger: Ledger;
   /** The settings for the next connection. Null means plain TCP. `closed` means that the port serves nobody. */
-  tls(listener: Listener): TlsMaterial | "closed" | null;
+  tls(listener: EtcdListener): TlsMaterial | "closed" | null;
   /** Whether the common name in a certificate identifies its client. */
   readonly usesCommonNames: boolean;
   /**
@@ -49,19 +49,16 @@ export interface EtcdPortOptions extends HandshakeOptions {
 export class EtcdPort {
   readonly #options: EtcdPortOptions;
   readonly #member: EtcdMember;
-  readonly #connections: Connections;
-  readonly #handshakeQueue: HandshakeQueue;
+  readonly #listener: Listener;
   readonly #grpc: GrpcServer;
   readonly #gateway: JsonGateway;
-  readonly #servers: HttpServer[] = [];
-  readonly #sweep = setInterval(() => this.#closeSilent(), SWEEP_MS).unref();
+  readonly #tls = new Map<EtcdListener, { readonly material: TlsMaterial; readonly server: TlsServer }>();
 
   constructor(host: EtcdHost, options: EtcdPortOptions) {
     this.#options = options;
     this.#member = new EtcdMember(host);
     const { ledger } = options;
-    this.#connections = new Connections(ledger, options.maxConnections, () => options.onLimit());
-    this.#handshakeQueue = new HandshakeQueue(ledger);
+    this.#listener = new Listener({ ...options, silentMs: SILENT_MS, waitsForLogins: true });
     const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
     this.#grpc = new GrpcServer(handler, {
       maxMessageBytes: host.limits.messageBytes,
@@ -72,21 +69,16 @@ export class EtcdPort {
   }
 
   /** Resolves with the address that the listener got. Throws `SYNOD_ERR_BAD_REQUEST` if it cannot be used. */
-  async listen(listener: Listener): Promise<ListenAddress> {
-    const { address } = listener;
-    const server = this.#createServer(listener);
-    const readHttp = takeListener(server);
-    const serve = (socket: Socket): void => this.#route(socket, listener, readHttp);
-    const handshakes = new TlsHandshakes(this.#options, (socket, secure) => {
-      if (this.#admit(socket, secure)) serve(secure);
-      else secure.destroy();
-    });
-    server.on("connection", (socket: Socket) => this.#accept(socket, listener, handshakes, serve));
-    this.#servers.push(server);
-    await listenOn(server, address);
-    // Accepting fails while the process has no file descriptors left.
-    server.on("error", () => this.#options.onLimit());
-    return "path" in address ? address : { ...address, port: (server.address() as AddressInfo).port };
+  listen(listener: EtcdListener): Promise<ListenAddress> {
+    const { ledger } = this.#options;
+    // No request timeout, because a streaming request stays open as long as its stream.
+    const timeouts = { requestTimeout: 0, headersTimeout: SILENT_MS, keepAliveTimeout: IDLE_HTTP_MS };
+    const tcp = { keepAlive: true, keepAliveInitialDelay: TCP_KEEPALIVE_MS };
+    const server = createCountedServer(ledger, { ...timeouts, ...tcp }, (request, response) =>
+      this.#gateway.serve(request, response, ledger.of(request.socket), listener),
+    );
+    this.#listener.guard(server, (readHttp) => this.#protocols(listener, readHttp));
+    return this.#listener.listen(server, listener.address);
   }
 
   get isLocked(): boolean {
@@ -100,72 +92,65 @@ export class EtcdPort {
 
   /** Refuses new calls in a way that lets clients send them to another member. Open calls continue. */
   drain(): void {
-    for (const server of this.#servers) server.close();
+    void this.#listener.close();
     this.#gateway.drain();
     this.#grpc.drain();
   }
 
   /** Ends all calls so that their clients fail over to another member, and closes all connections. */
   async close(): Promise<void> {
-    clearInterval(this.#sweep);
-    for (const server of this.#servers) server.close();
+    void this.#listener.close();
     this.#gateway.close();
     await this.#grpc.close();
-    this.#connections.closeAll();
+    this.#listener.connections.closeAll();
     this.#member.close();
   }
 
-  /** The wait for a handshake does not count against a client. The ledger bounds silent connections meanwhile. */
-  #closeSilent(): void {
-    if (performance.now() - this.#handshakeQueue.blockedAtMs > SILENT_MS) this.#connections.closeSilent(SILENT_MS);
-  }
-
-  #createServer(listener: Listener): HttpServer {
-    const { ledger } = this.#options;
-    // No request timeout, because a streaming request stays open as long as its stream.
-    const timeouts = { requestTimeout: 0, headersTimeout: SILENT_MS, keepAliveTimeout: IDLE_HTTP_MS };
-    const tcp = { keepAlive: true, keepAliveInitialDelay: TCP_KEEPALIVE_MS };
-    return createCountedServer(ledger, { ...timeouts, ...tcp }, (request, response) => {
-      const { socket } = request;
-      this.#connections.began(socket);
-      response.once("close", () => this.#connections.ended(socket));
-      this.#gateway.serve(request, response, ledger.of(socket), listener);
-    });
-  }
-
-  #accept(socket: Socket, listener: Listener, handshakes: TlsHandshakes, serve: (socket: Socket) => void): void {
-    socket.on("error", () => {});
-    this.#connections.add(socket);
-    if (socket.destroyed) return;
+  #protocols(listener: EtcdListener, readHttp: Serve): Protocols {
+    const serve: Serve = (socket) => this.#route(socket, listener, readHttp);
     const material = this.#options.tls(listener);
-    if (material === "closed") return this.#refuse(socket, "the member has no certificate");
-    if (material === null) return serve(socket);
-    // TLS uses memory, so set it up only after the client has sent something.
-    peek(socket, ([first]) => {
-      if (first !== TLS_START)
-        return listener.tls === "optional" ? serve(socket) : this.#refuse(socket, "the client does not use TLS");
-      this.#handshakeQueue.add(socket, () => {
-        this.#connections.beginsTls(socket);
-        if (!socket.destroyed) handshakes.begin(socket, material);
-      });
-    });
+    if (material === "closed") return { plain: (socket) => this.#refuse(socket, "the member has no certificate") };
+    if (material === null) return { plain: serve };
+    return {
+      plain: listener.tls === "optional" ? serve : (socket) => this.#refuse(socket, "the client does not use TLS"),
+      tls: {
+        server: () => this.#tlsServer(listener, material),
+        secured: (secure) => (this.#admit(secure, material) ? serve(secure) : secure.destroy()),
+        failed: (secure, { reason, message }) => {
+          const untrusted = secure.authorizationError ? refusalOf(secure, material) : null;
+          this.#options.onRefusal(socketBelow(secure), untrusted ?? `the TLS handshake failed (${reason ?? message})`);
+        },
+      },
+    };
   }
 
-  #admit(socket: Socket, secure: TLSSocket): boolean {
-    this.#connections.secured(socket, secure);
+  #tlsServer(listener: EtcdListener, material: TlsMaterial): TlsServer {
+    const known = this.#tls.get(listener);
+    if (known !== undefined && isSameTls(material, known.material)) return known.server;
+    const server = createTlsServer(material, this.#options.policy, TLS_OPTIONS);
+    this.#tls.set(listener, { material, server });
+    return server;
+  }
+
+  #admit(secure: TLSSocket, material: TlsMaterial): boolean {
+    const refusal = refusalOf(secure, material, this.#options.allowed);
+    if (refusal !== null) {
+      this.#options.onRefusal(socketBelow(secure), refusal);
+      return false;
+    }
     if (this.#options.usesCommonNames) identifyByCertificate(secure);
     const name = commonNameOf(secure);
     return !secure.authorized || this.#options.ledger.of(secure).admit(name === null ? null : `commonName:${name}`);
   }
 
-  #route(socket: Socket, listener: Listener, readHttp: (socket: Socket) => void): void {
-    peek(socket, (start) => {
+  #route(socket: Socket, listener: EtcdListener, readHttp: Serve): void {
+    peek(socket, HTTP2_START.length, (start) => {
       if (start[0] === TLS_START) return this.#refuse(socket, "the client uses TLS, and this port does not");
       if (!start.equals(HTTP2_START)) return readHttp(socket);
       const { serves } = listener;
       const account = this.#options.ledger.of(socket);
-      this.#connections.began(socket);
-      if (serves === "metrics") this.#connections.servesPublic(socket);
+      this.#listener.connections.began(socket);
+      if (serves === "metrics") this.#listener.connections.servesPublic(socket);
       this.#grpc.accept(socket, {
         grpc: serves === "all" || serves === "grpc",
         http: (request, response) => this.#gateway.serve(request, response, account, listener),
@@ -177,19 +162,4 @@ export class EtcdPort {
     this.#options.onRefusal(socket, reason);
     socket.destroy();
   }
-}
-
-/** Waits for the bytes that tell the protocols apart, and leaves them unread. */
-function peek(socket: Socket, then: (start: Buffer) => void): void {
-  const read = (): void => {
-    const start = socket.read(HTTP2_START.length) as Buffer | null;
-    if (start === null) return;
-    socket.off("readable", read).off("end", close);
-    if (start.length < HTTP2_START.length) return close();
-    socket.unshift(start);
-    then(start);
-  };
-  const close = (): void => void socket.destroy();
-  socket.on("readable", read).on("end", close);
-  if (socket.readableLength > 0) read();
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { parseHostPort } from "../../base/system/host-port.ts";
-import type { ListenAddress } from "../../base/system/listen.ts";
+import { nameOf, type ListenAddress } from "../../net/listen.ts";
 
 /** Each list is separated by commas. An entry is host:port, or a URL with http, https, unix or unixs. */
 export interface ListenerOptions {
@@ -43,11 +43,6 @@ export function listenersOf(options: ListenerOptions): Listener[] {
     else listeners[listeners.indexOf(same)] = merge(same, next);
   }
   return listeners;
-}
-
-export function nameOf(address: ListenAddress): string {
-  if ("path" in address) return address.path;
-  return `${address.host.includes(":") ? `[${address.host}]` : address.host}:${address.port}`;
 }
 
 function merge(a: Listener, b: Listener): Listener {

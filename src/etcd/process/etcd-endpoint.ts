@@ -7,7 +7,8 @@ import { requestLimits, type RequestOptions } from "../../etcd/request-limits.ts
 import { commonNameOf } from "../../etcd/port/common-name.ts";
 import { EtcdPort } from "../../etcd/port/etcd-port.ts";
 import type { GatewayOptions } from "../../etcd/port/json-gateway.ts";
-import { type Listener, listenersOf, nameOf, splitList } from "../../etcd/port/listeners.ts";
+import { type Listener, listenersOf, splitList } from "../../etcd/port/listeners.ts";
+import { nameOf } from "../../net/listen.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { WAITS } from "../../engine/member/waits.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";

@@ -11,7 +11,6 @@ import { recoverOnce, rememberFlag } from "./recover-once.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { MemberOptions } from "../../server/process/options.ts";
 import type { AttachedPlugin, Plugin, PluginHost } from "../../server/process/plugin.ts";
-import { peerFetch, unixFetch } from "../peer-port/peer-fetch.ts";
 import { listenersOf } from "../port/listeners.ts";
 import { type EtcdPluginOptions, type EtcdSettings, readEtcdSettings } from "./settings.ts";
 import { saveSocketFolder } from "./socket-folder.ts";
@@ -40,10 +39,6 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
     addresses: listenersOf(options).map(({ address }) => address),
     founding: { onlyFounds: asEtcd, clusterToken, ignoredPeers },
     peerTls,
-    peerFetch(names) {
-      if (peerTls !== null) return peerFetch(peerTls, names.forSocket);
-      return unixPeers ? unixFetch : null;
-    },
     async beforeFolderOpens({ settings, ...parts }) {
       if (forceNewCluster === undefined) return;
       await recoverOnce(forceNewCluster, { ...parts, folder: data, self: ownEntry(settings.peers ?? [], name) });

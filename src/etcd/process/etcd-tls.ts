@@ -1,11 +1,12 @@
 import { join } from "node:path";
 import { badRequest } from "../../base/input/checks.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
+import { nameOf } from "../../net/listen.ts";
 import type { SecurityFiles } from "../../security/access/security-files.ts";
 import { autoTls } from "../../security/certificates/auto-tls.ts";
 import { tlsPolicy, type TlsPolicyOptions } from "../../security/certificates/tls-policy.ts";
 import { readTlsFiles, type TlsFiles, type TlsMaterial } from "../../security/certificates/tls-settings.ts";
-import { type Listener, type ListenerOptions, listenersOf, nameOf } from "../../etcd/port/listeners.ts";
+import { type Listener, type ListenerOptions, listenersOf } from "../../etcd/port/listeners.ts";
 
 export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
   /** Errors name the flags of `synod etcd`. */

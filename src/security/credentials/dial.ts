@@ -1,12 +1,11 @@
-import { on, once } from "node:events";
-import { connect, isIP, type Socket } from "node:net";
-import { connect as connectTls } from "node:tls";
+import { on } from "node:events";
+import type { Socket } from "node:net";
 import { PROOF_HEADER, PROOF_PATH, proveKeys, provenKey } from "../cluster-key/call-proof.ts";
 import { channelId } from "../cluster-key/channel-id.ts";
 import { parseKeys } from "../cluster-key/key.ts";
 import { KeyRing } from "../cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { clientLookup } from "../../base/system/name-lookup.ts";
+import { ANY_CERTIFICATE, connected, dialError, hostOf, lacksTls, serverNameOf } from "../../net/dialer.ts";
 import { type AnyCredentials, loadCredentials, type TokenCredentials } from "./credentials.ts";
 
 /** An open connection, and the headers that its requests need. */
@@ -39,45 +38,25 @@ export async function dial(
   }
 }
 
-/** Connects to any server. For https, the CAs of this process must vouch for it. Rejects with Node's own errors. */
-export async function dialWithoutCredentials(url: URL, signal: AbortSignal): Promise<Dialed> {
-  const address = routeTo(url);
-  if (!isSecure(url)) return { socket: await opened(connect(address), "connect", signal), headers: {} };
-  const servername = isIP(address.host) === 0 ? address.host : undefined;
-  const socket = connectTls({ ...address, servername, allowPartialTrustChain: true });
-  return { socket: await opened(socket, "secureConnect", signal), headers: {} };
-}
-
-/** What to throw if no connection was made. */
-export function dialError(url: URL, error: Error, signal: AbortSignal): unknown {
-  if (signal.aborted) return signal.reason;
-  if (error instanceof SynodError) return error;
-  return new SynodError("SYNOD_ERR_UNREACHABLE", `Cannot reach ${url.origin} (${reasonOf(error)}).`);
-}
-
 async function dialWithToken(url: URL, credentials: string | TokenCredentials, signal: AbortSignal): Promise<Dialed> {
-  const address = routeTo(url);
-  const { ca, token, servername = nameOf(address.host) } = await loadCredentials(credentials);
-  const socket = connectTls({ ...address, ca, allowPartialTrustChain: true, servername, rejectUnauthorized: true });
-  await opened(socket, "secureConnect", signal);
+  const host = hostOf(url);
+  const name = host === "127.0.0.1" || host === "::1" ? "localhost" : serverNameOf(host);
+  const { ca, token, servername = name } = await loadCredentials(credentials);
+  const socket = await connected(url, { tls: () => ({ ca, servername, rejectUnauthorized: true }) }, signal);
   return { socket, headers: token === undefined ? {} : { authorization: `Bearer ${token}` } };
 }
 
-/**
- * Both sides prove that they hold the key, so the certificate is not checked. An expired certificate must not block the
- * requests needed to replace it. The connection uses TLS whatever the URL's scheme.
- */
+/** Both sides prove that they hold the key. */
 async function dialWithKeys(url: URL, keys: KeyRing, signal: AbortSignal, handshake: AbortSignal): Promise<Socket> {
-  const socket = connectTls({ ...routeTo(url), rejectUnauthorized: false, minVersion: "TLSv1.3" });
-  const isProven = await opened(socket, "secureConnect", handshake)
-    .then(() => exchangeProofs(socket, url, keys, signal))
-    .catch((error: Error) => {
-      socket.destroy();
-      if (lacksTls(error)) return false;
-      throw error;
-    });
-  if (isProven) return socket;
-  socket.destroy();
+  let socket: Socket | undefined;
+  try {
+    socket = await connected(url, ANY_CERTIFICATE, handshake);
+    if (await exchangeProofs(socket, url, keys, signal)) return socket;
+    socket.destroy();
+  } catch (error) {
+    socket?.destroy();
+    if (!lacksTls(error as Error)) throw error;
+  }
   throw new SynodError(
     "SYNOD_ERR_UNAUTHORIZED",
     `${url.host} did not prove that it has this cluster key, so the request was not sent. Check the address and the key.`,
@@ -102,42 +81,4 @@ async function readHead(socket: Socket, signal: AbortSignal): Promise<string> {
     if (head.includes("\r\n\r\n") || head.length > MAX_HEAD_CHARS) return head;
   }
   throw new Error("the connection was closed");
-}
-
-/** Waits for `event`. Destroys the socket if it fails first, or if `signal` aborts. */
-export async function opened(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
-  // An error can arrive before a request has taken over the socket.
-  socket.setNoDelay().on("error", () => {});
-  try {
-    await once(socket, event, { signal });
-    return socket;
-  } catch (error) {
-    socket.destroy();
-    throw error;
-  }
-}
-
-function isSecure({ protocol }: URL): boolean {
-  return protocol === "https:" || protocol === "wss:";
-}
-
-const routeTo = (url: URL) => ({ ...addressOf(url), lookup: clientLookup });
-
-export function addressOf(url: URL): { readonly host: string; readonly port: number } {
-  return { host: url.hostname.replace(/^\[|\]$/g, ""), port: Number(url.port || (isSecure(url) ? 443 : 80)) };
-}
-
-/** TLS does not allow an IP address as a server name. Without a name, Node looks for the address in the certificate. */
-function nameOf(host: string): string | undefined {
-  if (host === "127.0.0.1" || host === "::1") return "localhost";
-  return isIP(host) === 0 ? host : undefined;
-}
-
-function lacksTls({ code }: NodeJS.ErrnoException): boolean {
-  return code === "ERR_SSL_WRONG_VERSION_NUMBER" || code === "ERR_SSL_PACKET_LENGTH_TOO_LONG";
-}
-
-function reasonOf(error: NodeJS.ErrnoException): string {
-  if (lacksTls(error)) return "it does not serve TLS";
-  return /^E[A-Z]+$/.test(error.code ?? "") ? String(error.code) : error.message;
 }

@@ -1,7 +1,8 @@
 import { type IncomingMessage, request } from "node:http";
+import { connected, dialError, type Route } from "../../net/dialer.ts";
 import type { KeyRing } from "../cluster-key/key-ring.ts";
 import { type AnyCredentials, defaultCredentials } from "./credentials.ts";
-import { dial, type Dialed, dialError, dialWithoutCredentials } from "./dial.ts";
+import { dial, type Dialed } from "./dial.ts";
 
 export interface FetchOptions {
   readonly method?: string;
@@ -77,8 +78,18 @@ export async function readBody({ body }: Fetched): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
+/** HTTP calls that need no other credentials than their route has. They send nothing before the server is checked. */
+export function routedFetch(route: Route): Fetch {
+  return fetchOver(async (url, signal) => {
+    const socket = await connected(url, route, signal).catch((error: Error) => {
+      throw dialError(route.tls ? new URL(url.href.replace(/^http:/, "https:")) : url, error, signal);
+    });
+    return { socket, headers: {} };
+  });
+}
+
 /** Sends each request over a new connection from `open`. */
-export function fetchOver(open: Open): Fetch {
+function fetchOver(open: Open): Fetch {
   return async (url, options) => {
     const { signal = new AbortController().signal } = options;
     const response = await requestOver(open, new URL(url), options, signal);
@@ -104,12 +115,13 @@ function asResponse(open: Open): FullFetch {
   };
 }
 
-function openDirectly(url: URL, signal: AbortSignal): Promise<Dialed> {
+async function openDirectly(url: URL, signal: AbortSignal): Promise<Dialed> {
   const late = AbortSignal.timeout(CONNECT_MS);
-  return dialWithoutCredentials(url, AbortSignal.any([signal, late])).catch((cause: unknown) => {
+  const socket = await connected(url, {}, AbortSignal.any([signal, late])).catch((cause: unknown) => {
     if (late.aborted) throw dialError(url, new Error(`no connection within ${CONNECT_MS} ms`), signal);
     throw failure(cause, signal);
   });
+  return { socket, headers: {} };
 }
 
 async function requestOver(open: Open, url: URL, init: FetchOptions, signal: AbortSignal): Promise<IncomingMessage> {

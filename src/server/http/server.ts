@@ -1,6 +1,5 @@
-import type { IncomingMessage, RequestListener, Server, ServerOptions, ServerResponse } from "node:http";
-import { once } from "node:events";
-import { createServer, type Server as Listener, type Socket } from "node:net";
+import type { IncomingMessage, RequestListener, Server, ServerOptions } from "node:http";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import fastify, {
@@ -10,10 +9,10 @@ import fastify, {
   type FastifyRequest,
 } from "fastify";
 import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
+import { Listener } from "../../net/listener/listener.ts";
 import { NO_SCHEMAS } from "./no-schemas.ts";
 import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
-import { listenOptions } from "../../base/system/host-port.ts";
-import { listenOn } from "../../base/system/listen.ts";
+import type { ListenAddress } from "../../net/listen.ts";
 import { CLIENT_PATH } from "../../api/protocol.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -21,10 +20,9 @@ import { about, badRequest, text } from "../../base/input/checks.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
 import { CHUNK_BYTES, Ledger } from "../../net/ledger/ledger.ts";
 import { laneOf } from "../../net/scheduler/lane.ts";
-import { acceptTls, type RequiredTls, requireTls, type TlsEvents } from "./accept-tls.ts";
+import { acceptTls, type RequiredTls, requireTls } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";
 import { WebSocketEndpoint } from "./websocket-endpoint.ts";
-import { Connections } from "./connections.ts";
 import { EventRoutes } from "./event-routes.ts";
 import { type Caller, type AccessControl, openGate } from "../gate/access-control.ts";
 import { refuseSocket, refuseUnrouted, sendError, toSynodError } from "./http-errors.ts";
@@ -117,16 +115,8 @@ export interface Api {
   readonly server: Server;
   /** The table of all routes. */
   readonly routes: readonly Route[];
-  /**
-   * Port 0 selects a free port, which the result reports. Rejects with the error from `net.Server`, for example
-   * EADDRINUSE. Each further call adds an address.
-   */
-  listen(address: {
-    readonly host: string;
-    readonly port: number;
-  }): Promise<{ readonly host: string; readonly port: number }>;
-  /** Like `listen`, for a Unix socket. Throws `SYNOD_ERR_BAD_REQUEST`. */
-  listenOnSocket(path: string): Promise<void>;
+  /** Port 0 selects a free port, which the result has. Each call adds an address. Throws `SYNOD_ERR_BAD_REQUEST`. */
+  listen<Address extends ListenAddress>(address: Address): Promise<Address>;
   /**
    * Stops accepting requests, answers the outstanding ones, ends event streams and watches, and closes client
    * connections (code 1001). Once `closeGraceMs` has passed and `answered` has resolved, it force-closes whatever is
@@ -160,10 +150,8 @@ class ApiServer implements Api {
   readonly #gateway: WebSocketEndpoint;
   readonly #streams: EventRoutes;
   readonly #watches: WatchRoutes;
-  readonly #connections: Connections;
+  readonly #listener: Listener;
   readonly #ledger: Ledger;
-  readonly #closeSilent: NodeJS.Timeout;
-  readonly #moreListeners: Listener[] = [];
   #closed: Promise<void> | null = null;
 
   constructor(service: Service, options: ApiOptions) {
@@ -173,14 +161,14 @@ class ApiServer implements Api {
     this.#gateway = new WebSocketEndpoint(service, this.#ledger, options.clientProbeMs ?? DEFAULT_CLIENT_PROBE_MS);
     this.#streams = new EventRoutes(options.eventHeartbeatMs ?? DEFAULT_EVENT_HEARTBEAT_MS);
     this.#watches = new WatchRoutes(options.watchHeartbeatMs);
-    this.#connections = new Connections(this.#ledger, options.maxConnections ?? DEFAULT_MAX_CONNECTIONS, () =>
-      options.onLimit?.(),
-    );
+    this.#listener = new Listener({
+      ledger: this.#ledger,
+      maxConnections: options.maxConnections ?? DEFAULT_MAX_CONNECTIONS,
+      silentMs: this.#headersTimeoutMs * SILENT_FACTOR,
+      onLimit: () => options.onLimit?.(),
+    });
     this.#app = this.#createApp();
     this.server = this.#app.server;
-    const silentMs = this.#headersTimeoutMs * SILENT_FACTOR;
-    this.#closeSilent = setInterval(() => this.#connections.closeSilent(silentMs), silentMs / 10).unref();
-    this.server.on("connection", (socket: Socket) => this.#connections.add(socket));
     this.server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
     this.#addHooks();
     this.#addErrorHandlers();
@@ -212,30 +200,9 @@ class ApiServer implements Api {
   }
 
   /** Avoids fastify's own `listen`: for some host names it opens more servers, which would not handle WebSockets. */
-  async listen({
-    host,
-    port,
-  }: {
-    readonly host: string;
-    readonly port: number;
-  }): Promise<{ host: string; port: number }> {
+  async listen<Address extends ListenAddress>(address: Address): Promise<Address> {
     await this.#app.ready();
-    const listener = this.server.listening ? this.#addListener() : this.server;
-    await once(listener.listen(listenOptions({ host, port })), "listening");
-    const address = listener.address();
-    return { host, port: typeof address === "object" && address !== null ? address.port : port };
-  }
-
-  async listenOnSocket(path: string): Promise<void> {
-    await this.#app.ready();
-    await listenOn(this.server.listening ? this.#addListener() : this.server, { path });
-  }
-
-  /** Its sockets have the options that Node's HTTP server gives to its own. */
-  #addListener(): Listener {
-    const listener = createServer({ allowHalfOpen: true, noDelay: true });
-    this.#moreListeners.push(listener);
-    return listener.on("connection", (socket) => this.server.emit("connection", socket));
+    return this.#listener.listen(this.server, address);
   }
 
   close(answered = Promise.resolve()): Promise<void> {
@@ -244,17 +211,15 @@ class ApiServer implements Api {
   }
 
   async #close(answered: Promise<void>): Promise<void> {
-    const listeners = [this.server, ...this.#moreListeners];
-    const ended = Promise.all(listeners.map((listener) => new Promise((closed) => void listener.close(closed))));
+    const ended = this.#listener.close();
     this.#streams.close();
     this.#watches.close();
     this.#gateway.close();
     this.server.closeIdleConnections();
-    const cutAll = (): void => void answered.then(() => this.#connections.closeAll());
+    const cutAll = (): void => void answered.then(() => this.#listener.connections.closeAll());
     const cut = setTimeout(cutAll, this.#options.closeGraceMs ?? DEFAULT_CLOSE_GRACE_MS);
     await ended;
     clearTimeout(cut);
-    clearInterval(this.#closeSilent);
     await this.#app.close();
   }
 
@@ -284,33 +249,22 @@ class ApiServer implements Api {
       return503OnClosing: false,
       forceCloseConnections: false,
       routerOptions: { maxParamLength: LIMITS.headBytes.value, querystringParser: () => ({}) },
-      serverFactory: (handler) => {
-        const options = serverOptions(this.#headersTimeoutMs);
-        const server = createCountedServer(this.#ledger, options, (request, response) =>
-          this.#handle(request, response, handler),
-        );
-        const { credentials, requiredTls } = this.#options;
-        const events: TlsEvents = {
-          certificate: () => this.#gate.certificate,
-          begins: (socket) => this.#connections.beginsTls(socket),
-          secured: (socket, secure) => this.#connections.secured(socket, secure),
-        };
-        if (requiredTls !== undefined) requireTls(server, requiredTls, events);
-        else if (credentials !== undefined) acceptTls(server, credentials, events);
-        return server;
-      },
+      serverFactory: (handler) => this.#createServer(handler),
       clientErrorHandler: (error, socket) => this.#refuseConnection(error, socket),
       frameworkErrors: (error, _request, reply) =>
         sendError(reply, toSynodError(error) ?? new SynodError("SYNOD_ERR_INTERNAL")),
     });
   }
 
-  #handle(request: IncomingMessage, response: ServerResponse, handler: RequestListener): void {
-    const { socket } = request;
-    useOriginForm(request);
-    this.#connections.began(socket);
-    response.once("close", () => this.#connections.ended(socket));
-    handler(request, response);
+  #createServer(handler: RequestListener): Server {
+    const server = createCountedServer(this.#ledger, serverOptions(this.#headersTimeoutMs), (request, response) => {
+      useOriginForm(request);
+      handler(request, response);
+    });
+    const { credentials, requiredTls } = this.#options;
+    if (requiredTls !== undefined) return this.#listener.guard(server, (readHttp) => requireTls(requiredTls, readHttp));
+    const withTls = credentials && acceptTls(credentials, () => this.#gate.certificate);
+    return this.#listener.guard(server, withTls ?? ((plain) => ({ plain })));
   }
 
   #addHooks(): void {
@@ -351,7 +305,7 @@ class ApiServer implements Api {
     if (lacksCertificate && url !== PROOF_PATH && !this.#gate.hasKey(socket)) return badRequest(NO_HTTPS);
     if (probe) return null;
     if (this.#options.allowsHost?.(headers.host) === false) return new SynodError("SYNOD_ERR_HOST_NAME");
-    if (this.#connections.refusesClients()) return new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS);
+    if (this.#listener.connections.refusesClients()) return new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS);
     return null;
   }
 
@@ -359,7 +313,7 @@ class ApiServer implements Api {
   #guard(request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void {
     const { access = "client" } = request.routeOptions.config;
     if (access === "public") {
-      this.#connections.servesPublic(request.socket);
+      this.#listener.connections.servesPublic(request.socket);
       if (!hasBody(request.raw)) return done();
       void reply.header("connection", "close");
       return done(badRequest("This request takes no body."));
@@ -412,7 +366,7 @@ class ApiServer implements Api {
 
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     socket.on("error", () => socket.destroy());
-    this.#connections.began(request.socket);
+    this.#listener.connections.began(request.socket);
     useOriginForm(request);
     const path = (request.url ?? "").split("?", 1)[0];
     if (this.#closed !== null) return refuseSocket(socket, new SynodError("SYNOD_ERR_STOPPING"));
@@ -448,7 +402,7 @@ class ApiServer implements Api {
    */
   #refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
     if (error.code === "HPE_HEADER_OVERFLOW") limitReached("headBytes");
-    if (error.code === "ECONNRESET" || !socket.writable || !this.#connections.isSilent(socket))
+    if (error.code === "ECONNRESET" || !socket.writable || !this.#listener.connections.isSilent(socket))
       return void socket.destroy();
     refuseSocket(socket, badRequest(`The request is not valid HTTP: ${error.message}.`));
   }

@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
-import { isIPv6, type LookupFunction } from "node:net";
+import { isIPv6 } from "node:net";
 import type { Logger } from "pino";
-import type { TLSSocket } from "node:tls";
+import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
 import { neverConnected } from "../../api/calls/http-call.ts";
+import { type DialTls, hostOf, type Route } from "../../net/dialer.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { directFetch, type Fetch } from "../../security/credentials/fetch-with.ts";
+import { directFetch, type Fetch, routedFetch } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
 import { CLOSE } from "../../engine/transport/handshake.ts";
 import type { NameLookup } from "../../base/system/name-lookup.ts";
@@ -14,6 +15,7 @@ import { Transport } from "../../engine/transport/transport.ts";
 import type { Member } from "../../engine/member/member.ts";
 import type { PeerAddresses } from "./peer-addresses.ts";
 import { repeatFilter } from "./repeat-filter.ts";
+import type { Settings } from "./settings.ts";
 import type { PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { HelloFrame } from "../../engine/transport/hello.ts";
@@ -22,7 +24,15 @@ import type { HelloFrame } from "../../engine/transport/hello.ts";
 export interface LinkTls {
   /** Whether the other end of every link has proved that it is a member. */
   readonly verifiesPeers: boolean;
-  connect(host: string, port: number, lookup: LookupFunction): TLSSocket;
+  dialTls(host: string): DialTls;
+}
+
+const routeOf = (tls: LinkTls | null, unix: boolean): Route => ({ unix, tls: tls?.dialTls.bind(tls) });
+
+/** Every HTTP call to another member must use this, so that it is as safe as a link. */
+export function fetchForPeers({ keys, unixPeers }: Pick<Settings, "keys" | "unixPeers">, tls: LinkTls | null, names: NameLookup): Fetch {
+  if (tls === null && !unixPeers) return boundedFetch(fetchByName(names, keys));
+  return boundedFetch(routedFetch({ ...routeOf(tls, unixPeers), lookup: names.forSocket }));
 }
 
 /** HTTP calls to other members that resolve host names the same way as links do. */
@@ -30,7 +40,7 @@ export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
   const send = directFetch(keys === null ? undefined : { keys });
   return async (url, init) => {
     const target = new URL(url);
-    const addresses = await names.find(target.hostname.replace(/^\[|\]$/g, ""));
+    const addresses = await names.find(hostOf(target));
     let failure: unknown;
     // A name can have an IPv4 and an IPv6 address, while the member listens on only one of them.
     for (const address of addresses) {
@@ -117,8 +127,7 @@ export function createTransport(parts: {
     resolve: (peer) => addresses.find(peer),
     random: () => systemClock.random(),
     keys,
-    connectTls: tls?.connect.bind(tls),
-    unixPeers: parts.unixPeers,
+    route: routeOf(tls, parts.unixPeers),
     names,
     listener: {
       onCall: parts.onCall,

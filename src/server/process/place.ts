@@ -1,6 +1,6 @@
 import { badRequest } from "../../base/input/checks.ts";
 import { parseListen } from "../../base/system/host-port.ts";
-import type { ListenAddress } from "../../base/system/listen.ts";
+import type { ListenAddress } from "../../net/listen.ts";
 import { defaultListen, ownEntry, parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 
 /** The address of a member, and how it finds its cluster. */

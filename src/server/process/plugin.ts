@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import type { Gate } from "../gate/gate.ts";
 import type { ApiOptions } from "../http/server.ts";
-import type { ListenAddress } from "../../base/system/listen.ts";
+import type { ListenAddress } from "../../net/listen.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { NameLookup } from "../../base/system/name-lookup.ts";
 import type { Fetch } from "../../api/calls/http-call.ts";
@@ -22,8 +22,6 @@ export interface Plugin<S> {
   readonly founding: FoundingRules;
   /** Protects the links in place of the cluster key. */
   readonly peerTls: LinkTls | null;
-  /** Null leaves the calls to other members to the cluster key. */
-  peerFetch(names: NameLookup): Fetch | null;
   beforeFolderOpens(parts: FolderParts): Promise<void>;
   /** Runs under the folder's lock, before the member listens. */
   afterFolderOpens(parts: FolderParts): Promise<void>;

@@ -6,8 +6,7 @@ import { Gate } from "../gate/gate.ts";
 import { HostNames } from "../http/host-names.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
 import { type Api, createApi } from "../http/server.ts";
-import { listenError } from "../../base/system/host-port.ts";
-import type { ListenAddress } from "../../base/system/listen.ts";
+import { nameOf, type ListenAddress } from "../../net/listen.ts";
 import { readSearchDomains } from "../../base/system/resolver-files.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -40,7 +39,7 @@ import { LogOutput } from "./log-output.ts";
 import { Ledger } from "../../net/ledger/ledger.ts";
 import { connectionLimit, openFilesLimit } from "./open-files.ts";
 import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
-import { createListener, createTransport, fetchByName } from "./peer-transport.ts";
+import { createListener, createTransport, fetchForPeers } from "./peer-transport.ts";
 import { memberObserver, storageListener } from "./observers.ts";
 import { WAITS } from "../../engine/member/waits.ts";
 import { readSettings } from "./settings.ts";
@@ -53,7 +52,6 @@ import type { Gatherer } from "../../engine/founding/gatherer.ts";
 import type { HelloFrame } from "../../engine/transport/hello.ts";
 import type { MemberOptions } from "./options.ts";
 import type { AttachedPlugin, FolderParts, Plugin, PluginHost } from "./plugin.ts";
-import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
 import type { Cancel } from "../../base/time/clock.ts";
 
 /** How long a stopping process waits until its last log lines are written. */
@@ -93,7 +91,7 @@ export async function startMember<S extends MemberService>(
   const fileSystem = options.fileSystem ?? new NodeFileSystem(() => limits.report("files"));
   const names = new NameLookup();
   // Every HTTP call to another member must use this, so that it is as safe as a link.
-  const fetch = boundedFetch(plugin?.peerFetch(names) ?? fetchByName(names, settings.keys));
+  const fetch = fetchForPeers(settings, plugin?.peerTls ?? null, names);
   const disk = new DeferredListener();
   const parts = { options, machine, plugin, settings, output, log, limits, fileSystem, names, fetch, disk };
   return limits.within(async () => {
@@ -216,11 +214,7 @@ class MemberProcess<S extends MemberService> {
   /** Returns the URL. */
   async #listen(address: ListenAddress): Promise<string> {
     const secure = this.#parts.plugin?.peerTls ? "s" : "";
-    if ("path" in address) return this.#api.listenOnSocket(address.path).then(() => `unix${secure}://${address.path}`);
-    const { host, port } = await this.#api
-      .listen(address)
-      .catch((error: Error) => Promise.reject(listenError(address, error)));
-    return `http${secure}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+    return `${"path" in address ? "unix" : "http"}${secure}://${nameOf(await this.#api.listen(address))}`;
   }
 
   #listenForFormerPeers(): void {

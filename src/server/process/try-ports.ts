@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, resolve } from "node:path";
-import { type ListenAddress, listenOn } from "../../base/system/listen.ts";
+import { type ListenAddress, listenOn } from "../../net/listen.ts";
 
 /**
  * Throws `SYNOD_ERR_BAD_REQUEST` if a new member cannot listen, so that it leaves no data folder behind. With an

@@ -2,17 +2,18 @@ import { exchange, type Fetch } from "../../api/calls/http-call.ts";
 import { fetchStatus } from "../../api/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
+import { routedFetch } from "../../security/credentials/fetch-with.ts";
 import type { RecoveryPlan } from "./recover.ts";
 
 /**
  * If the other members have a leader, the cluster is not lost, and recovering would leave clients writing to two
  * clusters.
  */
-export async function refuseIfServing(plan: RecoveryPlan, timeoutMs: number, unixFetch: Fetch): Promise<void> {
+export async function refuseIfServing(plan: RecoveryPlan, timeoutMs: number): Promise<void> {
   // An address does not say whether it names a port or a socket file.
   const signs = plan.others.flatMap((other) => [
     signOfService(plan, other, timeoutMs),
-    signOfService(plan, other, timeoutMs, unixFetch),
+    signOfService(plan, other, timeoutMs, routedFetch({ unix: true })),
   ]);
   const reasons = await Promise.all(signs);
   const reason = reasons.find((one) => one !== null);

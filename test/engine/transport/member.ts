@@ -1,6 +1,6 @@
 import { type Server, createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import { acceptTls } from "../../../src/server/http/accept-tls.ts";
+import { acceptTls } from "../../support/accept-tls.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import type { MemberInfo } from "../../../src/paxos/configuration.ts";
 import { type MemberId, memberId } from "../../../src/paxos/ids.ts";

@@ -4,7 +4,6 @@ import { afterEach, describe, expect, it } from "vitest";
 import { Dialer } from "../../../src/engine/transport/dialer.ts";
 import { CLOSE } from "../../../src/engine/transport/handshake.ts";
 import { DEFAULT_LIMITS } from "../../../src/engine/transport/limits.ts";
-import { NameLookup } from "../../../src/base/system/name-lookup.ts";
 import { WsFactory } from "../../../src/engine/transport/ws-factory.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { Member, type MemberOptions, idOf, linked, rawHello } from "./member.ts";
@@ -125,7 +124,7 @@ describe("a dial", () => {
         throw new Error("no such name");
       },
     ];
-    const factory = new WsFactory(DEFAULT_LIMITS, new NameLookup());
+    const factory = new WsFactory(DEFAULT_LIMITS);
     const delays: number[] = [];
     await new Promise<void>((resolve) => {
       const dialer = new Dialer({

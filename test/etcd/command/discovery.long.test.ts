@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { MemberClient } from "../../../src/api/calls/member-client.ts";
-import { fetchByName } from "../../../src/server/process/peer-transport.ts";
+import { fetchForPeers } from "../../../src/server/process/peer-transport.ts";
 import { NameLookup } from "../../../src/base/system/name-lookup.ts";
 import { CA, issue, PEER, ROOT_CA } from "../peer-port/authority.ts";
 import { certified, file, type Flags, folder, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
@@ -15,7 +15,7 @@ async function attempt(flags: Flags) {
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   const options = nodeOptions(readOptions([...args, `--data-dir=${folder()}`], {}));
   const names = new NameLookup();
-  const fetch = (await etcdPlugin(options)).peerFetch(names) ?? fetchByName(names, null);
+  const fetch = fetchForPeers({ keys: null, unixPeers: false }, (await etcdPlugin(options)).peerTls, names);
   return options.discovery?.({ number: 0, fetch, signal: new AbortController().signal });
 }
 

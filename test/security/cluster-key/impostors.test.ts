@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { acceptTls } from "../../../src/server/http/accept-tls.ts";
+import { acceptTls } from "../../support/accept-tls.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import { PROOF_HEADER, PROOF_PATH } from "../../../src/security/cluster-key/call-proof.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";

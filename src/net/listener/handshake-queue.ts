@@ -11,22 +11,26 @@ const CHECK_MS = 10;
 const MAX_FAILED_CHECKS = 200;
 
 /**
- * Lets a crowd of TLS clients in only as fast as they log in. A connection needs a sixth of the memory before its
- * handshake, so the ledger need not close any. Addresses take turns. If nobody makes room, the wait ends, and the
- * ledger closes the oldest callers as usual. So idle strangers cannot keep clients out.
+ * Begins TLS handshakes a few at a time. Addresses take turns.
+ *
+ * With `waitsForLogins`, it lets a crowd in only as fast as its clients log in. A connection needs a sixth of the memory
+ * before its handshake, so the ledger need not close any. If nobody makes room, the wait ends, and the ledger closes the
+ * oldest callers as usual. So idle strangers cannot keep clients out.
  */
 export class HandshakeQueue {
   /** When a caller last had to wait for others. */
   blockedAtMs = -Infinity;
   readonly #ledger: Ledger;
+  readonly #waitsForLogins: boolean;
   /** By address, in the order of the next turns. Each function begins a handshake and removes itself. */
   readonly #waiting = new Map<string, Set<() => void>>();
   #waitingBytes = 0;
   #failedChecks = 0;
   #isScheduled = false;
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: Ledger, waitsForLogins: boolean) {
     this.#ledger = ledger;
+    this.#waitsForLogins = waitsForLogins;
   }
 
   /** Calls `begin` in the socket's turn, with all its bytes unread. Never calls it if the client has gone. */
@@ -77,7 +81,8 @@ export class HandshakeQueue {
   #beginSome(): void {
     let begun = 0;
     for (const [address, queue] of this.#waiting) {
-      if (begun++ === PER_TURN || this.#mustWait()) {
+      if (begun++ === PER_TURN || (this.#waitsForLogins && this.#mustWait())) {
+        if (!this.#waitsForLogins) return void setImmediate(() => this.#beginSome());
         this.blockedAtMs = performance.now();
         return void setTimeout(() => this.#beginSome(), CHECK_MS).unref();
       }
