@@ -30,9 +30,9 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   store: `${BASICS} engine`,
   "engine/storage": `${BASICS} ${TIME} base/input paxos`,
   "api/cluster": "base/errors paxos engine/storage",
-  "security/certificates": "base/errors base/system",
+  "security/certificates": "base/errors net",
   "security/cluster-key": "base/errors",
-  "security/credentials": "base/errors base/system security/cluster-key",
+  "security/credentials": "base/errors net security/cluster-key",
   "security/access": `${BASICS} base/input net/scheduler store api/cluster security/certificates
     security/cluster-key`,
   "store/backup": `${BASICS} base/input base/time paxos engine store engine/storage security/access`,
@@ -40,32 +40,32 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "api/calls": `base/errors base/time paxos engine/storage ${KEYS} api/cluster`,
   "engine/member": `${BASICS} base/time paxos engine engine/storage api/cluster`,
   "store/member": `${BASICS} paxos engine engine/member store api`,
-  "engine/transport": `${BASICS} ${TIME} net/ledger paxos security/cluster-key`,
+  "engine/transport": `${BASICS} ${TIME} net/ledger paxos security/cluster-key net`,
   "server/metrics": `${BASICS} net/ledger paxos store/member store engine/storage engine/member engine/transport`,
   "net/grpc": `base/errors ${TIME} ${FAIRNESS}`,
   "server/gate": `${BASICS} net/scheduler paxos engine store engine/storage ${RULES} security/cluster-key ${API}`,
   "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos store engine/storage security/certificates
-    security/cluster-key ${API} server/gate`,
-  "engine/founding": "base/errors base/input base/system paxos engine/storage api/cluster",
+    security/cluster-key ${API} server/gate net net/listener`,
+  "engine/founding": "base/errors base/input net paxos engine/storage api/cluster",
   "engine/membership": "base/errors paxos engine/storage api/cluster api/calls engine/member",
   "server/service": `base/errors ${FAIRNESS} paxos engine store/member store engine/storage store/backup security/access security/cluster-key
     ${API} api/calls engine/member server/metrics engine/transport server/http engine/membership`,
   "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos engine store/member store engine/storage ${KEYS} ${RULES} ${API} api/calls engine/member
     engine/transport server/gate server/http server/metrics engine/founding engine/membership
-    server/service`,
+    server/service net`,
   "server/recovery": `${BASICS} base/input base/system paxos store/member store engine/storage store/backup ${API} api/calls engine/member
-    engine/founding server/process base/text security/access`,
+    engine/founding server/process base/text security/access security/credentials`,
   // etcd comes after the server, which therefore cannot import it.
   "etcd/snapshot": `${BASICS} store`,
   etcd: `${BASICS} ${FAIRNESS} base/input base/system engine store security/certificates ${API} net/grpc
-    paxos server/metrics server/http api/calls engine/founding etcd/snapshot`,
-  "etcd/peer-port": "base/errors security/certificates security/credentials",
+    paxos server/metrics server/http api/calls engine/founding etcd/snapshot net net/listener`,
+  "etcd/peer-port": "base/errors security/certificates security/credentials net",
   "etcd/process": `base/errors base/input ${TIME} engine/storage engine/member engine/founding ${KEYS} ${RULES}
-    ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port`,
+    ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port net`,
   node: "base/codec store engine/storage engine/member server/service server/process etcd/process",
-  client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls`,
+  client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
   local: `base/errors base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
-  controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client`,
+  controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
   "simulation/simulator": `${BASICS} base/time paxos engine store/member store engine/storage store/backup ${API} engine/member engine/transport
@@ -78,12 +78,12 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   pods: `base/errors ${TIME} security/credentials local controller`,
   chaos: `base/errors ${TIME} base/input base/text ${API} api/calls client local controller simulation/linearizability
     dev pods`,
-  "child-command": "base/system net/ledger security/credentials client",
+  "child-command": "net net/ledger security/credentials client",
   "export-file": `base/input base/text store/backup ${API} server/http client`,
   "etcd/import": `${BASICS} base/input base/system base/text store engine/storage store/backup net/grpc etcd
     etcd/snapshot server/recovery`,
   "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
-    api/calls net/grpc server/process server/recovery etcd/import etcd/process node api/cluster`,
+    api/calls net/grpc server/process server/recovery etcd/import etcd/process node api/cluster net`,
   embedded:
     "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process node client",
   testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
@@ -91,7 +91,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
     server/http etcd/snapshot engine/founding server/process server/recovery client controller
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
-    export-file node etcd/process`,
+    export-file node etcd/process net`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

@@ -1,4 +1,4 @@
-import { parseListen } from "../base/system/host-port.ts";
+import { parseListen } from "../net/host-port.ts";
 import { createCountedServer } from "../net/ledger/http-server.ts";
 import { Ledger, SMALL_SERVER_BYTES } from "../net/ledger/ledger.ts";
 import { listenOn, nameOf } from "../net/listen.ts";

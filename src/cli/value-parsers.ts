@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "commander";
 import { isIdempotencyKey } from "../server/http/retry-token.ts";
 import { endpointOrigin, splitEndpoints } from "../client/endpoint.ts";
-import { isDialable, parseHostPort } from "../base/system/host-port.ts";
+import { isDialable, parseHostPort } from "../net/host-port.ts";
 import { leaseFromText } from "../api/lease-text.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../api/numbers.ts";
 import type { LeaseId } from "../api/types.ts";

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { pino } from "pino";
-import { parseListen } from "../base/system/host-port.ts";
-import { clusterDomainIn, readSearchDomains } from "../base/system/resolver-files.ts";
+import { parseListen } from "../net/host-port.ts";
+import { clusterDomainIn, readSearchDomains } from "../net/resolver-files.ts";
 import { Controller } from "./controller.ts";
 import { connectionFromEnvironment } from "./kube/kube-config.ts";
 import { plan } from "./plan/plan.ts";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect as connectTcp, isIP, type LookupFunction, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls, TLSSocket } from "node:tls";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { clientLookup } from "../base/system/name-lookup.ts";
+import { clientLookup } from "./name-lookup.ts";
 
 export interface DialTls extends ConnectionOptions {
   /** Why the server is not trusted, or null if it is. */

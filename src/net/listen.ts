@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { lstat, rm } from "node:fs/promises";
 import { type AddressInfo, connect, type Server } from "node:net";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { formatHostPort, type HostPort } from "../base/system/host-port.ts";
+import { formatHostPort, type HostPort } from "./host-port.ts";
 
 /** A TCP port, or the path of a Unix socket. */
 export type ListenAddress = HostPort | { readonly path: string };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { clusterDomainIn, searchDomainsIn } from "../../src/base/system/resolver-files.ts";
+import { clusterDomainIn, searchDomainsIn } from "../../src/net/resolver-files.ts";
 import { withClusterDomain } from "../../src/controller/resource/names.ts";
 import { resource } from "./plan/resource.ts";
 

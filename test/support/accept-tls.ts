@@ -1,7 +1,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer } from "node:tls";
-import { takeListener } from "../../src/base/system/node-internals.ts";
+import { takeListener } from "../../src/net/node-internals.ts";
 import { peek, TLS_START } from "../../src/net/listener/listener.ts";
 import type { CertifiedKey } from "../../src/security/certificates/pem.ts";
 

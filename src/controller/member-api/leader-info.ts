@@ -1,4 +1,4 @@
-import { MAX_ADDRESS_LENGTH } from "../../base/system/host-port.ts";
+import { MAX_ADDRESS_LENGTH } from "../../net/host-port.ts";
 import { isClusterId, isMemberId, isMemberName } from "../../paxos/ids.ts";
 
 /** The leader of a Paxos cluster, as reported by one of its members. */

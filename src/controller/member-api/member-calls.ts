@@ -1,4 +1,4 @@
-import { formatHostPort } from "../../base/system/host-port.ts";
+import { formatHostPort } from "../../net/host-port.ts";
 import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
 import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";

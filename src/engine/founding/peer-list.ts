@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { badRequest } from "../../base/input/checks.ts";
-import { isDialable, parseListen } from "../../base/system/host-port.ts";
+import { isDialable, parseListen } from "../../net/host-port.ts";
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import { isMemberName } from "../../paxos/ids.ts";
 

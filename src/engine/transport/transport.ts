@@ -15,7 +15,7 @@ import { decodeHello, encodeHello, type Hello, type HelloFrame } from "./hello.t
 import { DEFAULT_LIMITS, type TransportLimits } from "./limits.ts";
 import { isProofFrame, type LinkKeys, LinkProof, NOT_ENCRYPTED } from "./link-proof.ts";
 import type { LinkStatus } from "./link-status.ts";
-import { NameLookup } from "../../base/system/name-lookup.ts";
+import { NameLookup } from "../../net/name-lookup.ts";
 import { Peer } from "./peer.ts";
 import type { Lane } from "./send-queue.ts";
 import { WsFactory } from "./ws-factory.ts";
@@ -252,7 +252,7 @@ export class Transport {
       random: () => this.#options.random(),
       resolve: () => (peer.info === null ? null : this.#options.resolve(peer.info)),
       connect: (url) => this.#ws.connect(url, this.#route),
-      refusedTls: (message = keys === null ? NO_COMMON_TLS : NOT_ENCRYPTED) => {
+      refusedTls: (message = this.#options.keys ? NOT_ENCRYPTED : NO_COMMON_TLS) => {
         peer.refused = message;
         const refusal = { code: CLOSE.unproven, message, hello: null };
         this.#listener.onRefused?.({ ...refusal, dialled: peer.memberId, by: "us" });

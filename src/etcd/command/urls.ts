@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { parseHostPort } from "../../base/system/host-port.ts";
+import { parseHostPort } from "../../net/host-port.ts";
 import type { OptionName } from "./option-table.ts";
 
 /** As in etcd, the name of a peer's socket file looks like host:port. URLs would change other characters in it. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { isDialable } from "../../base/system/host-port.ts";
+import { isDialable } from "../../net/host-port.ts";
 import { allMembers, type Configuration, isVoter, MAX_MEMBERS, type MemberInfo } from "../../paxos/configuration.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { RosterContents, RosterEntry } from "../../store/roster-table.ts";

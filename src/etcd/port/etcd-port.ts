@@ -3,10 +3,16 @@ import type { Server as TlsServer, TLSSocket } from "node:tls";
 import type { Service } from "../../api/service.ts";
 import type { ListenAddress } from "../../net/listen.ts";
 import { Listener, peek, type Protocols, type Serve, TLS_START } from "../../net/listener/listener.ts";
-import { type AllowedNames, createTlsServer, isSameTls, refusalOf, type TlsMaterial } from "../../security/certificates/tls-settings.ts";
+import {
+  type AllowedNames,
+  createTlsServer,
+  isSameTls,
+  refusalOf,
+  type TlsMaterial,
+} from "../../security/certificates/tls-settings.ts";
 import type { TlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { GrpcServer } from "../../net/grpc/server.ts";
-import { socketBelow } from "../../base/system/node-internals.ts";
+import { socketBelow } from "../../net/node-internals.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { parseHostPort } from "../../base/system/host-port.ts";
+import { parseHostPort } from "../../net/host-port.ts";
 import { nameOf, type ListenAddress } from "../../net/listen.ts";
 
 /** Each list is separated by commas. An entry is host:port, or a URL with http, https, unix or unixs. */

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Service } from "../../api/service.ts";
-import { parseHostPort } from "../../base/system/host-port.ts";
+import { parseHostPort } from "../../net/host-port.ts";
 import type { EtcdHost } from "../../etcd/etcd-member.ts";
 import { requestLimits, type RequestOptions } from "../../etcd/request-limits.ts";
 import { commonNameOf } from "../../etcd/port/common-name.ts";

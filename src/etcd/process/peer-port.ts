@@ -7,7 +7,7 @@ import type { ApiOptions } from "../../server/http/server.ts";
 import { reverseLookup } from "../../etcd/peer-port/certificate-names.ts";
 import type { PeerTls } from "../../etcd/peer-port/peer-tls.ts";
 import { PEER_ROUTES } from "../../etcd/peer-port/routes.ts";
-import type { NameLookup } from "../../base/system/name-lookup.ts";
+import type { NameLookup } from "../../net/name-lookup.ts";
 
 /** Clients can turn on users at any time. This poll only delays a warning. */
 const POLL_MS = 1_000;

@@ -2,7 +2,7 @@ import { createServer, maxHeaderSize, type Server, type ServerOptions } from "no
 import type { Socket } from "node:net";
 import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
-import { takeListener, takeParser } from "../../base/system/node-internals.ts";
+import { takeListener, takeParser } from "../node-internals.ts";
 import { CountedRequest, CountedResponse } from "./http-messages.ts";
 import type { Account, Ledger } from "./ledger.ts";
 

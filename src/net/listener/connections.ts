@@ -21,10 +21,10 @@ interface Entry {
 }
 
 /**
- * All connections to a listener, from clients, probes and peers. A new connection is always accepted: at the
- * limit, it evicts the one that has been silent the longest, or else the one that has been idle the longest. Clients
- * with a request or a WebSocket may use all slots except a reserve. So idle or hostile clients cannot lock out probes
- * or peers.
+ * All connections to a listener, from clients, probes and peers. A new connection is always accepted: at the limit, it
+ * evicts the one that has been silent the longest, or else the one that has been idle the longest. Clients with a
+ * request or a WebSocket may use all slots except a reserve. So idle or hostile clients cannot lock out probes or
+ * peers.
  */
 export class Connections {
   readonly #ledger: Ledger;

@@ -13,9 +13,9 @@ const MAX_FAILED_CHECKS = 200;
 /**
  * Begins TLS handshakes a few at a time. Addresses take turns.
  *
- * With `waitsForLogins`, it lets a crowd in only as fast as its clients log in. A connection needs a sixth of the memory
- * before its handshake, so the ledger need not close any. If nobody makes room, the wait ends, and the ledger closes the
- * oldest callers as usual. So idle strangers cannot keep clients out.
+ * With `waitsForLogins`, it lets a crowd in only as fast as its clients log in. A connection needs a sixth of the
+ * memory before its handshake, so the ledger need not close any. If nobody makes room, the wait ends, and the ledger
+ * closes the oldest callers as usual. So idle strangers cannot keep clients out.
  */
 export class HandshakeQueue {
   /** When a caller last had to wait for others. */

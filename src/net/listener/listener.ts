@@ -1,7 +1,7 @@
 import type { Server as HttpServer } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import type { Server as TlsServer, TLSSocket } from "node:tls";
-import { socketBelow, takeListener } from "../../base/system/node-internals.ts";
+import { socketBelow, takeListener } from "../node-internals.ts";
 import type { Ledger } from "../ledger/ledger.ts";
 import { type ListenAddress, listenOn } from "../listen.ts";
 import { Connections } from "./connections.ts";

@@ -11,7 +11,7 @@ import {
   type TLSSocket,
 } from "node:tls";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { withSecureContext } from "../../base/system/node-internals.ts";
+import { withSecureContext } from "../../net/node-internals.ts";
 import { type CertifiedKey, isIntactBundle } from "./pem.ts";
 import { revokedSerials } from "./revocation-list.ts";
 import type { TlsPolicy } from "./tls-policy.ts";

@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { parseHostPort } from "../../base/system/host-port.ts";
+import { parseHostPort } from "../../net/host-port.ts";
 
 /** The maximum number of cached results. */
 const MAX_KNOWN = 1_000;

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { MAX_ADDRESS_LENGTH } from "../../base/system/host-port.ts";
+import { MAX_ADDRESS_LENGTH } from "../../net/host-port.ts";
 import { badRequest, type Check, matching, unknownName } from "../../base/input/checks.ts";
 
 const ADDRESS_PATTERN = /^(?:\[[0-9A-Fa-f:.%]+\]|[^\s:/?#@\\\x5b\]]+):([0-9]{1,5})$/;

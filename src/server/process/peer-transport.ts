@@ -10,7 +10,7 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { directFetch, type Fetch, routedFetch } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
 import { CLOSE } from "../../engine/transport/handshake.ts";
-import type { NameLookup } from "../../base/system/name-lookup.ts";
+import type { NameLookup } from "../../net/name-lookup.ts";
 import { Transport } from "../../engine/transport/transport.ts";
 import type { Member } from "../../engine/member/member.ts";
 import type { PeerAddresses } from "./peer-addresses.ts";
@@ -30,7 +30,11 @@ export interface LinkTls {
 const routeOf = (tls: LinkTls | null, unix: boolean): Route => ({ unix, tls: tls?.dialTls.bind(tls) });
 
 /** Every HTTP call to another member must use this, so that it is as safe as a link. */
-export function fetchForPeers({ keys, unixPeers }: Pick<Settings, "keys" | "unixPeers">, tls: LinkTls | null, names: NameLookup): Fetch {
+export function fetchForPeers(
+  { keys, unixPeers }: Pick<Settings, "keys" | "unixPeers">,
+  tls: LinkTls | null,
+  names: NameLookup,
+): Fetch {
   if (tls === null && !unixPeers) return boundedFetch(fetchByName(names, keys));
   return boundedFetch(routedFetch({ ...routeOf(tls, unixPeers), lookup: names.forSocket }));
 }

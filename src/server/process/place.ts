@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { parseListen } from "../../base/system/host-port.ts";
+import { parseListen } from "../../net/host-port.ts";
 import type { ListenAddress } from "../../net/listen.ts";
 import { defaultListen, ownEntry, parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 

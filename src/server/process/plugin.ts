@@ -3,7 +3,7 @@ import type { Gate } from "../gate/gate.ts";
 import type { ApiOptions } from "../http/server.ts";
 import type { ListenAddress } from "../../net/listen.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import type { NameLookup } from "../../base/system/name-lookup.ts";
+import type { NameLookup } from "../../net/name-lookup.ts";
 import type { Fetch } from "../../api/calls/http-call.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
 import type { Peer } from "../../engine/founding/peer-list.ts";

@@ -1,7 +1,7 @@
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
-import { forceCollection, trimMalloc } from "../../base/system/node-internals.ts";
+import { forceCollection, trimMalloc } from "../../net/node-internals.ts";
 import { type MemoryPlan, planMemory } from "../../engine/member/memory/memory-plan.ts";
 
 /** 16 TiB. A larger `--memory-mib` is probably a number of bytes. */

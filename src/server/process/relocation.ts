@@ -1,4 +1,4 @@
-import { podPlaceIn } from "../../base/system/resolver-files.ts";
+import { podPlaceIn } from "../../net/resolver-files.ts";
 
 /** POD and SERVICE, then NAMESPACE.svc.DOMAIN, then the port. */
 const POD_ADDRESS = /^([^.]+)\.([^.]+)\.([^.]+\.svc\..+)(:\d+)$/;

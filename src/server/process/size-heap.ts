@@ -1,6 +1,6 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
-import { heapFlag } from "../../base/system/node-internals.ts";
+import { heapFlag } from "../../net/node-internals.ts";
 import { planHeap } from "../../engine/member/memory/memory-plan.ts";
 import { availableBytes, MAX_MEMORY_MIB } from "./process-memory.ts";
 

@@ -7,7 +7,7 @@ import { type MemberId, memberId } from "../../../src/paxos/ids.ts";
 import type { Clock } from "../../../src/base/time/clock.ts";
 import type { Hello } from "../../../src/engine/transport/hello.ts";
 import type { LinkKeys } from "../../../src/engine/transport/link-proof.ts";
-import type { NameLookup } from "../../../src/base/system/name-lookup.ts";
+import type { NameLookup } from "../../../src/net/name-lookup.ts";
 import type { TransportLimits } from "../../../src/engine/transport/limits.ts";
 import { type Refusal, Transport } from "../../../src/engine/transport/transport.ts";
 

@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { WebSocketServer } from "ws";
-import { NameLookup } from "../../../src/base/system/name-lookup.ts";
+import { NameLookup } from "../../../src/net/name-lookup.ts";
 import { idOf } from "./member.ts";
 import { startedMembers } from "./started-members.ts";
 

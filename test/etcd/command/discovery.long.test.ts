@@ -4,7 +4,7 @@ import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import { fetchForPeers } from "../../../src/server/process/peer-transport.ts";
-import { NameLookup } from "../../../src/base/system/name-lookup.ts";
+import { NameLookup } from "../../../src/net/name-lookup.ts";
 import { CA, issue, PEER, ROOT_CA } from "../peer-port/authority.ts";
 import { certified, file, type Flags, folder, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
 import { serveSrv } from "./name-server.ts";

@@ -31,7 +31,7 @@ it("every HTTP server in src is a counted one", () => {
     if (/\bfastify\(/i.test(text)) return !text.includes("createCountedServer(");
     return /import [^;]*\bcreate(Secure)?Server\b[^;]*"node:http[s2]?"/.test(text);
   });
-  expect(uncounted).toEqual([join("base", "ledger", "http-server.ts")]);
+  expect(uncounted).toEqual([join("net", "ledger", "http-server.ts")]);
 });
 
 it.each([`${HEAD}\r\n`, `${HEAD}Expect: x\r\n\r\n`, "GET / HTTP/1.1\r\n\r\n"])(

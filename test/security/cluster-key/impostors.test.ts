@@ -16,7 +16,7 @@ import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import { openSocket } from "../../../src/client/open-socket.ts";
 import { MemberCalls } from "../../../src/controller/member-api/member-calls.ts";
 import { fetchByName } from "../../../src/server/process/peer-transport.ts";
-import { NameLookup } from "../../../src/base/system/name-lookup.ts";
+import { NameLookup } from "../../../src/net/name-lookup.ts";
 import { startKeyedApi } from "../../server/http/key-gate.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { key, keyText } from "./keys.ts";

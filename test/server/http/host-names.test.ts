@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { HostNames } from "../../../src/server/http/host-names.ts";
 import { PEER_PATH } from "../../../src/engine/transport/address.ts";
-import { searchDomainsIn } from "../../../src/base/system/resolver-files.ts";
+import { searchDomainsIn } from "../../../src/net/resolver-files.ts";
 import { rawExchange, startApi } from "./fixture.ts";
 
 const LOCAL = { allowed: [], searchDomains: [], members: () => [{ name: "n1", address: "127.0.0.1:7400" }] };

@@ -228,7 +228,10 @@ describe("closing", () => {
 
   it("rejects if the port is in use", async () => {
     const { port } = await startApi();
-    await expect(startApi({}, undefined, port)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST", message: expect.stringContaining("another process uses this port") });
+    await expect(startApi({}, undefined, port)).rejects.toMatchObject({
+      code: "SYNOD_ERR_BAD_REQUEST",
+      message: expect.stringContaining("another process uses this port"),
+    });
   });
 });
 

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it } from "vitest";
 import { fetchByName } from "../../../src/server/process/peer-transport.ts";
-import { NameLookup } from "../../../src/base/system/name-lookup.ts";
+import { NameLookup } from "../../../src/net/name-lookup.ts";
 
 it("every call reaches a member that listens on only one address of its name", async () => {
   await using server = createServer((_, response) => response.end()).listen(0, "127.0.0.1");

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { fullNamesOf, listedAddressesOf } from "../../../src/base/system/resolver-files.ts";
+import { fullNamesOf, listedAddressesOf } from "../../src/net/resolver-files.ts";
 
 it.each([
   ["a", "search x y", ["a.x", "a.y", "a"]],

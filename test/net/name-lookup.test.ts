@@ -1,9 +1,9 @@
 import { networkInterfaces } from "node:os";
 import { describe, expect, it } from "vitest";
-import { type NameSources, NameLookup } from "../../../src/base/system/name-lookup.ts";
-import { idOf, linked, Member } from "./member.ts";
-import { ManualClock } from "../../support/manual-clock.ts";
-import { startedMembers } from "./started-members.ts";
+import { type NameSources, NameLookup } from "../../src/net/name-lookup.ts";
+import { idOf, linked, Member } from "../engine/transport/member.ts";
+import { ManualClock } from "../support/manual-clock.ts";
+import { startedMembers } from "../engine/transport/started-members.ts";
 
 /** Lookups that the test answers, in any order or never. */
 class Answers implements NameSources {

@@ -6,7 +6,7 @@ import { type AddressInfo, connect, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls, createSecureContext, createServer, type TLSSocket } from "node:tls";
 import { expect, it, onTestFinished } from "vitest";
-import { ROOT } from "../../../tools/programs.ts";
+import { ROOT } from "../../tools/programs.ts";
 import {
   forceCollection,
   heapFlag,
@@ -14,10 +14,10 @@ import {
   takeListener,
   takeParser,
   withSecureContext,
-} from "../../../src/base/system/node-internals.ts";
-import { intermediate, server as leaf } from "../../support/chain.ts";
+} from "../../src/net/node-internals.ts";
+import { intermediate, server as leaf } from "../support/chain.ts";
 
-const MODULE = "src/base/system/node-internals.ts";
+const MODULE = "src/net/node-internals.ts";
 const HAS_GLIBC = "glibcVersionRuntime" in (process.report.getReport() as { header: object }).header;
 const MIB = 2 ** 20;
 const REQUEST = "GET /sent HTTP/1.1\r\nHost: a\r\n\r\n";

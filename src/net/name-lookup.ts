@@ -1,8 +1,8 @@
 import { lookup, Resolver } from "node:dns/promises";
 import { isIP, type LookupFunction } from "node:net";
-import type { Timers } from "../time/clock.ts";
+import type { Timers } from "../base/time/clock.ts";
 import { fullNamesOf, listedAddressesOf } from "./resolver-files.ts";
-import { systemClock } from "./system-clock.ts";
+import { systemClock } from "../base/system/system-clock.ts";
 
 /** Two ways to resolve a host name. */
 export interface NameSources {

@@ -1,4 +1,4 @@
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 
 export interface HostPort {
   /** Without the brackets around an IPv6 address. */
