@@ -1,14 +1,10 @@
-import { resolve } from "node:path";
 import type { SynodError } from "../base/errors/synod-error.ts";
 import { requireMemberPlatform } from "../base/system/platform.ts";
 import { SynodClient } from "../client/client.ts";
 import type { CloseOptions } from "../client/options.ts";
-import { parseKeys } from "../security/cluster-key/key.ts";
 import { parsePeers } from "../engine/founding/peer-list.ts";
 import { MemberThread } from "./member-thread.ts";
-import { checkOptions, type MemberOptions } from "./options.ts";
-
-const DEFAULT_MEMORY_MIB = 256;
+import { type MemberOptions, readOptions } from "./options.ts";
 
 /** A member of a cluster that runs inside this process. It keeps the process alive until it is closed. */
 export class Member implements AsyncDisposable {
@@ -21,23 +17,14 @@ export class Member implements AsyncDisposable {
   /** @internal */
   static async start(threadMain: string, options: MemberOptions): Promise<Member> {
     requireMemberPlatform("startMember");
-    const { key, memoryMib = DEFAULT_MEMORY_MIB, logLevel = "warn", ...given } = checkOptions(options, "options");
+    const given = readOptions(options);
     const peers = parsePeers(given.peers);
-    const nodeOptions = {
-      ...given,
-      // The application may change its working directory later.
-      data: resolve(given.data),
-      keys: parseKeys(key, "options.key"),
-      secure: true,
-      memoryMib,
-      logLevel,
-    };
-    const thread = new MemberThread(threadMain, nodeOptions);
+    const thread = new MemberThread(threadMain, given);
     try {
       const own = (await thread.started()).replace(/\/\/(\[::\]|0\.0\.0\.0):/, "//127.0.0.1:");
       const others = peers.filter(({ name }) => name !== given.name).map(({ address }) => address);
       void thread.failed.then((error) => process.emitWarning(error));
-      return new Member(thread, new SynodClient({ endpoints: [own, ...others], credentials: { key } }));
+      return new Member(thread, new SynodClient({ endpoints: [own, ...others], credentials: { key: options.key } }));
     } catch (error) {
       await thread.stop();
       throw error;

@@ -1,7 +1,11 @@
+import { resolve } from "node:path";
 import { boolean, integer, nonEmptyText, object, oneOf, optional } from "../base/input/checks.ts";
 import { clusterKey } from "../client/option-checks.ts";
+import { parseKeys } from "../security/cluster-key/key.ts";
 
-/** The options of `startMember`. */
+const DEFAULT_MEMORY_MIB = 256;
+
+/** The options of `startMember` and `startReplica`. */
 export interface MemberOptions {
   /** This member's name in `peers`. It must stay the same across restarts. */
   readonly name: string;
@@ -21,7 +25,7 @@ export interface MemberOptions {
   readonly logLevel?: "error" | "warn" | "info" | "debug" | "silent";
 }
 
-export const checkOptions = object<MemberOptions>(
+const checkOptions = object<MemberOptions>(
   {
     name: nonEmptyText,
     data: nonEmptyText,
@@ -34,3 +38,17 @@ export const checkOptions = object<MemberOptions>(
   },
   ["name", "data", "peers", "key"],
 );
+
+/** @internal */
+export function readOptions(options: MemberOptions) {
+  const { key, memoryMib = DEFAULT_MEMORY_MIB, logLevel = "warn", ...given } = checkOptions(options, "options");
+  // The application may change its working directory later.
+  return {
+    ...given,
+    data: resolve(given.data),
+    keys: parseKeys(key, "options.key"),
+    secure: true,
+    memoryMib,
+    logLevel,
+  };
+}

@@ -21,6 +21,12 @@ export async function clientReference(): Promise<string> {
   const chapters = await Promise.all(
     ENTRY_POINTS.map(async ({ title, file }) => ({ title, declarations: await exportsOf(files, file) })),
   );
+  // A name that several entries export appears under the first one.
+  const seen = new Set<string>();
+  for (const chapter of chapters)
+    chapter.declarations = chapter.declarations.filter(
+      ({ file, name }) => !seen.has(file + name) && seen.add(file + name),
+    );
   const exported = chapters.flatMap(({ declarations }) => declarations);
   const bare = exported.filter(({ comment }) => comment === "").map(({ name, file }) => `${name} in src/${file}`);
   if (bare.length > 0) throw new Error(`These public names need a doc comment: ${bare.join(", ")}.`);

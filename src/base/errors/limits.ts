@@ -96,11 +96,21 @@ const MEMBER = {
   exports: count(2, "Snapshots and hashes on the etcd port", "The etcd port says: too many requests."),
 };
 
+/** The limits of a user's machine. The first three decide results, as those of the state do. */
+const MACHINE = {
+  // With its head, a result then fits in the MiB that a session keeps.
+  dataBytes: bytes(1_000 * KIB, "A command, its result, or the initial state", "The value is refused."),
+  dataDepth: count(100, "Levels of nested data", "The value is refused."),
+  arrayGap: count(100_000, "Items by which one assignment extends an array", "SYNOD_ERR_REJECTED"),
+  replicaCalls: count(65_536, "Open calls of one replica", "SYNOD_ERR_BUSY"),
+  replicaCallBytes: bytes(64 * MIB, "Their commands", "SYNOD_ERR_BUSY"),
+};
+
 /** The limits in the groups of docs/reference/limits.md, which `npm run limits` writes from them. */
-export const LIMIT_GROUPS = { state: STATE, request: REQUEST, member: MEMBER };
+export const LIMIT_GROUPS = { state: STATE, request: REQUEST, member: MEMBER, machine: MACHINE };
 
 /** Every fixed limit that a client can reach. The limits on memory follow from a member's memory plan instead. */
-export const LIMITS = { ...STATE, ...REQUEST, ...MEMBER } satisfies Record<string, Limit>;
+export const LIMITS = { ...STATE, ...REQUEST, ...MEMBER, ...MACHINE } satisfies Record<string, Limit>;
 
 /** A key counts this much on top of its bytes, so that tiny keys cannot fill the memory. */
 const KEY_OVERHEAD_BYTES = 64;

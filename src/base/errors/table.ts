@@ -161,6 +161,11 @@ export const ERRORS = {
   SYNOD_ERR_KEY_TAKEN: final(409, "Another registration has taken over the key. This is only ever a warning."),
   SYNOD_ERR_CLOSED: final(410, "The client is closed."),
 
+  // Your own state machine
+  SYNOD_ERR_REJECTED: final(422, "The machine's `apply` threw. Nothing was changed."),
+  SYNOD_ERR_BAD_DATA: final(422, "The value is not plain data, or it is too large. Nothing was changed."),
+  SYNOD_ERR_CALLBACK: final(500, "A listener or a snapshot function of your program threw."),
+
   // The member cannot serve requests
   SYNOD_ERR_NOT_BOOTSTRAPPED: temporary(503, "This member does not belong to a cluster yet."),
   SYNOD_ERR_STARTING: temporary(503, "This member is still loading its state. The request was not executed."),

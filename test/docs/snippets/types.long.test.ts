@@ -7,6 +7,7 @@ import { BLOCKS } from "./blocks.ts";
 
 /** The names that a fragment takes for granted. */
 const GIVEN = `declare const client: import("synod").SynodClient, synod: typeof client;
+declare const board: import("synod-engine").Machine<object, object, unknown, { top(state: object, count: number): [] }>;
 declare const member: Awaited<ReturnType<typeof import("synod/embedded").startMember>>;`;
 
 it("the TypeScript snippets compile", async () => {

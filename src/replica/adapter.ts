@@ -1,0 +1,139 @@
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { crc32 } from "../base/codec/crc32.ts";
+import { Digest, mix } from "../base/codec/digest.ts";
+import type { ErrorCode } from "../base/errors/table.ts";
+import type { Refusal, ResultRules, StateMachine, Steps } from "../engine/state-machine.ts";
+import { readSessionToken } from "../engine/state/commands.ts";
+import { ReplicatedState, type StateMemory } from "../engine/state/replicated-state.ts";
+import { ACCEPTED, applyCommand, outcomeOf } from "./apply.ts";
+import type { Machine } from "./machine.ts";
+import { type MachineObserver, UserTable } from "./snapshots.ts";
+import { decode } from "./state/encoding.ts";
+import { State } from "./state/state.ts";
+
+/**
+ * The first byte of a command. `start` has a version u32 and the initial state. The others have a session's token, a
+ * time u53, a seed u53 and the user's command.
+ */
+export const COMMAND = { start: 1, execute: 2, shrink: 3 };
+
+export type UserResult = Refusal | { readonly type: "applied"; readonly outcome: Uint8Array };
+
+/** The largest rejection fits in these. */
+const REJECTION_PARTS = 32;
+/** Members compare their states this long after a change, and as long again for each MB. So the cost stays small. */
+const COMPARE_MS = 1_000;
+
+/** The words of an error differ between releases, also of Node. So they affect neither checksum nor sessions. */
+const RESULTS: ResultRules<UserResult> = {
+  refusal: (code) => ({ type: "refused", code }),
+  write: (writer, result) =>
+    result.type === "refused" ? writer.u8(0).text(result.code) : writer.u8(1).bytes(result.outcome),
+  read: (reader, code) =>
+    code === 0 ? RESULTS.refusal(reader.text() as ErrorCode) : { type: "applied", outcome: reader.bytes().slice() },
+  mix: (sum, result) =>
+    mix(sum, result.type === "refused" ? 0 : result.outcome[0] === ACCEPTED ? crc32(result.outcome) : 1),
+  parts: (result) =>
+    result.type === "applied" && result.outcome[0] === ACCEPTED ? 1 + (result.outcome.length >> 6) : REJECTION_PARTS,
+  dataBytes: (result) => (result.type === "applied" && result.outcome.length > 4_096 ? result.outcome.length : 0),
+};
+
+/** Puts the user's module on the engine's seam. */
+export function adapt(machine: Machine, observer: MachineObserver = {}): StateMachine<UserState, UserResult> {
+  const adapted: StateMachine<UserState, UserResult> = {
+    // The prefix keeps it apart from the store, whatever its name is.
+    name: `user:${machine.name ?? "machine"}`,
+    versions: { first: 1, newest: machine.version ?? 1 },
+    create: () => new UserState(adapted, machine, observer),
+    // `Calls` makes all retries. So it knows whether a command that meets an expired session has run before.
+    commands: { grows: (command) => command[0] !== COMMAND.shrink, isSafeToRetry: () => false },
+    results: RESULTS,
+  };
+  return adapted;
+}
+
+export class UserState extends ReplicatedState<UserResult> {
+  readonly #module: Machine;
+  readonly #observer: MachineObserver;
+  readonly #table: UserTable;
+
+  constructor(adapted: StateMachine<UserState, UserResult>, machine: Machine, observer: MachineObserver) {
+    super(adapted);
+    this.#module = machine;
+    this.#observer = observer;
+    this.#table = new UserTable(machine, observer, () => this.version);
+  }
+
+  get started(): boolean {
+    return this.#table.started;
+  }
+
+  /** See `State.read`. */
+  read<T>(look: (draft: unknown) => T): T {
+    return this.#table.state.read(look);
+  }
+
+  protected get ownTables(): readonly UserTable[] {
+    return [this.#table];
+  }
+
+  override get memory(): StateMemory {
+    return { ...super.memory, heap: super.memory.heap + this.#table.state.weight };
+  }
+
+  override get hasDeadlines(): boolean {
+    return this.#table.compareAtMs > 0;
+  }
+
+  protected execute(command: Uint8Array): UserResult {
+    const reader = new ByteReader(command);
+    const code = reader.u8();
+    if (code === COMMAND.start) return this.#start(reader.u32(), decode(reader));
+    if (code !== COMMAND.execute && code !== COMMAND.shrink) throw new DecodeError(`unknown command code ${code}`);
+    const token = readSessionToken(reader);
+    const digest = this.digest(command, reader.position);
+    const { logTimeMs, version } = this;
+    const context = { timeMs: reader.u53(), random: randomFrom(reader.raw(8)), logTimeMs, version };
+    const decoded = decode(reader);
+    const earlier = this.earlierResult(token, digest);
+    return earlier ?? this.remember(this.#ended(applyCommand(this.#module, this.#table.state, decoded, context)));
+  }
+
+  /** The initial state comes from the log, because a later release may replay that log with another `initial`. */
+  #start(version: number, initial: unknown): UserResult {
+    if (!this.started) {
+      if (version > this.version) return RESULTS.refusal("SYNOD_ERR_UPDATING");
+      this.#table.state = new State(initial);
+      this.#table.started = true;
+    }
+    return this.#ended(outcomeOf(ACCEPTED, undefined));
+  }
+
+  #ended(outcome: Uint8Array): UserResult {
+    if (outcome[0] === ACCEPTED) {
+      this.#table.compareAtMs ||= this.logTimeMs + COMPARE_MS * Math.ceil(this.#table.state.weight / 1e6);
+      this.#observer.changed?.();
+    }
+    return { type: "applied", outcome };
+  }
+
+  protected override timeAdvanced(): Steps<void> | null {
+    return this.hasDeadlines && this.logTimeMs >= this.#table.compareAtMs ? this.#hashState() : null;
+  }
+
+  *#hashState(): Steps<void> {
+    let hash = 0;
+    for (const piece of this.#table.state.pieces()) yield void (hash = crc32(piece, hash));
+    this.mixIntoChecksum(hash);
+    this.#table.compareAtMs = 0;
+  }
+}
+
+function randomFrom(seed: Uint8Array): () => number {
+  let draws = 0;
+  return () => {
+    const digest = new Digest();
+    digest.of(seed, 0, seed.length, mix(0, draws++));
+    return ((digest.high >>> 11) * 2 ** 32 + (digest.low >>> 0)) / 2 ** 53;
+  };
+}

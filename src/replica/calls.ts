@@ -1,0 +1,176 @@
+import { ByteWriter } from "../base/codec/byte-writer.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import type { Clock } from "../base/time/clock.ts";
+import { encodeEngineCommand, writeSessionToken } from "../engine/state/commands.ts";
+import type { ResultOf } from "../engine/state/replicated-state.ts";
+import { COMMAND, type UserState } from "./adapter.ts";
+import { resultOf } from "./apply.ts";
+import type { Machine, Queries, QueryCalls } from "./machine.ts";
+import {
+  type WaitOptions,
+  checkCall,
+  checkExecute,
+  checkQuery,
+  type ExecuteOptions,
+  type QueryOptions,
+} from "./options.ts";
+import { type Call, Retrier } from "./retrier.ts";
+import { encode } from "./state/encoding.ts";
+
+type Outcome = ResultOf<UserState> | SynodError;
+
+/** The member in this process. Each method calls `done` exactly once. */
+export interface OwnMember {
+  submit(command: Uint8Array, done: (outcome: Outcome) => void): void;
+  barrier(consistency: "linearizable" | "local", done: (error: SynodError | null) => void): void;
+  readonly member: { readonly state: UserState } | null;
+}
+
+interface Session {
+  readonly id: number;
+  last: number;
+  acknowledged: number;
+  /** The sequence numbers whose results are still needed. */
+  readonly open: Set<number>;
+}
+
+/** So many commands are under way at once. Even if all are rejected, their session has room for that. */
+const WINDOW = 256;
+
+/** Exactly-once commands and queries on one member. It knows no sockets, so `simulate` runs it too. */
+export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Retrier {
+  readonly query: QueryCalls<Q>;
+  readonly #machine: Machine;
+  readonly #own: () => OwnMember;
+  readonly #clock: Clock;
+  readonly #startCommand: Uint8Array;
+  readonly #writer = new ByteWriter(16 * 1024);
+  /** The commands that wait for a session or for room in its window, and the functions that send them. */
+  readonly #waiting = new Map<Call, (session: Session) => void>();
+  #session: Session | null = null;
+  #isOpening = false;
+  #isSending = false;
+
+  constructor(machine: Machine<unknown, Command, Result, Q>, own: () => OwnMember, clock: Clock) {
+    super(clock);
+    this.#machine = machine;
+    this.#own = own;
+    this.#clock = clock;
+    this.#startCommand = encode(machine.initial, "initial", (head) => head.u8(COMMAND.start).u32(machine.version ?? 1));
+    this.query = this.queryWith({});
+  }
+
+  async ready(options: WaitOptions = {}, isReady?: () => boolean): Promise<void> {
+    await this.#read({ timeoutMs: Infinity, ...checkCall(options, "options") }, () => {}, isReady);
+  }
+
+  queryWith(options: QueryOptions): QueryCalls<Q> {
+    const checked = checkQuery(options, "options");
+    const queries = (this.#machine.queries ?? {}) as Queries<unknown>;
+    const calls = Object.entries(queries).map(([name, query]) => [
+      name,
+      (...parameters: never[]) => this.#read(checked, (state) => query.call(queries, state, ...parameters)),
+    ]);
+    return Object.fromEntries(calls) as QueryCalls<Q>;
+  }
+
+  #read(options: QueryOptions, look: (state: unknown) => unknown, isReady = () => true): Promise<unknown> {
+    return this.run(options, 0, (call) =>
+      this.#own().barrier(options.consistency ?? "linearizable", (error) => {
+        const state = this.#own().member?.state;
+        if (error !== null) call.retry(error);
+        else if (state?.started && isReady()) call.settle(() => state.read(look));
+        else this.#start((error) => call.retry(error ?? new SynodError("SYNOD_ERR_STARTING")));
+      }),
+    );
+  }
+
+  async execute(command: Command, given?: ExecuteOptions): Promise<Result> {
+    const options = given === undefined ? {} : checkExecute(given, "options");
+    const [timeMs, seed] = [Math.floor(this.#clock.wallMs()), Math.floor(this.#clock.random() * 2 ** 53)];
+    const body = encode(command, "command", (writer) => writer.u53(timeMs).u53(seed));
+    let session: Session | undefined;
+    let sequence = 0;
+    const release = (): void => {
+      session?.open.delete(sequence);
+      this.#sendWaiting();
+    };
+    const send = (call: Call, { id, acknowledged }: Session): void => {
+      const { mayHaveRun } = call;
+      call.mayHaveRun = true;
+      const writer = this.#writer.u8(options.shrinks ? COMMAND.shrink : COMMAND.execute);
+      writeSessionToken(writer, { session: id, sequence, acknowledged });
+      this.#own().submit(writer.raw(body).take(), (outcome) => {
+        if ("outcome" in outcome) return call.settle(() => resultOf(outcome.outcome));
+        const error = errorOf(outcome);
+        const hasExpired = error.code === "SYNOD_ERR_SESSION_EXPIRED";
+        if (hasExpired && session === this.#session) this.forgetSession();
+        call.mayHaveRun = mayHaveRun || (error.outcomeUnknown && !hasExpired);
+        if (!call.mayHaveRun) release();
+        call.retry(error);
+      });
+    };
+    return await this.run(options, body.length, (call) => {
+      // Only the same number in the same session makes a repetition safe (rule 22, exactly once).
+      if (call.mayHaveRun)
+        return session === this.#session ? send(call, session) : call.fail(new SynodError("SYNOD_ERR_SESSION_EXPIRED"));
+      call.onEnd = () => this.#waiting.delete(call) || release();
+      this.#waiting.set(call, (current) => {
+        session = current;
+        session.open.add((sequence = ++session.last));
+        send(call, session);
+      });
+      this.#sendWaiting();
+    });
+  }
+
+  /** The next command opens a new session. */
+  forgetSession(): void {
+    this.#session = null;
+  }
+
+  #sendWaiting(): void {
+    const session = this.#session;
+    if (session === null) return this.#openSession();
+    while (session.acknowledged < session.last && !session.open.has(session.acknowledged + 1)) session.acknowledged++;
+    // A member can refuse at once, which leads back here.
+    if (this.#isSending) return;
+    this.#isSending = true;
+    for (const [call, send] of this.#waiting) {
+      if (session.last - session.acknowledged >= WINDOW) break;
+      this.#waiting.delete(call);
+      send(session);
+    }
+    this.#isSending = false;
+  }
+
+  #openSession(): void {
+    if (this.#isOpening || this.#waiting.size === 0) return;
+    this.#isOpening = true;
+    const opened = (outcome: Outcome): void => {
+      this.#isOpening = false;
+      if ("session" in outcome) {
+        this.#session = { id: outcome.session, last: 0, acknowledged: 0, open: new Set() };
+        return this.#sendWaiting();
+      }
+      const calls = [...this.#waiting.keys()];
+      this.#waiting.clear();
+      for (const call of calls) call.retry(errorOf(outcome));
+    };
+    this.#start((error) =>
+      error ? opened(error) : this.#own().submit(encodeEngineCommand({ type: "openSession" }), opened),
+    );
+  }
+
+  /** Proposes the initial state, unless the log has one. The first proposal wins. */
+  #start(done: (error: SynodError | null) => void): void {
+    if (this.#own().member?.state.started) return done(null);
+    this.#own().submit(this.#startCommand, (outcome) => done("outcome" in outcome ? null : errorOf(outcome)));
+  }
+}
+
+function errorOf(outcome: Outcome): SynodError {
+  return outcome instanceof SynodError
+    ? outcome
+    : new SynodError("code" in outcome ? outcome.code : "SYNOD_ERR_INTERNAL");
+}

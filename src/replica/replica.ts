@@ -1,0 +1,180 @@
+import { fromErrorBody, toErrorBody } from "../base/errors/error-body.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { aFunction, oneOf } from "../base/input/checks.ts";
+import { requireMemberPlatform } from "../base/system/platform.ts";
+import { soon, systemClock } from "../base/system/system-clock.ts";
+import { atMost } from "../base/time/clock.ts";
+import { type MemberOptions, readOptions } from "../embedded/options.ts";
+import type { Member } from "../engine/member/member.ts";
+import { type RunningMember, startMember } from "../server/process/start.ts";
+import { MemberService } from "../server/service/member-service.ts";
+import { adapt, type UserState } from "./adapter.ts";
+import { Calls } from "./calls.ts";
+import { checkMachine, type Machine, type QueryCalls } from "./machine.ts";
+import type { ExecuteOptions, QueryOptions, WaitOptions } from "./options.ts";
+import { failureOf } from "./snapshots.ts";
+
+/** The events of a replica, and what their listeners get. */
+export interface ReplicaEvents {
+  /** This member's state may have changed. One event can stand for many commands, or for a snapshot. */
+  change: void;
+  /** The new value of `leader`. */
+  leader: string | null;
+  /** Trouble that fails no call, such as a listener that throws. Without a listener, it is a process warning. */
+  warning: SynodError;
+}
+
+/** Runs a member for `machine` in this thread. Resolves once it listens, which can be before its peers have started. */
+export async function startReplica<State, Command, Result, Q>(
+  machine: Machine<State, Command, Result, Q>,
+  options: MemberOptions,
+): Promise<Replica<Command, Result, Q>> {
+  requireMemberPlatform("startReplica");
+  checkMachine(machine, "machine");
+  return new Replica(machine, options).start();
+}
+
+/** A member that replicates your machine. It keeps the process alive until it is closed. */
+export class Replica<Command = unknown, Result = unknown, Q = unknown> implements AsyncDisposable {
+  /** The machine's queries. Each is linearizable, and returns a copy. It throws what the query throws. */
+  readonly query: QueryCalls<Q>;
+  readonly #machine: Machine;
+  readonly #options: ReturnType<typeof readOptions>;
+  readonly #calls: Calls<Command, Result, Q>;
+  readonly #listeners = { change: new Set<Function>(), leader: new Set<Function>(), warning: new Set<Function>() };
+  readonly #failed = Promise.withResolvers<SynodError>();
+  readonly #closing = Promise.withResolvers<void>();
+  #running!: RunningMember<MemberService<Member<UserState>>>;
+  #stopped!: Promise<void>;
+  #isClosed = false;
+  #hasChanged = false;
+  #leader: string | null = null;
+
+  /** @internal */
+  constructor(machine: Machine<unknown, Command, Result, Q>, options: MemberOptions) {
+    this.#machine = machine;
+    this.#options = readOptions(options);
+    this.#calls = new Calls(machine, () => this.#running.service, systemClock);
+    this.query = this.#calls.query;
+    void this.failed.then((error) => this.#warn(error));
+  }
+
+  /** Resolves if the member's disk fails, if its state has forked, or if the cluster has removed it. It never rejects. */
+  get failed(): Promise<SynodError> {
+    return this.#failed.promise;
+  }
+
+  /** The name of the leader, as far as this member knows. It is no lock: two members can both believe that they lead. */
+  get leader(): string | null {
+    return this.#leader;
+  }
+
+  /** The cluster's version, as far as this member knows. */
+  get version(): number {
+    return this.#running.service.status().stateVersion;
+  }
+
+  /** Resolves once the cluster serves, and this member has caught up and votes. */
+  ready(options?: WaitOptions): Promise<void> {
+    return this.#calls.ready(options, () => this.#running.service.status().role !== "learner");
+  }
+
+  /**
+   * Applies a command exactly once, and returns its result. Throws `SYNOD_ERR_REJECTED` if `apply` throws. After
+   * `SYNOD_ERR_OUTCOME_UNKNOWN`, the command applies once or never. After any other error, it never applies.
+   */
+  execute(command: Command, options?: ExecuteOptions): Promise<Result> {
+    return this.#calls.execute(command, options);
+  }
+
+  /** Like `query`, with options. */
+  queryWith(options: QueryOptions): QueryCalls<Q> {
+    return this.#calls.queryWith(options);
+  }
+
+  /** Adds a listener. Returns a function that removes it. */
+  on<Name extends keyof ReplicaEvents>(name: Name, listener: (event: ReplicaEvents[Name]) => unknown): () => void {
+    const listeners = this.#listeners[oneOf("change", "leader", "warning")(name, "name")];
+    listeners.add(aFunction(listener, "listener"));
+    return () => void listeners.delete(listener);
+  }
+
+  /** Refuses new calls, hands leadership over, waits briefly for open calls, and stops. The data stays. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#calls.refuse(closed());
+    this.#closing.resolve();
+    return this.#stopped;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** @internal */
+  async start(): Promise<this> {
+    await this.#startMember();
+    this.#stopped = this.#supervise()
+      .catch((error) => this.#failed.resolve(fromErrorBody(toErrorBody(error))))
+      .then(() => this.#calls.close(closed()));
+    return this;
+  }
+
+  async #startMember(): Promise<void> {
+    const options = { ...this.#options, sharesThread: true, logOutput: { fd: 2 }, onVoteLost: this.#failed.resolve };
+    const machine = adapt(this.#machine, { changed: () => this.#changed(), warning: (error) => this.#warn(error) });
+    this.#running = await startMember(options, machine, (parts) => new MemberService<Member<UserState>>(parts));
+    const { service } = this.#running;
+    const follow = (): void => this.#setLeader(service.leaderNews().leader);
+    service.events(follow);
+    follow();
+  }
+
+  /** A reset deletes the member's data at its next start. No process manager does that here. */
+  async #supervise(): Promise<void> {
+    for (;;) {
+      await Promise.race([this.#closing.promise, this.#running.reset]);
+      await atMost(systemClock, this.#running.stopTimeoutMs(), this.#running.stop());
+      this.#setLeader(null);
+      if (this.#isClosed) return;
+      // The empty member may join another cluster, where the session's id is somebody else's.
+      this.#calls.forgetSession();
+      await this.#startMember();
+    }
+  }
+
+  #setLeader(leader: string | null): void {
+    if (leader !== this.#leader) this.#emit("leader", (this.#leader = leader));
+  }
+
+  #changed(): void {
+    if (this.#hasChanged) return;
+    this.#hasChanged = true;
+    soon(() => {
+      this.#hasChanged = false;
+      if (!this.#isClosed) this.#emit("change");
+    });
+  }
+
+  #warn(error: SynodError): void {
+    if (this.#listeners.warning.size > 0) this.#emit("warning", error);
+    else process.emitWarning(error);
+  }
+
+  /** All members hear of the same change. A listener that throws must not end all their processes. */
+  #emit(name: keyof ReplicaEvents, event?: unknown): void {
+    const report = (cause: unknown): void => {
+      const error = failureOf(`A listener for "${name}"`, cause, "The replica goes on.");
+      if (name === "warning") process.emitWarning(error);
+      else this.#warn(error);
+    };
+    for (const listener of this.#listeners[name])
+      Promise.resolve()
+        .then(() => listener(event))
+        .catch(report);
+  }
+}
+
+function closed(): SynodError {
+  return new SynodError("SYNOD_ERR_CLOSED", "The replica is closed. Nothing was changed.");
+}

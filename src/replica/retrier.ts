@@ -1,0 +1,99 @@
+import { LIMITS } from "../base/errors/limits.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { backOffMs } from "../base/time/back-off.ts";
+import type { Cancel, Clock } from "../base/time/clock.ts";
+import type { WaitOptions } from "./options.ts";
+
+/** It outlasts several elections. The caller can choose another. */
+const DEFAULT_TIMEOUT_MS = 30_000;
+const BACK_OFF = { firstMs: 4, mostMs: 250 };
+/** These last until somebody acts. */
+const LASTING = new Set(["SYNOD_ERR_NO_SPACE", "SYNOD_ERR_LEFT"]);
+
+/** One call, from its first attempt to its end. Its methods do nothing after that. */
+export interface Call {
+  readonly isOpen: boolean;
+  /** While it is set, a failure of the call says that its outcome is unknown. */
+  mayHaveRun: boolean;
+  /** Runs once, however the call ends. */
+  onEnd?(): void;
+  /** Ends the call with what `produce` returns or throws. */
+  settle(produce: () => unknown): void;
+  /** Makes another attempt soon, unless the error is final. */
+  retry(error: SynodError): void;
+  fail(reason: unknown): void;
+}
+
+/** Repeats the attempts of calls, until they succeed, time out, or are aborted. */
+export class Retrier {
+  readonly #clock: Clock;
+  readonly #open = new Set<Call>();
+  #bytes = 0;
+  #refusal: SynodError | null = null;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** `bytes` is the memory that the call holds. */
+  run<T>(
+    { timeoutMs = DEFAULT_TIMEOUT_MS, signal }: WaitOptions,
+    bytes: number,
+    attempt: (call: Call) => void,
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      if (this.#refusal !== null) throw this.#refusal;
+      if (this.#open.size >= LIMITS.replicaCalls.value || this.#bytes + bytes > LIMITS.replicaCallBytes.value)
+        throw new SynodError("SYNOD_ERR_BUSY");
+      let [failures, last] = [0, undefined as SynodError | undefined];
+      let stopPause: Cancel | undefined;
+      const expire = (): void => call.fail(last ?? new SynodError("SYNOD_ERR_TIMEOUT"));
+      const stopTimer = timeoutMs === Infinity ? null : this.#clock.schedule(timeoutMs, expire);
+      const abort = (): void => call.fail(signal?.reason);
+      const call: Call & { isOpen: boolean } = {
+        isOpen: true,
+        mayHaveRun: false,
+        settle: (produce) => {
+          if (!this.#open.delete(call)) return;
+          call.isOpen = false;
+          this.#bytes -= bytes;
+          stopTimer?.();
+          stopPause?.();
+          signal?.removeEventListener("abort", abort);
+          try {
+            resolve(produce() as T);
+          } catch (error) {
+            reject(error);
+          }
+          call.onEnd?.();
+        },
+        retry: (error) => {
+          if (!error.outcomeUnknown) last = error;
+          const isFinal = !(error.retryable || error.outcomeUnknown) || LASTING.has(error.code);
+          if (isFinal || !call.isOpen) return call.fail(error);
+          stopPause = this.#clock.schedule(backOffMs(BACK_OFF, ++failures, this.#clock.random()), () => attempt(call));
+        },
+        fail: (cause) =>
+          call.settle(() => {
+            throw call.mayHaveRun ? Object.assign(new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"), { cause }) : cause;
+          }),
+      };
+      signal?.addEventListener("abort", abort);
+      this.#open.add(call);
+      this.#bytes += bytes;
+      attempt(call);
+    });
+  }
+
+  /** Refuses new calls. The open ones continue. */
+  refuse(error: SynodError): void {
+    this.#refusal ??= error;
+  }
+
+  /** Ends the newest call first, so that none takes the place of an older one. */
+  close(error: SynodError): void {
+    this.refuse(error);
+    for (const call of [...this.#open].reverse()) call.fail(error);
+  }
+}

@@ -1,0 +1,144 @@
+import { LIMITS } from "../../base/errors/limits.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { isPlainObject } from "../../base/input/checks.ts";
+
+/** The kinds of values that hold others. A dictionary is an object without a prototype. Their order is a format. */
+export const CONTAINERS = ["object", "dictionary", "array", "map", "set"] as const;
+export type Container = (typeof CONTAINERS)[number];
+type Kind = Container | "primitive" | "bytes" | "date";
+
+/** The keys and values of a container, in order. An array has no keys, and a Set has no values. */
+export interface Contents {
+  readonly keys: readonly unknown[];
+  readonly values: readonly unknown[];
+}
+
+/** One way to handle all containers. */
+export interface Access<Node = unknown, Key = unknown> {
+  create(): Node;
+  contents(node: Node): Contents;
+  has(node: Node, key: Key): boolean;
+  get(node: Node, key: Key): unknown;
+  set(node: Node, key: Key, value: unknown): unknown;
+  delete(node: Node, key: Key): unknown;
+}
+
+export const FIELD = { writable: true, enumerable: true, configurable: true };
+
+const OBJECT: Access<Record<string, unknown>, string> = {
+  create: () => ({}),
+  contents(node) {
+    const keys = Object.keys(node);
+    return { keys, values: keys.map((key) => node[key]) };
+  },
+  has: Object.hasOwn,
+  get: (node, key) => node[key],
+  set: (node, key, value) =>
+    key === "__proto__" ? Object.defineProperty(node, key, { ...FIELD, value }) : (node[key] = value),
+  delete: (node, key) => delete node[key],
+};
+const MAP: Access<Map<unknown, unknown>> = {
+  create: () => new Map(),
+  contents: (node) => ({ keys: [...node.keys()], values: [...node.values()] }),
+  has: (node, key) => node.has(key),
+  get: (node, key) => node.get(key),
+  set: (node, key, value) => node.set(key, value),
+  delete: (node, key) => node.delete(key),
+};
+export const ACCESS: Readonly<Record<Container, Access>> = {
+  object: OBJECT,
+  dictionary: { ...OBJECT, create: () => Object.create(null) },
+  array: { ...OBJECT, create: () => [], contents: (node: []) => ({ keys: [], values: [...node] }), delete() {} },
+  map: MAP,
+  set: {
+    ...MAP,
+    create: () => new Set(),
+    contents: (node: Set<unknown>) => ({ keys: [...node], values: [] }),
+    get: () => undefined,
+    set: (node: Set<unknown>, key) => node.add(key),
+  },
+};
+
+/** By name, because a test runner such as Jest has its own copy of each class. */
+const CLASSES = new Map<unknown, Kind>([
+  ["Array", "array"],
+  ["Map", "map"],
+  ["Set", "set"],
+  ["Date", "date"],
+  ["Uint8Array", "bytes"],
+  ["Buffer", "bytes"],
+]);
+
+/** Undefined if the value is not plain data. */
+export function kindOf(value: unknown): Kind | undefined {
+  if (typeof value === "function" || typeof value === "symbol") return undefined;
+  if (typeof value !== "object" || value === null) return "primitive";
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === null) return "dictionary";
+  if (isPlainObject(value)) return "object";
+  // Fake timers replace the class of dates.
+  return CLASSES.get(prototype.constructor?.name) ?? (value instanceof Date ? "date" : undefined);
+}
+
+export function isContainer(kind: Kind | undefined): kind is Container {
+  return kind !== undefined && kind !== "primitive" && kind !== "bytes" && kind !== "date";
+}
+
+/**
+ * Copies plain data into the form that a snapshot restores: a tree, in which nothing is shared. `path` names the value.
+ * Throws `SYNOD_ERR_BAD_DATA`.
+ */
+export function copy<T>(value: T, path: unknown[]): T {
+  const kind = kindOf(value);
+  if (kind === "primitive") return value;
+  if (kind === "bytes") return new Uint8Array(value as Uint8Array) as T;
+  if (kind === "date") return new Date(Date.prototype.getTime.call(value)) as T;
+  if (kind === undefined) throw badData(path, `is not plain data, but of the type ${value?.constructor?.name}`);
+  const maxDepth = LIMITS.dataDepth.value;
+  if (path.length > maxDepth) throw badData(path, `contains itself, or has more than ${maxDepth} levels`);
+  return build(kind, ACCESS[kind].contents(value), path) as T;
+}
+
+/** Makes a container. With a `path`, it gets copies of the values. */
+export function build(kind: Container, { keys, values }: Contents, path?: unknown[]): unknown {
+  const access = ACCESS[kind];
+  const node = access.create();
+  for (let index = 0; index < keys.length || index < values.length; index++) {
+    const key = kind === "array" ? index : keys[index];
+    access.set(node, key, path ? copyEntry(key, values[index], path) : values[index]);
+  }
+  return node;
+}
+
+/** Copies what the container at `path` holds under `key`. */
+export function copyEntry(key: unknown, value: unknown, path: unknown[]): unknown {
+  // An object is a key by its identity, which no snapshot can keep.
+  if (kindOf(key) !== "primitive") throw badData(path, "has an object or a symbol as a key. Use a string or a number");
+  path.push(key);
+  const copied = copy(value, path);
+  path.pop();
+  return copied;
+}
+
+export function badData(path: readonly unknown[], problem: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_DATA", `${path.map(String).join(".").slice(0, 100)} ${problem}.`);
+}
+
+/** About how many bytes of memory a value takes, without those that it holds. All members count the same. */
+export function ownWeight(value: unknown): number {
+  if (typeof value === "string") return 32 + value.length;
+  if (typeof value === "bigint") return 32 + value.toString(16).length;
+  const kind = kindOf(value);
+  if (kind === "bytes") return 192 + (value as Uint8Array).length;
+  return kind === "primitive" ? 16 : kind === "map" || kind === "set" ? 192 : 48;
+}
+
+export function weigh(value: unknown): number {
+  const kind = kindOf(value);
+  let bytes = ownWeight(value);
+  if (!isContainer(kind)) return bytes;
+  const { keys, values } = ACCESS[kind].contents(value);
+  for (const key of keys) bytes += ownWeight(key);
+  for (const each of values) bytes += weigh(each);
+  return bytes;
+}

@@ -1,0 +1,87 @@
+import { bound } from "../../base/codec/bound.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { draftOf } from "./draft.ts";
+import { Encoder } from "./encoding.ts";
+import type { Overlay } from "./overlay.ts";
+import { ACCESS, build, type Container, type Contents, copy, kindOf, weigh } from "./plain-data.ts";
+
+/** Encoding this much takes about a millisecond (rule 26, bounded work). */
+const STEP_BYTES = bound("plainDataStepBytes", 32 * 1024);
+
+/** Encodes the output of `copy`. Each piece is valid until the next one. */
+export function* piecesOf(value: unknown, before?: ReadonlyMap<unknown, Contents>): Generator<Uint8Array> {
+  const [encoder, writer] = [new Encoder(value, before), new ByteWriter()];
+  while (!encoder.write(writer.reset(), STEP_BYTES.value)) yield writer.view();
+  yield writer.view();
+}
+
+/** A state as it was at one moment, whatever changes until `release`. */
+export interface FrozenState {
+  pieces(): Generator<Uint8Array>;
+  draft(): unknown;
+  readonly release: () => void;
+}
+
+/** A tree of plain data. The user's code sees only drafts and copies of it, so nothing but `change` can alter it. */
+export class State {
+  readonly #root: unknown;
+  #weight: number;
+  /** For each frozen view, the former contents of the containers that have changed. */
+  readonly #views = new Set<Map<unknown, Contents>>();
+
+  /** Takes over `root`, which must come from `copy` or a `Decoder`. */
+  constructor(root: unknown, weight = weigh(root)) {
+    this.#root = root;
+    this.#weight = weight;
+  }
+
+  /** About how many bytes of memory it takes. */
+  get weight(): number {
+    return this.#weight;
+  }
+
+  /** Runs `look` on a draft that is then discarded, and returns a copy of its result. */
+  read<T>(look: (draft: unknown) => T): T {
+    return copy(synchronously(look(draftOf(this.#root, (node) => node).proxy)), ["result"]);
+  }
+
+  /** Runs `edit` on a draft, and passes its result to `finish`. Keeps the changes unless anything throws. */
+  change<T>(edit: (draft: unknown) => unknown, finish: (result: unknown, untouched: object | null) => T): T {
+    const draft = draftOf(this.#root);
+    const result = synchronously(edit(draft.proxy));
+    const changed: Overlay[] = [];
+    const gain = draft.prepare(["state"], changed);
+    const finished = finish(result, changed.length === 0 ? draft.proxy : null);
+    for (const overlay of changed) {
+      const { base, kind } = overlay;
+      for (const before of this.#views) if (!before.has(base)) before.set(base, ACCESS[kind].contents(base));
+      overlay.commit();
+    }
+    this.#weight += gain;
+    return finished;
+  }
+
+  /** Its encoding. It must not change before the last piece. */
+  pieces(): Generator<Uint8Array> {
+    return piecesOf(this.#root);
+  }
+
+  freeze(): FrozenState {
+    const before = new Map<unknown, Contents>();
+    this.#views.add(before);
+    const pin = (node: unknown, kind = kindOf(node) as Container): unknown =>
+      build(kind, before.get(node) ?? ACCESS[kind].contents(node));
+    return {
+      pieces: () => piecesOf(this.#root, before),
+      draft: () => draftOf(pin(this.#root), pin).proxy,
+      release: () => void this.#views.delete(before),
+    };
+  }
+}
+
+export function synchronously<T>(result: T): T {
+  if (typeof (result as PromiseLike<unknown> | null)?.then !== "function") return result;
+  // An unhandled rejection would end the process of every member, and again at each replay.
+  Promise.resolve(result).catch(() => {});
+  throw new TypeError("The functions of a machine must be synchronous, but this one returned a promise.");
+}

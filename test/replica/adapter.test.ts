@@ -1,0 +1,128 @@
+import { describe, expect, it } from "vitest";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { defineMachine, type Machine } from "../../src/replica/machine.ts";
+import { counter, OneLog } from "./one-log.ts";
+
+type Fields = Record<string, unknown>;
+const throwing = (value: unknown) => (): never => {
+  throw value;
+};
+const overflow = (): number => 1 + overflow();
+const cycle: Fields = {};
+cycle["self"] = cycle;
+const NOT_PLAIN = [
+  () => {},
+  Symbol(),
+  new URL("a:b"),
+  new (class extends Map {})(),
+  new Int8Array(),
+  new Set([{}]),
+  cycle,
+];
+
+describe("a mistake", () => {
+  it.each<[string, (state: Fields) => unknown]>([
+    ["no funds", throwing(new Error("no funds"))],
+    ["null", throwing(null)],
+    ["cannot be printed", throwing(Object.create(null))],
+    ["xxx", throwing("x".repeat(2e6))],
+    ["call stack", overflow],
+    ["synchronous", () => Promise.reject(new Error("late"))],
+    ["contains itself", (state) => void (state["self"] = state)],
+    ["takes more than", () => new Uint8Array(2 ** 20)],
+    ["holes", (state) => ((state["list"] as number[])[1e9] = 1)],
+    ...NOT_PLAIN.flatMap((value): [string, (state: Fields) => unknown][] => [
+      ["state.bad.0", (state) => void (state["bad"] = [value])],
+      ["result.0", () => [value]],
+    ]),
+  ])("in apply rejects the command, and keeps the state: %s", async (message, mistake) => {
+    const initial = { count: 0, list: [] };
+    const log = new OneLog({ initial, apply: (state: Fields) => ((state["count"] = 1), mistake(state)) });
+    await expect(log.calls.execute(0)).rejects.toMatchObject({
+      code: "SYNOD_ERR_REJECTED",
+      message: expect.stringContaining(message),
+    });
+    expect(log.restored().read((state) => state)).toEqual(initial);
+  });
+
+  it("in a command never reaches the log", async () => {
+    const log = new OneLog(counter);
+    for (const command of [...NOT_PLAIN, "x".repeat(2 ** 20)])
+      await expect(log.calls.execute(command)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_DATA" });
+    expect(log.commands).toEqual([]);
+  });
+
+  it("is a returned state, unless nothing in it differs", async () => {
+    const { calls } = new OneLog({
+      ...counter,
+      apply: (state: { count: number }, by: number) => ({ count: state.count + by }),
+    });
+    await expect(calls.execute(1)).rejects.toThrow("returned a new state");
+    expect(await calls.execute(0)).toEqual({ count: 0 });
+  });
+
+  it.each<object>([
+    { initial: 0 },
+    { initial: [cycle] },
+    { async apply() {} },
+    { *apply() {} },
+    { queries: { async count() {} } },
+    { version: 0 },
+    { snapshots: { save: () => [] } },
+    { querys: {} },
+  ])("in a definition is refused: %o", (fields) => {
+    expect(() => defineMachine({ ...counter, ...fields })).toThrow(SynodError);
+  });
+});
+
+describe("the checksum", () => {
+  it("ignores the words of errors, and a later initial state", async () => {
+    const log = new OneLog({ ...counter, apply: throwing(Object.assign(new RangeError("old"), { code: "POOR" })) });
+    await expect(log.calls.execute(1)).rejects.toMatchObject({ details: { name: "RangeError", code: "POOR" } });
+    log.passTime(1_000);
+    const later = log.replayed({ initial: { count: 7 }, apply: throwing("new".repeat(100)) });
+    expect([later.checksum, later.memory]).toEqual([log.state.checksum, log.state.memory]);
+  });
+
+  it("covers results at once, and the whole state a second later", async () => {
+    const log = new OneLog(counter);
+    await log.calls.execute(1);
+    expect(log.replayed({ ...counter, apply: () => 2 }).checksum).not.toBe(log.state.checksum);
+    const lazy = { ...counter, apply: () => 1 };
+    expect([log.replayed(lazy).checksum, log.restored().hasDeadlines]).toEqual([log.state.checksum, true]);
+    log.passTime(1_000);
+    expect(log.replayed(lazy).checksum).not.toBe(log.state.checksum);
+    expect(log.state.hasDeadlines).toBe(false);
+  });
+
+  it("stays the same with time and random numbers from the log", async () => {
+    const machine: Machine = { initial: {}, apply: (_, __, { timeMs, random }) => [timeMs, random(), random()] };
+    const log = new OneLog(machine);
+    const [timeMs, ...draws] = (await log.calls.execute(0)) as number[];
+    expect(timeMs).toBe(log.clock.wallMs());
+    expect(new Set(draws.filter((draw) => draw >= 0 && draw < 1)).size).toBe(2);
+    expect(log.replayed(machine).checksum).toBe(log.state.checksum);
+  });
+});
+
+describe("a snapshot", () => {
+  const texts: Machine<string[], number> = { initial: [], apply: (state, length) => state.push("x".repeat(length)) };
+  function* failing(): Generator<string> {
+    yield "first";
+    throw new Error("broken");
+  }
+
+  it.each([
+    ["the built-in format", {}, []],
+    ["the user's format", { snapshots: { save: (state: string[]) => state, restore: (parts: string[]) => parts } }, []],
+    ["a format that fails", { snapshots: { save: failing, restore: () => [] } }, ["SYNOD_ERR_CALLBACK"]],
+  ])("in %s has large values, and no later changes", async (_, fields, warnings) => {
+    const log = new OneLog({ ...texts, ...fields });
+    for (const length of [3e6, 1]) await log.calls.execute(length);
+    const [snapshot, { memory }] = [log.state.snapshot(), log.state];
+    await log.calls.execute(2);
+    const restored = log.restored(snapshot);
+    expect(restored.read((state) => (state as string[]).map(({ length }) => length))).toEqual([3e6, 1]);
+    expect([restored.memory, restored.started, log.warnings]).toEqual([memory, true, warnings]);
+  });
+});

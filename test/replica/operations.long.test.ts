@@ -1,0 +1,138 @@
+import { globSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { defineMachine, type Machine } from "../../src/replica/index.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { ROOT } from "../../tools/programs.ts";
+import { BLOCKS } from "../docs/snippets/blocks.ts";
+import { counter } from "./one-log.ts";
+import { KEY, plan } from "./replicas.ts";
+
+const GUIDE = BLOCKS.filter(({ page }) => page === "docs/how-to/state-machines.md").map(({ code }) =>
+  code.replace("synod-engine", join(ROOT, "src/replica/index.ts")),
+);
+
+async function fromGuide(folder: string, index: number): Promise<Machine<unknown, unknown>> {
+  const file = join(folder, `${index}.mts`);
+  writeFileSync(file, GUIDE[index] ?? "");
+  return Object.values(await import(file))[0] as Machine;
+}
+
+async function synod({ folder, addressOf }: Awaited<ReturnType<typeof plan>>, ...words: string[]): Promise<string> {
+  writeFileSync(join(folder, "current"), KEY);
+  const env = { SYNOD_KEY_FOLDER: folder, SYNOD_ENDPOINTS: addressOf("a") };
+  const program = new Program([process.execPath, join(ROOT, "bin/synod.mjs"), ...words], env);
+  return `${await program.ended}\n${program.output}`;
+}
+
+it("the guide's program runs", async () => {
+  const { folder, addressOf } = await plan("a");
+  writeFileSync(join(folder, "main.mts"), GUIDE.slice(0, 2).join(""));
+  const program = new Program([process.execPath, "main.mts"], { NAME: "a", PEERS: `a=${addressOf("a")}`, KEY }, folder);
+  expect([await program.ended, program.output]).toEqual([0, expect.stringContaining("[ [ 'ada', 3 ] ]")]);
+});
+
+it("the guide's rolling update changes the behaviour once all members have it", async () => {
+  const { folder, start, startThree } = await plan("a", "b", "c");
+  const [old, next] = [await fromGuide(folder, 0), await fromGuide(folder, 2)];
+  const all = await startThree(old);
+  let score = 0;
+  const steps = [
+    [0, next, 1],
+    [0, old, 1],
+    [0, next, 1],
+    [1, next, 1],
+    [2, next, 2],
+    [0, next, 2],
+  ] as const;
+  for (const [index, machine, version] of steps) {
+    await all[index].close();
+    all[index] = await start(machine, "abc".charAt(index));
+    await all[index].ready();
+    await expect.poll(() => all[index].version).toBe(version);
+    for (const replica of all) {
+      await expect(replica.execute({ player: "ada", points: -1 })).rejects.toThrow("cannot");
+      expect(await replica.execute({ player: "ada", points: 100 })).toBe((score += version === 1 ? 100 : 10));
+    }
+  }
+  await all[1].close();
+  await expect(start(old, "b")).rejects.toMatchObject({ code: "SYNOD_ERR_VERSION" });
+});
+
+it("a state that differs raises the alarm of a fork, although all results agree and no command follows", async () => {
+  const cluster = await plan("a", "b", "c");
+  const adding = (extra: number) =>
+    defineMachine({ ...counter, apply: (state, by: number) => void (state.count += by + extra) });
+  const [a, , c] = await cluster.startThree(adding(0), adding(1));
+  c.on("warning", () => {});
+  await a.execute(1);
+  expect((await c.failed).message).toContain("history differs");
+  await expect(c.query.count()).rejects.toMatchObject({ code: "SYNOD_ERR_FENCED" });
+  expect(await a.query.count()).toBe(1);
+  expect(await synod(cluster, "status")).toContain("synod fork");
+});
+
+it("a member that lost its disk returns from the user's snapshot, and a broken restore harms no folder", async () => {
+  const { folder, start, startThree } = await plan("a", "b", "c");
+  const words = { ...(await fromGuide(folder, 3)), queries: { all: (state: unknown) => state } };
+  const padded = { ...words, apply: (state, [word], context) => words.apply(state, word, context) } satisfies Machine<
+    unknown,
+    unknown[]
+  >;
+  const [a, , c] = await startThree(padded);
+  for (let count = 0; count < 150; count++) await a.execute([`word ${count}`, new Uint8Array(1e6)]);
+  await expect.poll(() => globSync("[ab]/**/*.snap", { cwd: folder }).length).toBeGreaterThan(1);
+  await c.close();
+  rmSync(join(folder, "c"), { recursive: true });
+  const returned = await start(padded, "c");
+  await returned.ready();
+  const state = await a.query.all();
+  expect(await returned.query.all()).toEqual(state);
+
+  await a.close();
+  const broken = { ...padded, snapshots: { save: () => [], restore: () => JSON.parse("") } };
+  await expect(start(broken, "a")).rejects.toMatchObject({ code: "SYNOD_ERR_CALLBACK" });
+  expect(await (await start(padded, "a")).query.all()).toEqual(state);
+});
+
+it("a full state refuses commands, but takes one that shrinks it, also after a restart", async () => {
+  const machine = defineMachine({
+    initial: [] as Uint8Array[],
+    apply: (state, bytes: number) => (bytes === 0 ? (state.length = 0) : state.push(new Uint8Array(bytes))),
+  });
+  const { start } = await plan("a");
+  let replica = await start(machine, "a");
+  await replica.execute(45e6);
+  await expect(replica.execute(1)).rejects.toMatchObject({ code: "SYNOD_ERR_NO_SPACE" });
+  await replica.close();
+  replica = await start(machine, "a");
+  await replica.ready();
+  await replica.execute(0, { shrinks: true });
+  expect(await replica.execute(1)).toBe(1);
+});
+
+it("many large results reach the callers of every member", async () => {
+  const machine = defineMachine({
+    ...counter,
+    apply: (state, bytes: number) => [++state.count, new Uint8Array(bytes)],
+  });
+  const all = await (await plan("a", "b", "c")).startThree(machine);
+  const calls = all.flatMap((replica) =>
+    Array.from({ length: 20 }, () => replica.execute(1e6, { timeoutMs: 120_000 })),
+  );
+  expect(new Set((await Promise.all(calls)).map(([count]) => count)).size).toBe(60);
+  expect(await all[0].query.count()).toBe(60);
+});
+
+it("TLS, metrics, synod status and synod member work", async () => {
+  const cluster = await plan("a", "b", "c");
+  const [a, , c] = await cluster.startThree(counter);
+  c.on("warning", () => {});
+  const url = `http://${cluster.addressOf("a")}`;
+  expect((await fetch(`${url}/v1/members`)).status).toBe(426);
+  expect(await (await fetch(`${url}/metrics`)).text()).toMatch(/^synod_\w*leader/m);
+  expect(await synod(cluster, "status")).toMatch(/^0\n[^]*leader/);
+  expect(await synod(cluster, "member", "remove", "c")).toMatch(/^0\n/);
+  expect(await c.failed).toMatchObject({ code: "SYNOD_ERR_LEFT" });
+  expect(await a.execute(1)).toBe(1);
+});

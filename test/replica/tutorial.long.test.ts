@@ -1,0 +1,119 @@
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { findPorts } from "../../src/local/ports.ts";
+import { packEngine } from "../../tools/engine-package/build.ts";
+import { Program, Scratch } from "../../tools/harness/program.ts";
+import { run } from "../../tools/programs.ts";
+import { BLOCKS } from "../docs/snippets/blocks.ts";
+import { type Balances, checkBank, type Operation, type Outcome, type Transfer } from "./bank-history.ts";
+
+const [, install = "", source = "", ...steps] = BLOCKS.filter(({ page }) => page === "docs/tutorials/bank.md").map(
+  ({ code }) => code,
+);
+const scratch = new Scratch();
+const cwd = scratch.folder();
+const freePorts = (): Promise<readonly number[]> => findPorts("127.0.0.1", Array(6).fill(null));
+
+beforeAll(async () => {
+  await run("bash", ["-c", `TARBALL=${await packEngine(scratch.folder())}; ${install}`], { cwd });
+  writeFileSync(join(cwd, "bank.mts"), source);
+});
+afterAll(() => scratch.clean());
+
+it("the bank takes 30 lines, and the tutorial's commands print what it says", async () => {
+  expect(source.trim().split("\n").length).toBeLessThanOrEqual(30);
+  const ports = await freePorts();
+  let started = 0;
+  const script = steps
+    .map(
+      (step) =>
+        `${step}\nuntil [ $(grep -c 'is ready' out) = ${(started += step.split("bank.mts").length - 1)} ]; do sleep 0.1; done`,
+    )
+    .join("\n")
+    .replaceAll(/\b(750|800)([123])\b/g, (_, base, index) => String(ports[index - (base === "750" ? 1 : -2)]));
+  const shell = new Program(["bash", "-c", `trap 'kill $(jobs -p)' EXIT; exec >>out\n${script}`], {}, cwd);
+  scratch.onClean(() => (shell.child.kill(), shell.ended));
+  await shell.ended;
+  const expected = script.match(/(?<=# prints ).+/g)?.map((text) => expect.stringContaining(text));
+  expect(readFileSync(join(cwd, "out"), "utf8").match(/^\{.+/gm) ?? [], shell.output).toEqual(expected);
+});
+
+it("three processes keep the total under kills and a lost disk, and their history is linearizable", async () => {
+  const [ports, folder, all] = [await freePorts(), scratch.folder(), [0, 1, 2]];
+  const PEERS = all.map((index) => `n${index}=127.0.0.1:${ports[index + 3]}`).join();
+  const banks: Program[] = [];
+  const up: Promise<void>[] = [];
+  const kill = async (index: number) => (banks[index]?.child.kill("SIGKILL"), banks[index]?.ended);
+  const restart = (index: number, losesDisk = false): Promise<void> =>
+    (up[index] = kill(index).then(() => {
+      if (losesDisk) rmSync(join(folder, `data/n${index}`), { recursive: true });
+      const env = { NAME: `n${index}`, PORT: String(ports[index]), PEERS, KEY: "c4".repeat(32) };
+      return (banks[index] = new Program([process.execPath, join(cwd, "bank.mts")], env, folder)).says(/is ready/);
+    }));
+  scratch.onClean(() => Promise.all(all.map(kill)));
+  const ask = async <T>(index: number, path: string, body?: object): Promise<T> => {
+    const response = await fetch(
+      `http://127.0.0.1:${ports[index]}${path}`,
+      body && { method: "POST", body: JSON.stringify(body) },
+    );
+    return (await response.json()) as T;
+  };
+
+  const attempt = async (index: number, id: number): Promise<Outcome | null> => {
+    if (id % 4 === 0) {
+      const balances = await ask<Balances>(index, "/").catch(() => null);
+      return balances === null || "code" in balances ? null : { is: "read", balances };
+    }
+    const account = (pick: number): string => ["ada", "bob", "eve"][pick % 3] ?? "";
+    const transfer = { id, from: account(id), to: account(id >> 2), amount: 1 + (id % 47) };
+    const answer = await ask<{ receipt?: number; code?: string }>(index, "/", transfer).catch(() => null);
+    if (answer === null || answer.code === "SYNOD_ERR_OUTCOME_UNKNOWN") return { is: "unknown", transfer };
+    if (answer.receipt !== undefined) return { is: "done", transfer, receipt: answer.receipt };
+    return { is: answer.code === "SYNOD_ERR_REJECTED" ? "rejected" : "failed", transfer };
+  };
+  const history: Operation[] = [];
+  const load = { runs: true, ids: 0 };
+  const count = (kind: Outcome["is"]): number => history.filter(({ is }) => is === kind).length;
+  const progress = (): Promise<void> => expect.poll(() => count("done")).toBeGreaterThan(count("done") + 100);
+
+  await Promise.all(all.map((index) => restart(index)));
+  const callers = [...all, ...all].map(async (index) => {
+    while (load.runs) {
+      await up[index];
+      const startMs = performance.now();
+      const outcome = await attempt(index, load.ids++);
+      if (outcome !== null) history.push({ ...outcome, startMs, endMs: performance.now() });
+    }
+  });
+  try {
+    for (const index of all) await progress().then(() => restart(index));
+    await progress().then(() => restart(1, true));
+    await progress().then(() => Promise.all(all.map((index) => restart(index))));
+    await progress();
+  } finally {
+    load.runs = false;
+  }
+  await Promise.all(callers);
+
+  const [ledger = [], ...others] = await Promise.all(all.map((index) => ask<Transfer[]>(index, "/ledger")));
+  expect(others).toEqual([ledger, ledger]);
+  const totals = history.flatMap((each) =>
+    each.is === "read" ? Object.values(each.balances).reduce((a, b) => a + b) : [],
+  );
+  expect(new Set(totals)).toEqual(new Set([100]));
+  expect(Math.min(count("rejected"), count("unknown"))).toBeGreaterThan(0);
+  checkBank(history, ledger);
+  console.log(`${history.length} operations are linearizable. ${count("unknown")} had an unknown outcome.`);
+});
+
+it("the checker finds a stale read, a wrong rejection, a lost transfer and a doubled one", () => {
+  const transfer = { id: 1, from: "ada", to: "bob", amount: 1 };
+  const done = { is: "done", transfer, receipt: 1, startMs: 0, endMs: 1 } as const;
+  const later = { startMs: 2, endMs: 3 };
+  checkBank([done], [transfer]);
+  expect(() => checkBank([done, { is: "read", balances: { ada: 100 }, ...later }], [transfer])).toThrow("No order");
+  expect(() => checkBank([{ is: "rejected", transfer, ...later }], [])).toThrow("No order");
+  expect(() => checkBank([done], [])).toThrow("No order");
+  expect(() => checkBank([done], [transfer, transfer])).toThrow("twice");
+});
