@@ -14,15 +14,15 @@ import { Coordinator } from "./coordination/coordinator.ts";
 import { Journal } from "./coordination/journal.ts";
 import { Tenant } from "./coordination/tenant.ts";
 import { type Watch, Watcher, type WatchReader, type WatchRequest } from "./coordination/watcher.ts";
-import type { Computer } from "./computer.ts";
 import type { Plan } from "./plan.ts";
 import { SessionWriter, type SessionWriterDeps } from "./session-writer.ts";
 import type { World } from "./world.ts";
+import type { StoreComputer } from "./store-program.ts";
 
 export interface ClientOptions {
   readonly world: World;
   /** Computers that clients currently know. */
-  readonly computers: () => readonly Computer[];
+  readonly computers: () => readonly StoreComputer[];
   /** Keeps keys and idempotency keys apart from those that a cluster has inherited. */
   readonly prefix?: string;
   readonly plan: Pick<Plan, "clients" | "keys" | "pauseMs" | "sessionPauseMs" | "timeoutMs"> &
@@ -59,7 +59,7 @@ export class Clients {
   /** No client starts an operation before this time. */
   #pausedUntilMs = 0;
   #open = 0;
-  readonly #unanswered = new Set<{ readonly computer: Computer; readonly boot: number }>();
+  readonly #unanswered = new Set<{ readonly computer: StoreComputer; readonly boot: number }>();
   #acknowledged = 0;
   #newestAcknowledgedMs = -1;
   #values = 0;
@@ -170,7 +170,7 @@ export class Clients {
   }
 
   #watch(
-    computer: Computer,
+    computer: StoreComputer,
     request: WatchRequest,
     reader: WatchReader,
     begun: (watch: Watch) => void,
@@ -214,7 +214,7 @@ export class Clients {
   }
 
   /** Sends many concurrent writes to one member, each from a separate client. */
-  burst(computer: Computer): void {
+  burst(computer: StoreComputer): void {
     if (this.#stopped || this.paused) return;
     for (let left = this.#random.integer(1, MAX_BURST); left > 0; left--) this.#writeOnce(computer);
   }
@@ -229,7 +229,7 @@ export class Clients {
     this.#whenActive(PROBE_MS, () => this.probe());
   }
 
-  #writeOnce(computer: Computer, retry: RetryToken = NO_RETRY, done: () => void = () => {}): void {
+  #writeOnce(computer: StoreComputer, retry: RetryToken = NO_RETRY, done: () => void = () => {}): void {
     const client = this.#options.plan.clients + ++this.#oneTimeClients;
     this.#run(client, { op: "write", key: this.#drawKey(), value: this.#drawValue(client) }, retry, computer, done);
   }
@@ -251,7 +251,7 @@ export class Clients {
     );
   }
 
-  #run(client: number, request: Request, retry: RetryToken, first: Computer, done: () => void): void {
+  #run(client: number, request: Request, retry: RetryToken, first: StoreComputer, done: () => void): void {
     const invokeNs = this.#nowNs();
     const begunMs = this.#world.nowMs;
     this.#open += 1;
@@ -325,7 +325,7 @@ export class Clients {
   #attempt(
     request: Request,
     retry: RetryToken,
-    computer: Computer,
+    computer: StoreComputer,
     maybeExecuted: boolean,
     done: (outcome: Outcome, computer: number) => void,
   ): void {
@@ -344,7 +344,7 @@ export class Clients {
     });
   }
 
-  #send(computer: Computer, request: Request, retry: RetryToken, done: (outcome: Outcome) => void): void {
+  #send(computer: StoreComputer, request: Request, retry: RetryToken, done: (outcome: Outcome) => void): void {
     const unreachable: Outcome = { outcome: "fail", code: "SYNOD_ERR_UNREACHABLE" };
     const noAnswer: Outcome = { outcome: request.op === "read" ? "fail" : "unknown", code: "SYNOD_ERR_UNREACHABLE" };
     this.#ask(computer, { unreachable, noAnswer }, done, (member, answer) => {
@@ -365,7 +365,7 @@ export class Clients {
    * the process ends or the client times out.
    */
   #ask<T>(
-    computer: Computer,
+    computer: StoreComputer,
     { unreachable, noAnswer }: { readonly unreachable: T; readonly noAnswer: T },
     done: (outcome: T) => void,
     ask: (member: StoreMember, answer: (outcome: T) => void) => void,

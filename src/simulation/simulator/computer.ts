@@ -2,9 +2,11 @@ import { InvariantError } from "../../base/codec/assert.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
-import type { MemberObserver } from "../../engine/member/member-parts.ts";
+import type { Member } from "../../engine/member/member.ts";
+import type { StateMachine } from "../../engine/state-machine.ts";
+import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
-import { type PeerCodec, peerCodec } from "../../engine/member/peers/peer-codec.ts";
+import type { PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import {
   HISTORY,
   DISK,
@@ -20,12 +22,9 @@ import { type MemberId, memberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 import type { Limits } from "../../paxos/interface.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { RecoveredState } from "../../paxos/records.ts";
-import { StoreMember } from "../../store/member/store-member.ts";
-import { STORE, storeMachine } from "../../store/store-state.ts";
 import { MAX_MEMBER_IDS, memberIdOf, memberNumber } from "../scenario/names.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
-import type { StateLimits } from "../../store/limits.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
 import { type Fence, fenceOf } from "../../engine/storage/folder/fence-file.ts";
 import { openStorage } from "../../engine/storage/open.ts";
@@ -46,15 +45,21 @@ export interface ComputerOwner {
   fenced(fence: Fence): void;
 }
 
+/** What a process runs: the store, or a user's machine. */
+export interface Program<M extends Member> {
+  /** Each process calls it once. */
+  loadMachine(): StateMachine<M["state"]>;
+  createMember(parts: MemberParts<M["state"]>): M;
+}
+
 /** Settings shared by all computers of a run. */
-export interface ComputerOptions {
+export interface ComputerOptions<M extends Member = Member> {
+  readonly program: Program<M>;
   readonly world: World;
   readonly network: () => Network;
   readonly checker: ComputerChecker;
   readonly limits: Partial<Limits>;
   readonly thrifty?: boolean;
-  /** Default: the production limits. */
-  readonly stateLimits?: StateLimits;
   readonly segmentBytes: number;
   readonly snapshotBytes: number;
   readonly snapshotPartBytes?: number;
@@ -99,10 +104,10 @@ const MEMBER_IDS = Array.from({ length: MAX_MEMBER_IDS + 1 }, (_, number) =>
  * A computer with a disk, a clock and usually one running process. The process is the real member on the real storage.
  * Killing the process keeps the page cache; losing power does not.
  */
-export class Computer {
+export class Computer<M extends Member = Member> {
   readonly number: number;
   owner: ComputerOwner | null = null;
-  readonly #options: ComputerOptions;
+  readonly #options: ComputerOptions<M>;
   readonly #random: SeededRandom;
   readonly #clock: ComputerClock;
   readonly #pause: Pause;
@@ -116,8 +121,8 @@ export class Computer {
   #storage: Storage | null = null;
   readonly #whenEnded = new Set<() => void>();
   /** The message codec of the current boot. */
-  #codec: PeerCodec = peerCodec(STORE);
-  #member: StoreMember | null = null;
+  #codec: PeerCodec;
+  #member: M | null = null;
   /** The applied slot at which the checker last saw this member's state. */
   #checkedSlot = -1;
   /** The clock of the current boot. */
@@ -125,10 +130,11 @@ export class Computer {
   #starting = false;
   #refusesFolder = false;
 
-  constructor(number: number, rate: number, bootstrap: BootstrapRecord | null, options: ComputerOptions) {
+  constructor(number: number, rate: number, bootstrap: BootstrapRecord | null, options: ComputerOptions<M>) {
     this.number = number;
     this.#bootstrap = bootstrap;
     this.#options = options;
+    this.#codec = options.codec(number);
     const { world } = options;
     this.#random = world.forkNoise();
     this.#clock = new ComputerClock(world, rate, this.#random.below(1_000_000));
@@ -144,7 +150,7 @@ export class Computer {
     );
   }
 
-  get member(): StoreMember | null {
+  get member(): M | null {
     return this.#member;
   }
 
@@ -237,14 +243,16 @@ export class Computer {
       checker,
       segmentBytes,
       limits,
-      stateLimits,
+      program,
       snapshotBytes,
       snapshotPartBytes = SNAPSHOT_PART_BYTES,
     } = this.#options;
     const bootstrap = this.#bootstrap;
     assert(bootstrap !== null, "only a computer that was asked to join runs a process");
     const clock = (this.#processClock = this.#clockOf(boot));
+    const machine = program.loadMachine();
     const storage = await openStorage({
+      newestVersion: machine.versions.newest,
       fileSystem: this.#disk.fileSystem(),
       folder: FOLDER,
       memberName: this.owner?.name ?? String(this.number),
@@ -269,7 +277,7 @@ export class Computer {
       if (boot === this.#boot && !isNamed(bootstrap, storage.identity)) return this.#retireNow();
       await storage.saveBootstrap(bootstrap);
     }
-    const state = await restoreState(storage, storeMachine(stateLimits));
+    const state = await restoreState(storage, machine);
     if (boot !== this.#boot) return;
     if (this.#disk.wasRestored) {
       if (!this.#options.isRemembered(this.number, storage.stats().records)) return this.#retireNow();
@@ -279,7 +287,7 @@ export class Computer {
     if (!this.#disk.wasRestored) checker.recovered(this.number, storage.recovered);
     this.#storage = storage;
     this.#starting = false;
-    this.#member = new StoreMember({
+    this.#member = program.createMember({
       storage: this.#checkedStorage(storage),
       bootstrap,
       state,
@@ -305,7 +313,7 @@ export class Computer {
   }
 
   /** A client reads as soon as the process runs. It must see all that the log marks as chosen. */
-  #expectReplayed(member: StoreMember, chosenThrough: number): void {
+  #expectReplayed(member: M, chosenThrough: number): void {
     member.readLocally((error) => {
       if (error !== null || member.appliedSlot >= chosenThrough) return;
       this.#options.world.fail(new Violation(`member ${this.number} answered a read before it had replayed its log`));
@@ -519,7 +527,7 @@ export class Computer {
     this.#notifyLink(peer, (member, memberId) => member.linkDown(memberId));
   }
 
-  #notifyLink(peer: number, notify: (member: StoreMember, memberId: MemberId) => void): void {
+  #notifyLink(peer: number, notify: (member: M, memberId: MemberId) => void): void {
     this.whenAwake(this.#boot, () => this.#member === null || notify(this.#member, MEMBER_IDS[peer] as MemberId));
   }
 

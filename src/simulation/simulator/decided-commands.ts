@@ -11,11 +11,11 @@ export function* commandsOf(log: DecidedLog): Generator<Uint8Array> {
   }
 }
 
-/** How often each type of command is in the log. Types that it lacks are left out. */
+/** How often each type of command is in the log, named like "command put". Types that it lacks are left out. */
 export function countCommands(log: DecidedLog): Map<string, number> {
   const codes = Array.from(commandsOf(log), (command) => traitsOf(command)?.code);
   const counts = Object.entries(COMMANDS).map(([type, { code }]): [string, number] => [
-    type,
+    `command ${type}`,
     codes.filter((each) => each === code).length,
   ]);
   return new Map(counts.filter(([, count]) => count > 0));

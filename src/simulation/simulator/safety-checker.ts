@@ -11,7 +11,6 @@ import { Checker, Violation } from "../scenario/checker.ts";
 import { describeEvent } from "../scenario/describe.ts";
 import { Disk } from "../scenario/disk.ts";
 import { memberIdOf, memberNumber } from "../scenario/names.ts";
-import { countCommands } from "./decided-commands.ts";
 import { UnchosenBound } from "./unchosen-bound.ts";
 import { OutOfBounds, StatesDiffer } from "./violations.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -78,10 +77,10 @@ export class SafetyChecker {
     this.#log = log;
   }
 
-  /** How often each event, message, record, effect and chosen command occurred, named like "message promise". */
+  /** How often each event, message, record and effect occurred, named like "message promise". */
   get reached(): Map<string, number> {
     return new Map(
-      Object.entries({ ...this.#reached, command: countCommands(this) }).flatMap(([kind, counts]) =>
+      Object.entries(this.#reached).flatMap(([kind, counts]) =>
         [...counts].map(([name, count]): [string, number] => [`${kind} ${name}`, count]),
       ),
     );

@@ -1,31 +1,27 @@
 import { checkHistory } from "../linearizability/checker.ts";
 import { MAX_STEP_MS } from "../../engine/member/writes/log-clock.ts";
 import { withBounds } from "../../base/codec/bound.ts";
-import { STATE_VERSIONS } from "../../base/codec/formats.ts";
 import { type PeerCodec, peerCodec } from "../../engine/member/peers/peer-codec.ts";
-import { ballotsEqual, ZERO_BALLOT } from "../../paxos/ballot.ts";
-import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
-import { slot } from "../../paxos/ids.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
-import { memberNumber, scenarioConfiguration } from "../scenario/names.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
-import { Administrator } from "./administrator.ts";
-import { type Bounds, boundsFor } from "./bounds.ts";
+import type { Bounds } from "./bounds.ts";
 import { clientTrace } from "./client-trace.ts";
 import { Clients } from "./clients.ts";
 import { MAX_TTL_MS } from "./coordination/coordinator.ts";
 import { checkJournal } from "./coordination/check-journal.ts";
-import { Faults } from "./faults.ts";
-import { Computer } from "./computer.ts";
-import { Network } from "./network.ts";
+import type { Faults } from "./faults.ts";
+import type { Computer } from "./computer.ts";
 import { drawBound, drawPlan, type Plan, type PlanOverrides } from "./plan.ts";
 import { NoProgress, NotLinearizable, NotSteady } from "./violations.ts";
-import { SafetyChecker } from "./safety-checker.ts";
+import type { SafetyChecker } from "./safety-checker.ts";
 import { runSpell } from "./spells/spell.ts";
-import { type DrainPromises, familyOf, hashText, World } from "./world.ts";
-import { foundedAt } from "../../engine/storage/folder/origin.ts";
+import { type DrainPromises, hashText, World } from "./world.ts";
+import type { StoreMember } from "../../store/member/store-member.ts";
+import { countCommands } from "./decided-commands.ts";
+import { SimulatedCluster } from "./simulated-cluster.ts";
+import { storeProgram } from "./store-program.ts";
 
 export interface SimulationOptions {
   readonly seed: number;
@@ -88,12 +84,10 @@ class Simulation {
   readonly #world: World;
   readonly #plan: Plan;
   readonly #bounds: Bounds;
-  readonly #computers: Computer[];
-  readonly #network: Network;
+  readonly #cluster: SimulatedCluster<StoreMember, Clients>;
   readonly #faults: Faults;
   readonly #clients: Clients;
   readonly #checker: SafetyChecker;
-  readonly #administrator: Administrator;
   readonly #sessionRandom: SeededRandom;
   readonly #updated = new Set<number>();
   #fingerprint = 0;
@@ -102,55 +96,18 @@ class Simulation {
     this.#options = options;
     const world = (this.#world = new World(options.seed, options.drainPromises));
     this.#plan = plan;
-    this.#bounds = boundsFor(plan);
     const log = (line: string): void => this.#log(line);
-    const configuration = scenarioConfiguration(plan.size);
-    const bootstrap = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };
-    this.#checker = new SafetyChecker(configuration, plan.limits, log, this.#bounds.silentMs);
-    const { limits, stateLimits, segmentBytes, snapshotBytes, snapshotPartBytes } = plan;
-    // Faults added later draw from their own stream, so that older seeds still lead to the same run.
-    const laterRandom = new SeededRandom(familyOf(options.seed) ^ 0x1b873593);
-    this.#computers = Array.from({ length: plan.size + plan.spares }, (_, index) => {
-      return new Computer(index + 1, plan.clockRates[index] ?? 1, index < plan.size ? bootstrap : null, {
-        world,
-        network: () => this.#network,
-        checker: this.#checker,
-        limits,
-        thrifty: plan.thrifty,
-        stateLimits,
-        segmentBytes,
-        snapshotBytes,
-        snapshotPartBytes,
-        syncMs: (computer) => this.#faults.syncMs(computer),
-        callMs: () => this.#faults.callMs(),
-        codec: (computer) => this.#codecOf(computer),
-        isRemembered: (computer, records) => this.#isRemembered(computer, records),
-        skipIdleTicks: options.skipIdleTicks ?? true,
-      });
-    });
-    const { cluster } = bootstrap;
-    this.#network = new Network(world, () => this.#faults.network, this.#computers, plan.climate);
-    this.#clients = new Clients({ world, computers: () => this.#active(), plan });
-    this.#administrator = new Administrator({
+    this.#cluster = new SimulatedCluster({
+      seed: options.seed,
       world,
-      computers: this.#computers,
-      checker: this.#checker,
-      cluster,
-      laterRandom: laterRandom.fork(),
-      log,
-    });
-    this.#faults = new Faults({
-      world,
-      computers: this.#computers,
-      network: () => this.#network,
-      checker: this.#checker,
-      administrator: this.#administrator,
       plan,
-      laterRandom,
       log,
-      burst: (computer) => this.#clients.burst(computer),
-      lull: (ms) => this.#clients.pauseFor(ms),
+      program: storeProgram(plan.stateLimits),
+      workload: (computers) => new Clients({ world, computers, plan }),
+      codec: (computer) => this.#codecOf(computer),
+      skipIdleTicks: options.skipIdleTicks ?? true,
     });
+    ({ bounds: this.#bounds, faults: this.#faults, checker: this.#checker, workload: this.#clients } = this.#cluster);
     this.#sessionRandom = world.random.fork();
     log(`seed ${options.seed}: ${JSON.stringify(plan)}`);
   }
@@ -167,15 +124,15 @@ class Simulation {
    * another.
    */
   #updateOneByOne(): void {
-    const stepMs = this.#plan.faultPhaseMs / (2 * this.#computers.length + 2);
+    const stepMs = this.#plan.faultPhaseMs / (2 * this.#cluster.computers.length + 2);
     const visit = (computer: Computer, fromMs: number): void => {
       this.#world.after(fromMs + stepMs * 0.4, () => this.#restartWith(computer, "earlier"));
       this.#world.after(fromMs + stepMs * 0.8, () => this.#restartWith(computer, "later"));
     };
-    this.#computers.forEach((computer, index) => {
+    this.#cluster.computers.forEach((computer, index) => {
       this.#world.after(stepMs * (index + 1), () => this.#restartWith(computer, "later"));
       if (index % 2 === 0) visit(computer, stepMs * (index + 1));
-      visit(computer, stepMs * (this.#computers.length + index + 1));
+      visit(computer, stepMs * (this.#cluster.computers.length + index + 1));
     });
   }
 
@@ -188,20 +145,6 @@ class Simulation {
     computer.start();
   }
 
-  /** Computers that belong to the cluster, or are joining it. */
-  #active(): Computer[] {
-    return this.#computers.filter((computer) => computer.joined && !computer.retired);
-  }
-
-  /**
-   * A peer that does not remember the lost records would let a restored volume vote, and the history could fork (rule
-   * 13, lost disk, new member).
-   */
-  #isRemembered(number: number, records: number): boolean {
-    const others = this.#active().filter((computer) => computer.number !== number);
-    return others.length > 0 && others.every((computer) => computer.knownRecords(number) > records);
-  }
-
   #log(line: string): void {
     const timed = `${this.#world.nowMs.toFixed(3)} ${line}`;
     this.#fingerprint = hashText(timed, this.#fingerprint);
@@ -209,7 +152,7 @@ class Simulation {
   }
 
   async run(): Promise<SimulationReport> {
-    for (const computer of this.#active()) computer.start();
+    for (const computer of this.#cluster.active()) computer.start();
     this.#clients.start();
     this.#clients.startSessions(this.#plan.sessions, this.#sessionRandom);
     this.#clients.startCoordinators(this.#plan.coordinators, new SeededRandom(this.#options.seed ^ 0x5be0cd19));
@@ -224,7 +167,7 @@ class Simulation {
     await this.#expectProgress("everything had healed");
     const flapsOfLeader = this.#faults.flapSomething(this.#bounds.steadyMs);
     await this.#expectSteadyLeader("everything had healed", { most: flapsOfLeader ? 1 : 0 });
-    await this.#expectConvergence();
+    await this.#cluster.expectConvergence();
     await this.#expectLeasesEnd();
     this.#checkHistory();
     const drift = Math.max(...this.#plan.clockRates) - Math.min(...this.#plan.clockRates);
@@ -236,9 +179,9 @@ class Simulation {
       plan: this.#plan,
       bounds: this.#bounds,
       faults: this.#faults,
-      network: this.#network,
+      network: this.#cluster.network,
       checker: this.#checker,
-      voters: this.#computersOf(this.#checker.configuration.voters),
+      voters: this.#cluster.computersOf(this.#checker.configuration.voters),
       random: this.#world.random.fork(),
       log: (line) => this.#log(line),
     });
@@ -300,7 +243,7 @@ class Simulation {
   /** Returns false if a membership change, or the loss of the healed quorum, ended the wait early. */
   async #runUndisturbed(ms: number, canStay: () => boolean): Promise<boolean> {
     const untilMs = this.#world.nowMs + ms;
-    await this.#world.run(untilMs, () => this.#administrator.busy || !canStay());
+    await this.#world.run(untilMs, () => this.#cluster.administrator.busy || !canStay());
     return this.#world.nowMs >= untilMs;
   }
 
@@ -320,85 +263,15 @@ class Simulation {
     );
   }
 
-  /** All operations must end, and all members must reach the same state. */
-  async #expectConvergence(): Promise<void> {
-    this.#clients.stop();
-    this.#administrator.stop();
-    await this.#world.run(
-      this.#world.nowMs + this.#bounds.recoveryMs,
-      () =>
-        this.#clients.open === 0 &&
-        this.#clients.unanswered === 0 &&
-        !this.#administrator.busy &&
-        this.#hasConverged() &&
-        this.#hasUpgradedState(),
-    );
-    if (this.#administrator.busy)
-      throw new NoProgress(
-        `a membership change did not finish within ${this.#bounds.recoveryMs} ms after everything had healed`,
-      );
-    if (this.#clients.open > 0)
-      throw new NoProgress(
-        `${this.#clients.open} operations did not finish within ${this.#bounds.recoveryMs} ms after everything had healed`,
-      );
-    if (this.#clients.unanswered > 0)
-      throw new NoProgress(
-        `running members left ${this.#clients.unanswered} requests unanswered for ${this.#bounds.recoveryMs} ms after everything had healed`,
-      );
-    if (!this.#hasConverged())
-      throw new NoProgress(
-        `the members did not reach the same slot and ballot within ${this.#bounds.recoveryMs} ms after everything had healed`,
-      );
-    if (!this.#hasUpgradedState())
-      throw new NoProgress(
-        `the state did not get the version that all members understand within ${this.#bounds.recoveryMs} ms after everything had healed`,
-      );
-  }
-
-  /** The computers of all members, including those that are gone for good. */
-  get #members(): Computer[] {
-    return this.#computersOf(allMembers(this.#checker.configuration));
-  }
-
-  #computersOf(members: readonly MemberInfo[]): Computer[] {
-    return members.map(({ id }) => this.#computers[memberNumber(id) - 1] as Computer);
-  }
-
-  /**
-   * Whether the leader has raised the state version as far as possible (rule 25a, rolling updates). The leader cannot
-   * know which versions a permanently lost member supports.
-   */
-  #hasUpgradedState(): boolean {
-    const members = this.#members;
-    if (members.some(({ member }) => member === null)) return true;
-    const understood = Math.min(STATE_VERSIONS.newest, ...members.map(({ version }) => version));
-    return members.every(({ member }) => member?.state.version === understood);
-  }
-
   /** Leases are no longer being renewed, so each must expire within its TTL plus a short delay (rule 25, leases). */
   async #expectLeasesEnd(): Promise<void> {
     // A removed member keeps the state that it had when it left.
-    const hasDeadlines = (): boolean => this.#members.some(({ member }) => member?.state.hasDeadlines === true);
+    const hasDeadlines = (): boolean => this.#cluster.members.some(({ member }) => member?.state.hasDeadlines === true);
     const boundMs =
       MAX_TTL_MS * Math.max(...this.#plan.clockRates, 1 / Math.min(...this.#plan.clockRates)) +
       this.#bounds.lateLeaseMs;
     await this.#world.run(this.#world.nowMs + boundMs, () => !hasDeadlines());
     if (hasDeadlines()) throw new NoProgress(`a lease that nobody renews did not end within ${boundMs} ms`);
-  }
-
-  #hasConverged(): boolean {
-    const working = this.#members.filter((computer) => computer.joined && !computer.retired);
-    const slots = working.map(({ member }) => member?.appliedSlot ?? -1);
-    return slots[0] !== -1 && slots.every((slot) => slot === slots[0]) && this.#haveOneBallot(working);
-  }
-
-  /**
-   * A member that promised a higher ballot than the leader's rejects the leader's messages and does not help it (rule
-   * 7, pre-vote).
-   */
-  #haveOneBallot(computers: readonly Computer[]): boolean {
-    const [first, ...others] = computers.map(({ member }) => member?.status().ballot ?? ZERO_BALLOT);
-    return first !== undefined && others.every((ballot) => ballotsEqual(ballot, first));
   }
 
   #checkHistory(): void {
@@ -417,16 +290,16 @@ class Simulation {
       size: this.#plan.size,
       simulatedMs: this.#world.nowMs,
       events: this.#world.events,
-      messages: this.#network.messages,
+      messages: this.#cluster.network.messages,
       operations: this.#clients.operations.length,
       acknowledged: this.#clients.acknowledged,
       faults: {
         ...this.#faults.counts,
-        ...this.#network.counts,
+        ...this.#cluster.network.counts,
         drift: this.#plan.clockRates.some((rate) => rate !== 1) ? 1 : 0,
       },
-      reached: this.#checker.reached,
-      stateVersion: Math.min(...this.#active().flatMap(({ member }) => member?.state.version ?? [])),
+      reached: new Map([...this.#checker.reached, ...countCommands(this.#checker)]),
+      stateVersion: Math.min(...this.#cluster.active().flatMap(({ member }) => member?.state.version ?? [])),
       fingerprint: this.#fingerprint,
     };
   }

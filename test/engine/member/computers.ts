@@ -5,6 +5,7 @@ import { Computer, type ComputerOptions } from "../../../src/simulation/simulato
 import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
 import { STORE } from "../../../src/store/store-state.ts";
+import { type StoreComputer, storeProgram } from "../../../src/simulation/simulator/store-program.ts";
 
 /** Links that lose nothing. */
 export const LOSSLESS = { jitterMs: 0, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
@@ -16,14 +17,15 @@ const DEFAULTS = {
   snapshotBytes: 64 * 1024 * 1024,
   syncMs: () => 0.5,
   callMs: () => 0,
+  program: storeProgram(),
   codec: () => peerCodec(STORE),
   isRemembered: () => false,
 };
 
-type Options = Partial<ComputerOptions> & Pick<ComputerOptions, "world" | "network" | "segmentBytes">;
+type Options = Partial<Omit<ComputerOptions, "program">> & Pick<ComputerOptions, "world" | "network" | "segmentBytes">;
 
 /** Simulated computers with real members, without faults and checks. The last `learners` of them are learners. */
-export function createComputers(size: number, options: Options, learners = 0): Computer[] {
+export function createComputers(size: number, options: Options, learners = 0): StoreComputer[] {
   const { voters: all } = scenarioConfiguration(size);
   const configuration = { voters: all.slice(0, size - learners), learners: all.slice(size - learners), removed: [] };
   const bootstrap = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };

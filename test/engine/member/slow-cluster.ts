@@ -3,12 +3,12 @@ import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../../src/engine/member/memory/memory-plan.ts";
 import { parseClimate, periodAt, syncMsOf } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { Computer } from "../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { put } from "../../store/helpers.ts";
 import { createComputers, LOSSLESS } from "./computers.ts";
+import type { StoreComputer } from "../../../src/simulation/simulator/store-program.ts";
 
 const QUIET = { latencyMs: 0.1, ...LOSSLESS };
 
@@ -28,7 +28,7 @@ interface Options {
 /** Real members without faults, on simulated links and disks. For `climate`, see `parseClimate`. */
 export class SlowCluster {
   readonly world: World;
-  readonly #computers: Computer[];
+  readonly #computers: StoreComputer[];
 
   /** Resolves once a leader serves and all members have measured their links and disks. */
   static async start(climate: string, options: Options = {}): Promise<SlowCluster> {
@@ -109,8 +109,8 @@ export class SlowCluster {
     return this.request(member, (done) => member.write(command, done));
   }
 
-  #computerOf(member: StoreMember): Computer {
-    return this.#computers.find((computer) => computer.member === member) as Computer;
+  #computerOf(member: StoreMember): StoreComputer {
+    return this.#computers.find((computer) => computer.member === member) as StoreComputer;
   }
 }
 

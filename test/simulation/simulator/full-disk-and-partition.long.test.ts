@@ -14,6 +14,7 @@ import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { del, put } from "../../store/helpers.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { type StoreComputer, storeProgram } from "../../../src/simulation/simulator/store-program.ts";
 
 const QUIET = { latencyMs: 0.2, jitterMs: 0.2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
 const TAKE_ROOM_MS = 50;
@@ -30,7 +31,7 @@ async function cluster(leader: number, full: number, paths: readonly Path[]) {
     configuration: scenarioConfiguration(5),
     configurationSlot: slot(0),
   };
-  const computers: Computer[] = [1, 2, 3, 4, 5].map(
+  const computers: StoreComputer[] = [1, 2, 3, 4, 5].map(
     (number) =>
       new Computer(number, 1, bootstrap, {
         world,
@@ -41,6 +42,7 @@ async function cluster(leader: number, full: number, paths: readonly Path[]) {
         snapshotBytes: 1_000_000,
         syncMs: () => 0.5,
         callMs: () => 0,
+        program: storeProgram(),
         codec: () => peerCodec(STORE),
         isRemembered: () => false,
       }),
@@ -53,7 +55,7 @@ async function cluster(leader: number, full: number, paths: readonly Path[]) {
   });
   for (const computer of computers) computer.start();
   clients.start();
-  const computerOf = (number: number): Computer => computers[number - 1] as Computer;
+  const computerOf = (number: number): StoreComputer => computers[number - 1] as StoreComputer;
   await world.run(2_000);
   for (const { member } of computers) member?.transferLeadership(memberIdOf(leader));
   await world.run(world.nowMs + 1_000);

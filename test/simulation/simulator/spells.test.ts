@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import type { Computer } from "../../../src/simulation/simulator/computer.ts";
 import { HealthChecker, type Observation } from "../../../src/simulation/simulator/spells/health-checker.ts";
 import type { Probe } from "../../../src/simulation/simulator/spells/probes.ts";
 import { mustServe, ProgressChecker } from "../../../src/simulation/simulator/spells/progress-checker.ts";
+import type { StoreComputer } from "../../../src/simulation/simulator/store-program.ts";
 
-const computer = (number: number): Computer => ({ number, damaged: false }) as Computer;
+const computer = (number: number): StoreComputer => ({ number, damaged: false }) as StoreComputer;
 
 describe("the voters that must serve", () => {
   it.each([

@@ -5,11 +5,12 @@ import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { parseClimate } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { Computer, type ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
+import type { ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { createComputers, LOSSLESS } from "../../engine/member/computers.ts";
+import type { StoreComputer } from "../../../src/simulation/simulator/store-program.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -18,7 +19,7 @@ const QUIET = { latencyMs: 0.2, ...LOSSLESS };
 /** Three real members on simulated links that lose nothing. Member 1 leads. All times are simulated. */
 class Cluster {
   readonly world = new World(1, drainPromises);
-  readonly computers: Computer[];
+  readonly computers: StoreComputer[];
   /** The bytes that member 1 has sent to member 3, and those of the values that it has acknowledged to clients. */
   sentBytes = 0;
   writtenBytes = 0;
@@ -41,8 +42,8 @@ class Cluster {
     };
   }
 
-  computer(number: number): Computer {
-    return this.computers[number - 1] as Computer;
+  computer(number: number): StoreComputer {
+    return this.computers[number - 1] as StoreComputer;
   }
 
   get leader(): StoreMember {

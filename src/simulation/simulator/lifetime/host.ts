@@ -16,12 +16,13 @@ import type { RestoreNote } from "../../../engine/storage/folder/restore-note.ts
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { memberIdOf } from "../../scenario/names.ts";
 import { Violation } from "../../scenario/violation.ts";
-import { FOLDER, type Computer, type ComputerOwner } from "../computer.ts";
+import { FOLDER, type ComputerOwner } from "../computer.ts";
 import type { SimulatedDisk } from "../simulated-disk.ts";
 import { ClusterReplaced, FalseAlarm, NoProgress } from "../violations.ts";
 import type { Network } from "../network.ts";
 import type { World } from "../world.ts";
 import type { Membership } from "../../../api/cluster/membership.ts";
+import type { StoreComputer } from "../store-program.ts";
 
 export type Flags = Peer & Pick<JoinerParts, "peers" | "existing" | "hasKey" | "onlyFounds">;
 
@@ -30,7 +31,7 @@ export interface Surroundings {
   readonly world: World;
   readonly network: Network;
   readonly hosts: readonly Host[];
-  readonly spares: readonly Computer[];
+  readonly spares: readonly StoreComputer[];
   readonly current: { readonly id: string } | null;
   readonly wallMs: number;
   readonly log: (line: string) => void;
@@ -49,7 +50,7 @@ const STOP_MS = 10_000;
 
 /** One member id, its folder and its process. It connects the real parts as `server/process/start.ts` does. */
 export class Host implements ComputerOwner {
-  readonly computer: Computer;
+  readonly computer: StoreComputer;
   flags: Flags;
   /** The record that the next start will find. The running process may not know of it. */
   onDisk: BootstrapRecord | null = null;
@@ -66,7 +67,7 @@ export class Host implements ComputerOwner {
   #firstCallers: readonly StoreMember[] = [];
   readonly #site: Surroundings;
 
-  constructor(computer: Computer, flags: Flags, site: Surroundings) {
+  constructor(computer: StoreComputer, flags: Flags, site: Surroundings) {
     this.computer = computer;
     this.flags = flags;
     this.#site = site;

@@ -13,6 +13,7 @@ import { membershipOf, simulatedCalls } from "./calls.ts";
 import { Cluster } from "./cluster.ts";
 import { type Flags, Host, type Surroundings } from "./host.ts";
 import type { Membership } from "../../../api/cluster/membership.ts";
+import { type StoreComputer, storeProgram } from "../store-program.ts";
 
 const LINKS = { latencyMs: 0.5, jitterMs: 2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
 const FIRST_WALL_MS = 1_800_000_000_000;
@@ -23,7 +24,7 @@ export class Site implements Surroundings {
   readonly log: (line: string) => void;
   readonly network: Network;
   /** One for each member id that the run has not used yet. */
-  readonly spares: Computer[];
+  readonly spares: StoreComputer[];
   readonly clusters = new Map<string, Cluster>();
   readonly reached = new Map<string, number>();
   /** The cluster that all hosts should belong to. */
@@ -50,11 +51,12 @@ export class Site implements Surroundings {
       snapshotBytes: world.random.pick([2_000, 20_000, 1_000_000]),
       syncMs: () => syncMs,
       callMs: () => 0,
+      program: storeProgram(),
       codec: () => peerCodec(STORE),
       isRemembered: () => false,
     };
     this.spares = Array.from({ length: MAX_MEMBER_IDS }, (_, index) => {
-      const computer: Computer = new Computer(index + 1, 1, null, {
+      const computer: StoreComputer = new Computer(index + 1, 1, null, {
         ...options,
         get checker() {
           return (clusters.get(computer.cluster ?? "") as Cluster).checker;
@@ -116,7 +118,7 @@ export class Site implements Surroundings {
 
   /** Gives a name a new, empty folder. An earlier process of that name keeps its links, but gets no more calls. */
   install(flags: Flags): Host {
-    const host = new Host(this.spares.shift() as Computer, flags, this);
+    const host = new Host(this.spares.shift() as StoreComputer, flags, this);
     this.#hosts.set(flags.name, host);
     return host;
   }

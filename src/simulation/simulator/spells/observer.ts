@@ -1,17 +1,17 @@
 import type { StoreMember } from "../../../store/member/store-member.ts";
 import type { Bounds } from "../bounds.ts";
 import type { Faults } from "../faults.ts";
-import type { Computer } from "../computer.ts";
 import type { Network } from "../network.ts";
 import { NoProgress } from "../violations.ts";
 import type { World } from "../world.ts";
 import { HealthChecker, HONEST_WITHIN_MS } from "./health-checker.ts";
 import { Probes } from "./probes.ts";
 import { mustServe, ProgressChecker } from "./progress-checker.ts";
+import type { StoreComputer } from "../store-program.ts";
 
 export interface ObserverParts {
   readonly world: World;
-  readonly voters: readonly Computer[];
+  readonly voters: readonly StoreComputer[];
   readonly bounds: Bounds;
   readonly faults: Pick<Faults, "hungMs">;
   readonly network: Pick<Network, "connects">;
@@ -27,8 +27,8 @@ export class Observer {
   readonly #progress: ProgressChecker;
   readonly #health: HealthChecker;
   /** The members that have served every request since each time. */
-  readonly #servingSinceMs = new Map<Computer, number>();
-  readonly #problems = new Map<Computer, string | null>();
+  readonly #servingSinceMs = new Map<StoreComputer, number>();
+  readonly #problems = new Map<StoreComputer, string | null>();
 
   constructor(parts: ObserverParts) {
     this.#parts = parts;
@@ -37,7 +37,7 @@ export class Observer {
     this.#health = new HealthChecker(parts.bounds.requestMs);
   }
 
-  get mustServe(): Computer[] {
+  get mustServe(): StoreComputer[] {
     const { voters, faults, network } = this.#parts;
     return mustServe({
       voters,
@@ -99,7 +99,7 @@ export class Observer {
     this.#progress.check(world.nowMs);
   }
 
-  #checkHealth(computer: Computer): void {
+  #checkHealth(computer: StoreComputer): void {
     const { world, faults, log } = this.#parts;
     const { ready, reason } = (computer.member as StoreMember).health();
     const problem = ready ? null : reason;

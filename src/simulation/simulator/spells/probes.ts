@@ -1,12 +1,12 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { encodeCommand, NO_RETRY } from "../../../store/commands.ts";
 import { keyFromText } from "../../../store/key.ts";
-import type { Computer } from "../computer.ts";
 import type { World } from "../world.ts";
+import type { StoreComputer } from "../store-program.ts";
 
 /** One write or one linearizable read at one member. It is never repeated. */
 export interface Probe {
-  readonly computer: Computer;
+  readonly computer: StoreComputer;
   readonly kind: "read" | "write";
   readonly begunMs: number;
   /** `ok`, an error code, or null while there is no answer. */
@@ -17,7 +17,7 @@ export interface Probe {
 const KEY = keyFromText("probe");
 
 /** Sends a put of `bytes` bytes to a running member. */
-export function put(computer: Computer, bytes: number, done: (outcome: string) => void): void {
+export function put(computer: StoreComputer, bytes: number, done: (outcome: string) => void): void {
   const value = new Uint8Array(bytes);
   const command = encodeCommand({ type: "put", key: KEY, value, prevRevision: null, retry: NO_RETRY });
   computer.whenAwake(computer.boot, () =>
@@ -31,7 +31,7 @@ export function put(computer: Computer, bytes: number, done: (outcome: string) =
 export class Probes {
   readonly #world: World;
   /** For each computer, the newest probe of each kind that succeeded, and when it did. */
-  readonly #served = new Map<Computer, Record<Probe["kind"], { begunMs: number; endedMs: number }>>();
+  readonly #served = new Map<StoreComputer, Record<Probe["kind"], { begunMs: number; endedMs: number }>>();
   readonly #never: { readonly begunMs: number; readonly endedMs: number };
 
   constructor(world: World) {
@@ -40,7 +40,7 @@ export class Probes {
   }
 
   /** Sends a read and a write to a running member. */
-  send(computer: Computer): Probe[] {
+  send(computer: StoreComputer): Probe[] {
     const begunMs = this.#world.nowMs;
     const read: Probe = { computer, kind: "read", begunMs, outcome: null };
     const write: Probe = { computer, kind: "write", begunMs, outcome: null };
@@ -58,18 +58,18 @@ export class Probes {
   }
 
   /** Whether the member has served a read and a write that began at `fromMs` or later. */
-  hasServed(computer: Computer, fromMs: number): boolean {
+  hasServed(computer: StoreComputer, fromMs: number): boolean {
     const { read, write } = this.#of(computer);
     return Math.min(read.begunMs, write.begunMs) >= fromMs;
   }
 
   /** The time during which the member has served no read, or no write. It counts from the first probe. */
-  unservedMs(computer: Computer): number {
+  unservedMs(computer: StoreComputer): number {
     const { read, write } = this.#of(computer);
     return this.#world.nowMs - Math.min(read.endedMs, write.endedMs);
   }
 
-  #of(computer: Computer): Record<Probe["kind"], { begunMs: number; endedMs: number }> {
+  #of(computer: StoreComputer): Record<Probe["kind"], { begunMs: number; endedMs: number }> {
     return this.#served.get(computer) ?? { read: this.#never, write: this.#never };
   }
 }

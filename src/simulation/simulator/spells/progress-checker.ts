@@ -1,22 +1,22 @@
-import type { Computer } from "../computer.ts";
 import { NoProgress } from "../violations.ts";
 import type { Probe } from "./probes.ts";
+import type { StoreComputer } from "../store-program.ts";
 
 /** What is true of the cluster, whatever its members believe. */
 export interface Truth {
-  readonly voters: readonly Computer[];
+  readonly voters: readonly StoreComputer[];
   /** Whether a process runs on the computer, and its disk answers. */
-  works(computer: Computer): boolean;
+  works(computer: StoreComputer): boolean;
   /** Whether messages pass in both directions. */
-  connects(a: Computer, b: Computer): boolean;
+  connects(a: StoreComputer, b: StoreComputer): boolean;
 }
 
 /**
  * The voters that must serve, whoever leads. A voter that reaches a quorum but not its leader need not serve: members
  * do not relay for each other. Nobody counts on a damaged computer, but one may lead.
  */
-export function mustServe({ voters, works, connects }: Truth): Computer[] {
-  const reachesQuorum = (computer: Computer, among: readonly Computer[]): boolean =>
+export function mustServe({ voters, works, connects }: Truth): StoreComputer[] {
+  const reachesQuorum = (computer: StoreComputer, among: readonly StoreComputer[]): boolean =>
     among.filter((other) => connects(computer, other)).length > voters.length / 2;
   const working = voters.filter(works);
   const sound = working.filter(({ damaged }) => !damaged);

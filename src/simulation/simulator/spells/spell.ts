@@ -3,7 +3,6 @@ import { allMembers } from "../../../paxos/configuration.ts";
 import { memberIdOf } from "../../scenario/names.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import type { Faults } from "../faults.ts";
-import type { Computer } from "../computer.ts";
 import type { Network } from "../network.ts";
 import { cutPaths, SHAPES } from "../partitions.ts";
 import { BACKLOG_BYTES, type Plan } from "../plan.ts";
@@ -12,6 +11,7 @@ import { DishonestHealth, OutOfBounds } from "../violations.ts";
 import { Observer, type ObserverParts } from "./observer.ts";
 import { put } from "./probes.ts";
 import type { MemberAnswer } from "../../../engine/member/membership/member-request-codec.ts";
+import type { StoreComputer } from "../store-program.ts";
 
 export interface SpellParts extends ObserverParts {
   readonly plan: Plan;
@@ -88,7 +88,7 @@ async function buildBacklog({ voters, bounds, checker, log }: SpellParts, observ
 }
 
 /** All of these writes must succeed. */
-async function writeBacklog(leader: Computer, observer: Observer, withinMs: number): Promise<void> {
+async function writeBacklog(leader: StoreComputer, observer: Observer, withinMs: number): Promise<void> {
   let left = BACKLOG_BYTES / BACKLOG_VALUE_BYTES;
   let open = 0;
   const write = (): void => {
@@ -120,7 +120,7 @@ async function expectRemovalRefused({ voters, faults, bounds }: SpellParts, obse
     throw new DishonestHealth(`the removal of member ${leaver.number} was not refused although a disk hangs`);
 }
 
-function askToRemove(leader: Computer, leaver: Computer, done: (answer: MemberAnswer) => void): void {
+function askToRemove(leader: StoreComputer, leaver: StoreComputer, done: (answer: MemberAnswer) => void): void {
   const change = { type: "remove", memberId: memberIdOf(leaver.number) } as const;
   leader.whenAwake(leader.boot, () =>
     leader.member?.requestMembers({ type: "change", change, plannedFrom: null, force: false }, done),

@@ -3,22 +3,22 @@ import { MAX_UNSYNCED_BYTES } from "../../../../src/engine/member/health/member-
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
-import type { Computer } from "../../../../src/simulation/simulator/computer.ts";
 import { put } from "../../../store/helpers.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
 import { healthOf, memberOf, SimulatedCluster } from "./simulated-cluster.ts";
+import type { StoreComputer } from "../../../../src/simulation/simulator/store-program.ts";
 
 const READY = { works: true, ready: true, reason: "ok" };
 const STALLED = { works: false, ready: false, reason: "its disk does not respond" };
 const unready = (reason: RegExp): object => ({ works: true, ready: false, reason: expect.stringMatching(reason) });
-const idOf = (computer: Computer) => memberIdOf(computer.number);
+const idOf = (computer: StoreComputer) => memberIdOf(computer.number);
 
 /** An idle cluster in which the disk of one member has hung for ten seconds. */
 async function withHungDisk(size: number, learners = 0) {
   const cluster = new SimulatedCluster(size, learners);
   const [leader, ...others] = await cluster.elect();
   const [healthy] = others;
-  const sick = others.at(-1) as Computer;
+  const sick = others.at(-1) as StoreComputer;
   cluster.syncMs.set(sick, Infinity);
   await cluster.pass(10_000);
   return { cluster, leader, healthy, sick, others };
@@ -103,7 +103,7 @@ describe("a membership change", () => {
     const [leader, sick, , learner] = await cluster.elect();
     cluster.syncMs.set(sick, Infinity);
     await cluster.pass(10_000);
-    const memberId = idOf(learner as Computer);
+    const memberId = idOf(learner as StoreComputer);
     expect(await cluster.change(leader, { type: "promote", memberId, replaces: idOf(sick) })).toBe("ok");
   });
 });
@@ -165,7 +165,7 @@ describe("a follower that is behind", () => {
 describe("slow is not down: all members stay ready", () => {
   async function expectReadyThroughout(cluster: SimulatedCluster): Promise<void> {
     for (let round = 0; round < 20; round++) {
-      await cluster.put(cluster.computers[round % 3] as Computer);
+      await cluster.put(cluster.computers[round % 3] as StoreComputer);
       await cluster.pass(1_000, () => cluster.computers.some((computer) => !healthOf(computer).ready));
       expect(cluster.computers.map(healthOf)).toEqual([READY, READY, READY]);
     }

@@ -3,25 +3,25 @@ import type { Health } from "../../../../src/api/types.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { ConfigurationChange } from "../../../../src/paxos/configuration-change.ts";
 import { drainPromises } from "../../../../src/simulation/simulator/drain-promises.ts";
-import { Computer } from "../../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../../src/simulation/simulator/network.ts";
 import { World } from "../../../../src/simulation/simulator/world.ts";
 import type { StoreMember } from "../../../../src/store/member/store-member.ts";
 import { put } from "../../../store/helpers.ts";
 import { createComputers, LOSSLESS } from "../computers.ts";
+import type { StoreComputer } from "../../../../src/simulation/simulator/store-program.ts";
 
 /** Real members on simulated disks and links, without random faults. The test sets the speeds. */
 export class SimulatedCluster {
   readonly world = new World(1, drainPromises);
-  readonly computers: Computer[];
+  readonly computers: StoreComputer[];
   readonly network: Network;
   /** The sync time of single computers. Infinity: a sync never returns. */
-  readonly syncMs = new Map<Computer, number>();
+  readonly syncMs = new Map<StoreComputer, number>();
   latencyMs = 0.2;
 
   /** The last `learners` of the `size` members are learners. */
   constructor(size: number, learners = 0) {
-    const syncMs = (number: number): number => this.syncMs.get(this.computers[number - 1] as Computer) ?? 0.5;
+    const syncMs = (number: number): number => this.syncMs.get(this.computers[number - 1] as StoreComputer) ?? 0.5;
     const sizes = { segmentBytes: 1024 * 1024, snapshotBytes: 2 ** 30 };
     this.computers = createComputers(
       size,
@@ -37,11 +37,11 @@ export class SimulatedCluster {
   }
 
   /** Waits for a leader. Returns it first, and the others in their order. */
-  async elect(): Promise<[leader: Computer, one: Computer, other: Computer, ...rest: Computer[]]> {
+  async elect(): Promise<[leader: StoreComputer, one: StoreComputer, other: StoreComputer, ...rest: StoreComputer[]]> {
     await this.pass(2_000);
-    const leads = (computer: Computer): number => Number(computer.member?.leads === true);
+    const leads = (computer: StoreComputer): number => Number(computer.member?.leads === true);
     expect(this.computers.filter(leads)).toHaveLength(1);
-    return this.computers.toSorted((a, b) => leads(b) - leads(a)) as [Computer, Computer, Computer];
+    return this.computers.toSorted((a, b) => leads(b) - leads(a)) as [StoreComputer, StoreComputer, StoreComputer];
   }
 
   /** Lets `ms` of simulated time pass, or less if `done` returns true. */
@@ -50,18 +50,18 @@ export class SimulatedCluster {
   }
 
   /** Puts a value of this size through `computer`. Returns "ok" or the code of the error. */
-  put(computer: Computer, bytes = 1): Promise<string> {
+  put(computer: StoreComputer, bytes = 1): Promise<string> {
     return this.outcome(computer, (member, done) => member.write(put("key", "v".repeat(bytes)), done));
   }
 
-  change(computer: Computer, change: ConfigurationChange): Promise<string> {
+  change(computer: StoreComputer, change: ConfigurationChange): Promise<string> {
     const request = { type: "change", change, plannedFrom: null, force: false } as const;
     return this.outcome(computer, (member, done) => member.requestMembers(request, done));
   }
 
   /** Runs a request to its end. Returns "ok" or the code of the error. */
   async outcome(
-    computer: Computer,
+    computer: StoreComputer,
     ask: (member: StoreMember, done: (outcome: unknown) => void) => void,
   ): Promise<string> {
     let code: string | null = null;
@@ -72,9 +72,9 @@ export class SimulatedCluster {
   }
 }
 
-export function memberOf({ member }: Computer): StoreMember {
+export function memberOf({ member }: StoreComputer): StoreMember {
   if (member === null) throw new Error("The computer runs no member.");
   return member;
 }
 
-export const healthOf = (computer: Computer): Health => memberOf(computer).health();
+export const healthOf = (computer: StoreComputer): Health => memberOf(computer).health();

@@ -1,0 +1,11 @@
+import type { StateLimits } from "../../store/limits.ts";
+import { StoreMember } from "../../store/member/store-member.ts";
+import { storeMachine } from "../../store/store-state.ts";
+import type { Computer, Program } from "./computer.ts";
+
+export type StoreComputer = Computer<StoreMember>;
+
+/** Without `limits`, the store has those of production. */
+export function storeProgram(limits?: StateLimits): Program<StoreMember> {
+  return { loadMachine: () => storeMachine(limits), createMember: (parts) => new StoreMember(parts) };
+}
