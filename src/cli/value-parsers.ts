@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "commander";
-import { isIdempotencyKey } from "../server/http/retry-token.ts";
+import { isIdempotencyKey } from "../server/http/idempotency-key.ts";
 import { endpointOrigin, splitEndpoints } from "../client/endpoint.ts";
 import { isDialable, parseHostPort } from "../net/host-port.ts";
 import { leaseFromText } from "../api/lease-text.ts";

@@ -8,7 +8,7 @@ import { endpointUrl, splitEndpoints } from "./endpoint.ts";
 import { isDenial } from "./open-socket.ts";
 import { Aborted, type Answer, Operation, type Work } from "./operation.ts";
 import { refusalError } from "../api/refusal.ts";
-import { MAX_OUTSTANDING, MAX_WATCHES } from "../api/protocol.ts";
+import { MAX_OUTSTANDING, MAX_WATCHES } from "../api/client-protocol.ts";
 import { Events } from "./events.ts";
 import { LinkedQueue } from "./linked-queue.ts";
 import type { CallOptions, ClientOptions } from "./options.ts";

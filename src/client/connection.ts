@@ -19,7 +19,7 @@ import {
   writeUnwatchRequest,
   writeWatchRequest,
   writeWriteRequest,
-} from "../api/protocol.ts";
+} from "../api/client-protocol.ts";
 import { type Reply, readReply } from "../api/replies.ts";
 import type { Consistency, Query, QueryResult, Status } from "../api/types.ts";
 import type { WatchOptions } from "../api/watch-messages.ts";

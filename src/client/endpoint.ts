@@ -1,5 +1,5 @@
 import { wrong } from "../base/input/checks.ts";
-import { CLIENT_PATH } from "../api/protocol.ts";
+import { CLIENT_PATH } from "../api/client-protocol.ts";
 
 /** The port of an endpoint that has neither a scheme nor a port. */
 const DEFAULT_PORT = 7400;

@@ -20,7 +20,7 @@ import { MAX_IDEMPOTENCY_KEY_BYTES } from "../store/limits.ts";
 import { guardCheck } from "../api/conditional-write.ts";
 import { leaseFromText } from "../api/lease-text.ts";
 import { ttl } from "../api/numbers.ts";
-import { MAX_RANGE_LIMIT } from "../api/protocol.ts";
+import { MAX_RANGE_LIMIT } from "../api/client-protocol.ts";
 import { type CheckedSelection, SELECTION } from "../api/selection.ts";
 import type { LeaseId } from "../api/types.ts";
 import { isKey } from "../security/cluster-key/key.ts";

@@ -1,6 +1,6 @@
 import { type Bytes, type RangeName, valueOf } from "../api/bytes.ts";
 import type { Guard } from "../api/conditional-write.ts";
-import { DEFAULT_RANGE_LIMIT } from "../api/protocol.ts";
+import { DEFAULT_RANGE_LIMIT } from "../api/client-protocol.ts";
 import { deletedCheck, type TransactionRequest } from "../api/transaction-request.ts";
 import { aFunction, badRequest, nonEmptyText, refuseSurplus } from "../base/input/checks.ts";
 import { isOneKey, rangeAfter } from "../store/key-range.ts";

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { readRequest, type Request, writeUnwatchRequest, writeWatchRequest } from "../../src/api/protocol.ts";
+import { readRequest, type Request, writeUnwatchRequest, writeWatchRequest } from "../../src/api/client-protocol.ts";
 import {
   readReply,
   type Reply,

@@ -4,7 +4,7 @@ import { WebSocketServer, type WebSocket } from "ws";
 import { ClientConnection, PROBES_PER_PING } from "../../src/client/connection.ts";
 import { parseUrl } from "../../src/cli/value-parsers.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
-import { MAX_OUTSTANDING } from "../../src/api/protocol.ts";
+import { MAX_OUTSTANDING } from "../../src/api/client-protocol.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { eventually, startApi } from "../server/http/fixture.ts";

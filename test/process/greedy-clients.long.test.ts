@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
-import { writeReadRequest } from "../../src/api/protocol.ts";
+import { writeReadRequest } from "../../src/api/client-protocol.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { getQuery } from "../../src/store/queries.ts";
 import { withCluster } from "../../tools/harness/process/cluster.ts";

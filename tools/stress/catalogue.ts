@@ -1,5 +1,5 @@
 // The requests that are known to be costly. The benchmarks of neighbours and of time limits send them.
-import { writeReadRequest, writeStatusRequest, writeWatchRequest } from "../../src/api/protocol.ts";
+import { writeReadRequest, writeStatusRequest, writeWatchRequest } from "../../src/api/client-protocol.ts";
 import { keysWithPrefix } from "../../src/store/key-range.ts";
 import { getQuery, type Query } from "../../src/store/queries.ts";
 import { Gateway } from "../harness/etcd/gateway.ts";

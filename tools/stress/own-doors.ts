@@ -7,7 +7,7 @@ import {
   writeStatusRequest,
   writeWatchRequest,
   writeWriteRequest,
-} from "../../src/api/protocol.ts";
+} from "../../src/api/client-protocol.ts";
 import { readReply } from "../../src/api/replies.ts";
 import { buildTransaction, type RawRequest } from "../../src/api/transaction-request.ts";
 import { ByteReader } from "../../src/base/codec/byte-reader.ts";

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
+import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { chooseEndpoint } from "../endpoint.ts";
 import type { EndpointFlags } from "../shared-options.ts";

@@ -1,4 +1,4 @@
-import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
+import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { includesKey, type KeyRange, oneKey } from "../../store/key-range.ts";
 import type { RangeQuery, RangeResult } from "../../store/records.ts";
 import type {

@@ -6,7 +6,7 @@ import { BYTES } from "../values/format.ts";
 import type { Change } from "./change.ts";
 import { Watch, type WatchedRevision } from "./watch.ts";
 import { soon } from "../../base/system/system-clock.ts";
-import { MAX_WATCHES } from "../../api/protocol.ts";
+import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import type { KeyRange } from "../../store/key-range.ts";
 import { untilSuccess } from "../until-success.ts";
 import type { Continuity } from "./live-changes.ts";

@@ -7,7 +7,7 @@ import type { EtcdMember } from "../etcd-member.ts";
 import { METHODS } from "../router.ts";
 import { GatewayCall } from "./gateway-call.ts";
 import type { Listener } from "./listeners.ts";
-import { json, type Page, PAGES } from "./pages.ts";
+import { json, type Page, PAGES } from "./status-pages.ts";
 import { type WebOptions, WebRules } from "./web-rules.ts";
 
 const BY_PATH = new Map(METHODS.map((method) => [method.gatewayPath, method]));

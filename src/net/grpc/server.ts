@@ -11,10 +11,13 @@ import { MAX_STREAMS } from "./http2/settings.ts";
 import { StreamRequest } from "./stream-request.ts";
 import { StreamResponse } from "./stream-response.ts";
 import { type CallContext, ServerCall } from "./server-call.ts";
-import { evictSlowReader } from "./slow-readers.ts";
 import { encodeStatus } from "./status.ts";
 import { Uploads } from "./uploads.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
+import { ErrorCode } from "./http2/frames.ts";
+
+/** A client counts as slow if it leaves a response unread for this long. */
+const SLOW_SECONDS = 10;
 
 /** The connections count their timeouts in these ticks. */
 const TICK_MS = 1000;
@@ -158,4 +161,14 @@ export class GrpcServer {
 
 function isGrpc({ method, contentType }: RequestHead): boolean {
   return method === "POST" && (contentType === "application/grpc" || /^application\/grpc[+;]/.test(contentType));
+}
+
+/** Closes the slow client that holds the most memory, if there is one. */
+function evictSlowReader(connections: Iterable<Connection>, ledger: Ledger): void {
+  const slow = [...connections]
+    .filter(({ streams }) => [...streams.values()].some(({ delay }) => delay >= SLOW_SECONDS))
+    .sort((a, b) => b.account.used - a.account.used);
+  const worst = slow.find(({ account }) => account === ledger.overdrawnBy) ?? slow[0];
+  worst?.goAway(ErrorCode.enhanceYourCalm, "This connection uses too much of the server's memory.");
+  worst?.destroy();
 }

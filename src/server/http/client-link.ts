@@ -2,7 +2,7 @@ import type { WebSocket } from "ws";
 import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { CONNECTION_ID, MAX_OUTSTANDING, readRequest, type Request } from "../../api/protocol.ts";
+import { CONNECTION_ID, MAX_OUTSTANDING, readRequest, type Request } from "../../api/client-protocol.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import {
@@ -72,7 +72,7 @@ export interface LinkHost {
   readonly watchBytes: number;
 }
 
-/** The server's end of one client connection. Its messages are described in `src/api/protocol.ts`. */
+/** The server's end of one client connection. Its messages are described in `src/api/client-protocol.ts`. */
 export class ClientLink {
   readonly #socket: WebSocket;
   readonly #account: Account;

@@ -18,7 +18,7 @@ import { JSON_NOTATION, noFields, readLeaseId } from "./json-body.ts";
 import * as responses from "./openapi/key-responses.ts";
 import { consistency } from "./parameters.ts";
 import { keyDocument, transactionDocument } from "./record-documents.ts";
-import { NO_RETRY, RETRY_HEADER } from "./retry-token.ts";
+import { NO_RETRY, RETRY_HEADER } from "./idempotency-key.ts";
 import { type Given, type Route, route } from "./routes.ts";
 import { sendRead } from "./send-in-turn.ts";
 import type { QueryResult, Service } from "../../api/service.ts";

@@ -7,7 +7,7 @@ import {
   type WriteConditions,
 } from "../../api/conditional-write.ts";
 import { leaseToText } from "../../api/lease-text.ts";
-import { DEFAULT_RANGE_LIMIT, MAX_RANGE_LIMIT } from "../../api/protocol.ts";
+import { DEFAULT_RANGE_LIMIT, MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { about, badRequest, integer, integerFrom, oneOf } from "../../base/input/checks.ts";
 import { refusalError } from "../../api/refusal.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -15,7 +15,7 @@ import { type Command, encodeCommand, validateCommand } from "../../store/comman
 import { keysWithPrefix, rangeAfter } from "../../store/key-range.ts";
 import { getQuery } from "../../store/queries.ts";
 import { NO_LEASE, type RangeResult } from "../../store/records.ts";
-import { readValueBody } from "./body.ts";
+import { readValueBody } from "./value-body.ts";
 import { sendError } from "./http-errors.ts";
 import { ignoreContentType, readLeaseId } from "./json-body.ts";
 import { positionIn } from "./named-cluster.ts";
@@ -23,7 +23,7 @@ import { deleted, page, written } from "./openapi/key-responses.ts";
 import { RAW_BYTES } from "./openapi/shape.ts";
 import { anyBytes, consistency, decimal, keyIn, pageCursor, utf8Bytes } from "./parameters.ts";
 import { rangeDocument } from "./record-documents.ts";
-import { NO_RETRY, RETRY_HEADER } from "./retry-token.ts";
+import { NO_RETRY, RETRY_HEADER } from "./idempotency-key.ts";
 import { type Given, type Route, route } from "./routes.ts";
 import { sendRead } from "./send-in-turn.ts";
 import type { Query, Service } from "../../api/service.ts";

@@ -1,6 +1,6 @@
 import { atLimit } from "../../base/errors/limit-reached.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { MAX_WATCHES } from "../../api/protocol.ts";
+import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { type WatchOptions, writeChanges } from "../../api/watch-messages.ts";
 import type { ChangeBatch, HistoryPosition } from "../../api/watch-types.ts";

@@ -1,4 +1,4 @@
-import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
+import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { isOneKey } from "../../store/key-range.ts";
 import { checkRange } from "../../store/transactions/check.ts";

@@ -13,7 +13,7 @@ import { Listener } from "../../net/listener/listener.ts";
 import { NO_SCHEMAS } from "./no-schemas.ts";
 import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
 import type { ListenAddress } from "../../net/listen.ts";
-import { CLIENT_PATH } from "../../api/protocol.ts";
+import { CLIENT_PATH } from "../../api/client-protocol.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, text } from "../../base/input/checks.ts";

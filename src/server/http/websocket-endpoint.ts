@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer } from "ws";
-import { MAX_MESSAGE_BYTES } from "../../api/protocol.ts";
+import { MAX_MESSAGE_BYTES } from "../../api/client-protocol.ts";
 import type { Service } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";

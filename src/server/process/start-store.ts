@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { DEFAULT_KEEP_HISTORY_MS, type Retention } from "../../store/member/history-keeper.ts";
+import { DEFAULT_KEEP_HISTORY_MS, type Retention } from "../../store/member/auto-compaction.ts";
 import { STORE } from "../../store/store-state.ts";
 import { StoreService } from "../service/store-service.ts";
 import type { MemberOptions } from "./options.ts";

@@ -12,7 +12,7 @@ import type { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
 import { Lane } from "../../net/scheduler/lane.ts";
 import { throttle } from "../../net/scheduler/throttle.ts";
-import type { Retention } from "../../store/member/history-keeper.ts";
+import type { Retention } from "../../store/member/auto-compaction.ts";
 import { StoreMember } from "../../store/member/store-member.ts";
 import { type Result, separateResults } from "../../store/results.ts";
 import type { RosterContents } from "../../store/roster-table.ts";

@@ -7,9 +7,10 @@ import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import type { History, Pin } from "./history.ts";
 import { KeyCursor } from "./key-cursor.ts";
 import type { KeyTree } from "./key-tree.ts";
-import { sortInSteps } from "./sort-in-steps.ts";
 import { VersionBlock } from "./version-block.ts";
 import type { Versions } from "./versions.ts";
+
+const DIGITS = 4096;
 
 /**
  * Frees the versions of frozen stores that were garbage-collected without `release`. This affects when memory is freed,
@@ -152,5 +153,25 @@ export class FrozenStore implements FrozenTable {
   #placeOf(at: number): number {
     if (this.#versions.revision(at) < this.#pin.compactRevision) return 0;
     return (this.#versions.position(at) - this.#start + 1) >>> 0;
+  }
+}
+
+/** Sorts ids in place by their rank, an integer from 0 to `maxRank`. It is a radix sort, so ties keep their order. */
+function* sortInSteps(ids: Uint32Array, rankOf: (id: number) => number, maxRank: number): Steps<void> {
+  const sorted = new Uint32Array(ids.length);
+  for (let unit = 1; unit <= maxRank; unit *= DIGITS) {
+    const digitOf = (id: number): number => Math.floor(rankOf(id) / unit) % DIGITS;
+    const starts = new Uint32Array(DIGITS + 1);
+    yield* eachInSteps(ids, (id) => void (starts[digitOf(id) + 1] as number)++);
+    for (let digit = 1; digit < DIGITS; digit++) (starts[digit] as number) += starts[digit - 1] as number;
+    yield* eachInSteps(ids, (id) => void (sorted[(starts[digitOf(id)] as number)++] = id));
+    ids.set(sorted);
+  }
+}
+
+function* eachInSteps(ids: Uint32Array, visit: (id: number) => void): Steps<void> {
+  for (let start = 0; start < ids.length; start += KEYS_PER_STEP.value) {
+    for (const id of ids.subarray(start, start + KEYS_PER_STEP.value)) visit(id);
+    yield;
   }
 }

@@ -5,7 +5,7 @@ import { LARGE_MEMORY } from "../../engine/member/memory/memory-plan.ts";
 import { COMMANDS } from "../command-table.ts";
 import type { StoreState } from "../store-state.ts";
 import { commandStart } from "../users/caller.ts";
-import { HistoryKeeper, type Retention } from "./history-keeper.ts";
+import { HistoryKeeper, type Retention } from "./auto-compaction.ts";
 import { MemberWatches, type WatchOptions } from "./watches/member-watches.ts";
 
 export interface StoreMemberOptions extends WatchOptions {

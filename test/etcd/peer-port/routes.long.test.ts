@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { createApi } from "../../../src/server/http/server.ts";
-import { CLIENT_PATH } from "../../../src/api/protocol.ts";
+import { CLIENT_PATH } from "../../../src/api/client-protocol.ts";
 import { PEER_PATH } from "../../../src/engine/transport/address.ts";
 import { PEER } from "./authority.ts";
 import { ask, certified, freeUrl, PATIENCE, start, UPGRADE } from "./members.ts";

@@ -8,7 +8,7 @@ import {
   writeReadRequest,
   writeStatusRequest,
   writeWriteRequest,
-} from "../../../src/api/protocol.ts";
+} from "../../../src/api/client-protocol.ts";
 import { readReply, type Reply } from "../../../src/api/replies.ts";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";

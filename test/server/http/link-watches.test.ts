@@ -2,7 +2,7 @@ import { Socket } from "node:net";
 import { once } from "node:events";
 import { describe, expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
-import { writeUnwatchRequest, writeWatchRequest } from "../../../src/api/protocol.ts";
+import { writeUnwatchRequest, writeWatchRequest } from "../../../src/api/client-protocol.ts";
 import { readReply, type Reply } from "../../../src/api/replies.ts";
 import type { WatchOptions } from "../../../src/api/watch-messages.ts";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";

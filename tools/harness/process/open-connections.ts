@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type Agent, request } from "node:http";
 import { connect, type Socket } from "node:net";
 import { WebSocket } from "ws";
-import { CLIENT_PATH } from "../../../src/api/protocol.ts";
+import { CLIENT_PATH } from "../../../src/api/client-protocol.ts";
 
 /** An open connection; `closed` resolves when either side has closed it. */
 interface Open {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decodeCommand } from "../../../src/store/commands.ts";
-import { HistoryKeeper, type Retention } from "../../../src/store/member/history-keeper.ts";
+import { HistoryKeeper, type Retention } from "../../../src/store/member/auto-compaction.ts";
 import { fake } from "../../engine/member/fake.ts";
 
 const MINUTE = 60_000;

@@ -6,7 +6,7 @@ import {
   writeReadRequest,
   writeStatusRequest,
   writeWriteRequest,
-} from "../../src/api/protocol.ts";
+} from "../../src/api/client-protocol.ts";
 import {
   readReply,
   type Reply,
