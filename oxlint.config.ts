@@ -85,11 +85,11 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
     api/calls net/grpc server/process server/recovery etcd/import etcd/process node api/cluster net`,
   embedded:
-    "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process node client",
+    "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client",
   "replica/state": `${BASICS} base/input`,
   replica: `${BASICS} ${TIME} base/input engine engine/member server/service server/process embedded replica/state`,
   testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
-    node local`,
+    local`,
   cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
     server/http etcd/snapshot engine/founding server/process server/recovery client controller
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command

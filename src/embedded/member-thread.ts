@@ -14,7 +14,7 @@ export class MemberThread {
   readonly #exited = Promise.withResolvers<void>();
   #isStopping = false;
 
-  /** The thread passes `options` to `startNode`. */
+  /** The thread passes `options` to `startStore`. */
   constructor(main: string, options: { readonly name: string; readonly memoryMib: number }) {
     const { youngBytes, oldBytes } = planHeap(options.memoryMib * MIB);
     this.#worker = new Worker(main, {

@@ -2,7 +2,7 @@
 // only that worker.
 import { parentPort, workerData } from "node:worker_threads";
 import { toErrorBody } from "../base/errors/error-body.ts";
-import { type NodeOptions, type RunningNode, startNode } from "../node/start.ts";
+import { startStore, type StoreOptions } from "../server/process/start-store.ts";
 import type { Report } from "./messages.ts";
 
 /** A worker's `process.stderr` passes through the main thread, so the log goes straight to the descriptor. */
@@ -16,8 +16,8 @@ void run()
 /** A reset deletes the member's data at its next start. No process manager does that here. */
 async function run(): Promise<void> {
   for (;;) {
-    const node = await startNode({
-      ...(workerData as NodeOptions),
+    const node = await startStore({
+      ...(workerData as StoreOptions),
       logOutput: { fd: STANDARD_ERROR },
       onVoteLost: fail,
     });
@@ -28,7 +28,7 @@ async function run(): Promise<void> {
   }
 }
 
-async function stop(node: RunningNode): Promise<void> {
+async function stop(node: Awaited<ReturnType<typeof startStore>>): Promise<void> {
   const timer = setTimeout(() => process.exit(1), node.stopTimeoutMs());
   await node.stop();
   clearTimeout(timer);

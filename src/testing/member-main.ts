@@ -1,7 +1,7 @@
 // One member of a test cluster. It starts faster than `synod node`, which loads all commands and restarts Node.js.
 import { parseArgs } from "node:util";
 import { runNodeProcess } from "../server/process/run.ts";
-import { startNode } from "../node/start.ts";
+import { startStore } from "../server/process/start-store.ts";
 
 /** A member fills each segment of its log in advance, and a test writes little. */
 const SEGMENT_BYTES = 1024 * 1024;
@@ -12,4 +12,4 @@ const { values } = parseArgs({
 });
 const { name, data, listen, "peers-file": peersFile } = values;
 const options = { name, data, listen, peersFile, storage: { segmentBytes: SEGMENT_BYTES } };
-void runNodeProcess((signal) => startNode({ ...options, signal }), { name: options.name, stopWithParent: true });
+void runNodeProcess((signal) => startStore({ ...options, signal }), { name: options.name, stopWithParent: true });
