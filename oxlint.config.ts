@@ -16,6 +16,8 @@ const RULES = "security/access security/certificates";
 const MAY_IMPORT: Readonly<Record<string, string>> = {
   "base/codec": "",
   "base/errors": "",
+  // Every folder may import the defaults and limits, which lie directly in `base`.
+  base: "base/errors",
   "base/time": "",
   "base/text": "",
   "base/input": "base/errors",
@@ -121,9 +123,10 @@ const PLAN: Ban = {
   globals: IMPURE,
 };
 const BANS: Readonly<Record<string, Ban>> = {
-  "base/codec": PURE,
-  "base/errors": PURE,
-  "base/time": PURE,
+  base: PURE,
+  "base/input": { message: "Input is checked before it reaches the log." },
+  "base/text": { message: "This folder formats text for people." },
+  "base/system": { message: "This folder is the way to the real clock and the machine." },
   paxos: PURE,
   store: PURE,
   // All packages but sorted-btree, by its first letters.
@@ -193,7 +196,7 @@ function forbiddenFolders(folder: string): { regex: string; message: string } {
   const wrong = allowed.find((other) => !rows.slice(0, rows.indexOf(row)).includes(other));
   if (wrong !== undefined) throw new Error(`The row ${row} of MAY_IMPORT names ${wrong}, which is not a row above it.`);
   const paths = [".", ...FOLDERS]
-    .filter((other) => ![row, ...allowed].includes(rowOf(other, MAY_IMPORT)))
+    .filter((other) => ![row, "base", ...allowed].includes(rowOf(other, MAY_IMPORT)))
     .map((other) => posix.relative(folder, other).replaceAll(".", "\\."));
   return {
     regex: `^(\\./)?(${paths.join("|")})/[^/]+$`,

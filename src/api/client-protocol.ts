@@ -1,6 +1,6 @@
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import type { Query } from "../store/queries.ts";
 import { readQuery, writeQuery } from "./query-codec.ts";
 import type { Consistency } from "./types.ts";

@@ -1,4 +1,4 @@
-import { atLimit } from "../base/errors/limit-reached.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { described, integer, matching } from "../base/input/checks.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../store/commands.ts";

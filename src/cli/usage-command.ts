@@ -3,7 +3,7 @@ import type { SynodClient } from "../client/client.ts";
 import { keyBytes } from "../client/values/key-text.ts";
 import { connect } from "./connect.ts";
 import type { ClientLoad } from "../api/types.ts";
-import { quotaBytesOf } from "../base/errors/limits.ts";
+import { quotaBytesOf } from "../base/limits.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { folderOf } from "../console/server/folders.ts";
 import { loadOf, ratesOf, SAMPLE_SECONDS } from "../console/server/load.ts";

@@ -1,4 +1,4 @@
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import { MAX_SESSION_WINDOW } from "../engine/state/session-limits.ts";
 import type { RetryToken } from "../store/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";

@@ -4,7 +4,7 @@ import { HostNames } from "../server/http/host-names.ts";
 import { refuseUnrouted, sendError, toSynodError } from "../server/http/http-errors.ts";
 import { isCrossOrigin } from "../server/http/request-fields.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import { createCountedServer } from "../net/ledger/http-server.ts";
 import { Ledger, SMALL_SERVER_BYTES } from "../net/ledger/ledger.ts";
 import { addConsoleRoutes, type ConsoleOptions } from "../console/server/routes.ts";

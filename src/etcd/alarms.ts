@@ -1,5 +1,5 @@
 import Long from "long";
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import type { Fork } from "../engine/state/commands.ts";
 import { type Alarm, ALARM_KINDS } from "../store/alarms.ts";
 import { Code } from "../net/grpc/call.ts";

@@ -1,5 +1,5 @@
 import type { Type } from "protobufjs";
-import { atLimit } from "../base/errors/limit-reached.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import { type Call, type CallListener, Code } from "../net/grpc/call.ts";
 import { EtcdError, etcdError, toEtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";

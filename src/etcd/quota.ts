@@ -1,4 +1,4 @@
-import { atLimit } from "../base/errors/limit-reached.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import type { Alarm } from "../store/alarms.ts";
 import { COMMANDS } from "../store/command-table.ts";
 import { encodeCommand } from "../store/commands.ts";

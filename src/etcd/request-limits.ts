@@ -1,4 +1,4 @@
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import { TRANSACTION_LIMITS, type TransactionLimits } from "../store/transactions/check.ts";
 
 /** A step with its condition and its alternative, as clients send them, has fewer fields than this. */

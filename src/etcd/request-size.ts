@@ -1,6 +1,6 @@
 import protobuf, { type Type } from "protobufjs";
-import { atLimit } from "../base/errors/limit-reached.ts";
-import { LIMITS } from "../base/errors/limits.ts";
+import { atLimit } from "../base/limit-reached.ts";
+import { LIMITS } from "../base/limits.ts";
 import { etcdError } from "./errors.ts";
 
 // A request of a million empty operations is small on the wire. Decoding it would take seconds and hundreds of

@@ -1,7 +1,7 @@
 import type Long from "long";
-import { limitReached } from "../base/errors/limit-reached.ts";
+import { limitReached } from "../base/limit-reached.ts";
 import type { Backup } from "../api/service.ts";
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import { hashKeys } from "./snapshot/hash.ts";
 import { ETCD_CLUSTER_VERSION } from "./version.ts";
 import { writeSnapshot } from "./snapshot/write-snapshot.ts";

@@ -1,8 +1,8 @@
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
-import { atLimit } from "../base/errors/limit-reached.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import { refused, type Result } from "./results.ts";
 
 export const ALARM_KINDS = ["NOSPACE", "CORRUPT"] as const;

@@ -1,4 +1,4 @@
-import { atLimit } from "../base/errors/limit-reached.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import { decodeEngineCommand, isEngineCode } from "../engine/state/commands.ts";

@@ -1,8 +1,8 @@
-import { atLimit } from "../base/errors/limit-reached.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { pooledCopy } from "../base/codec/pooled-copy.ts";
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import {
   decodeEngineCommand,

@@ -1,4 +1,4 @@
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import { DEFAULT_SESSION_LIMITS, type SessionLimits } from "../engine/state/session-limits.ts";
 
 /** The maximum key size, in bytes. The minimum is 1. */

@@ -1,4 +1,4 @@
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import { firstInOrder } from "./first-in-order.ts";
 import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
 import { keptBy } from "./own-keys.ts";

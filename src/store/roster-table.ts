@@ -1,7 +1,7 @@
-import { atLimit } from "../base/errors/limit-reached.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
-import { LIMITS } from "../base/errors/limits.ts";
+import { LIMITS } from "../base/limits.ts";
 import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 
 /** The facts about a member that only etcd's clients need. No quorum depends on it. */

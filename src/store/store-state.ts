@@ -1,4 +1,4 @@
-import { atLimit } from "../base/errors/limit-reached.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import { assert } from "../base/codec/assert.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import { STATE_VERSIONS } from "../base/codec/formats.ts";

@@ -1,8 +1,8 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { OTHER_LIMITS } from "../../src/base/errors/limit-reached.ts";
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { OTHER_LIMITS } from "../../src/base/limit-reached.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 
 const UNREPORTED = {
   "only pages or queues": ["answerBytes", "listedWatches", "listedLeases", "runningReads"],

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { SynodClient } from "../../src/client/client.ts";
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { start } from "./start.ts";
 

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { PAGE, withTables } from "../../tools/reference/limits.ts";
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 
 it("docs/reference/limits.md has the limits of the code; `npm run limits` updates it", () => {
   const page = readFileSync(PAGE, "utf8");

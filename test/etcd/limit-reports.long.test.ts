@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 import { freeAddresses, grpcAt, HttpClient, PortMember } from "./port/port-member.ts";
 
 const key = Buffer.from("a");

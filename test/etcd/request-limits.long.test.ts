@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
 import { Gateway } from "../../tools/harness/etcd/gateway.ts";
 import { GrpcClient, type Reply } from "../../tools/harness/etcd/grpc-client.ts";

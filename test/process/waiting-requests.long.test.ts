@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 import { SynodClient } from "../../src/client/client.ts";
 import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
 import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";

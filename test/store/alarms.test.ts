@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 import { ALARM_KINDS, type Alarm } from "../../src/store/alarms.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { ANONYMOUS, withCaller } from "../../src/store/users/caller.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../src/engine/state/weight.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../src/store/commands.ts";
 import { keyFromText } from "../../src/store/key.ts";

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Limit, LIMIT_GROUPS } from "../../src/base/errors/limits.ts";
+import { type Limit, LIMIT_GROUPS } from "../../src/base/limits.ts";
 import { ROOT } from "../programs.ts";
 
 export const PAGE = join(ROOT, "docs/reference/limits.md");

@@ -1,4 +1,4 @@
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 
 // Bodies that are just within the limits, and that take the most time to read.
 

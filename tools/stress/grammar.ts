@@ -1,4 +1,4 @@
-import { LIMITS } from "../../src/base/errors/limits.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import { keyAt, PREFIX } from "./states.ts";
 

@@ -1,5 +1,5 @@
-import { atLimit } from "../errors/limit-reached.ts";
-import { LIMITS } from "../errors/limits.ts";
+import { atLimit } from "../limit-reached.ts";
+import { LIMITS } from "../limits.ts";
 import { badRequest } from "./checks.ts";
 
 /**

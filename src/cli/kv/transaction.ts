@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { anyObject, badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 import { reading } from "../../store/backup/local-files.ts";

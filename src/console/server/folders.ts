@@ -1,5 +1,5 @@
 import type { RangeItem, RangeQuery } from "../../api/types.ts";
-import { quotaBytesOf } from "../../base/errors/limits.ts";
+import { quotaBytesOf } from "../../base/limits.ts";
 import type { Child, Level, Size, Space } from "../../console/answers.ts";
 import { type ByteString, bytesOf, byteStringOf } from "../../store/key.ts";
 import { keyAfter } from "../../store/key-range.ts";

@@ -1,4 +1,4 @@
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import type { Timeouts } from "../../paxos/timeouts.ts";
 
 /** A slower commit lengthens no wait further. It allows for a round trip of 500 ms and syncs of 1 s. */

@@ -1,7 +1,7 @@
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { atLimit } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { atLimit } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { type Fork, readFork, writeFork } from "./commands.ts";
 import type { EngineResult } from "./results.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";

@@ -1,4 +1,4 @@
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 
 /** The largest `sessionWindow`. A session with that many parts, plus the largest result, fits in one snapshot record. */
 export const MAX_SESSION_WINDOW = 8192;

@@ -1,5 +1,5 @@
 import type { Digest } from "../../base/codec/digest.ts";
-import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
+import { atLimit, limitReached } from "../../base/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";

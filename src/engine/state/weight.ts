@@ -1,4 +1,4 @@
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 
 /** The weight of the most expensive command. The unit is the time to scan one entry of an ordered table. */
 export const FULL_WEIGHT = LIMITS.scannedKeys.value;

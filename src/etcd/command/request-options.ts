@@ -1,4 +1,4 @@
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { RequestOptions } from "../request-limits.ts";
 import { defined, type Given } from "./given.ts";

@@ -1,5 +1,5 @@
 import type Long from "long";
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { Code } from "../../net/grpc/call.ts";
 import type { KeyRange } from "../../store/key-range.ts";
 import type { RangeOrder, RangeQuery, RevisionFilter } from "../../store/records.ts";

@@ -1,6 +1,6 @@
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { parseInTurns } from "../../server/http/parse-in-turns.ts";
 import type { HttpRequest, HttpResponse } from "../../net/grpc/http-messages.ts";
 import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "../../net/grpc/call.ts";

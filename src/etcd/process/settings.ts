@@ -1,5 +1,5 @@
 import { warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { checkEtcdTls } from "./etcd-tls.ts";
 import { PeerTls, type PeerTlsOptions } from "../peer-port/peer-tls.ts";

@@ -1,4 +1,4 @@
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { byteStringOf } from "../../store/key.ts";
 import { MAX_NAME_BYTES } from "../../store/users/caller.ts";

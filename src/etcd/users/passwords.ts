@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from "node:crypto";
-import { limitReached } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { limitReached } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { BCRYPT_COST, isUsableHash } from "../../store/users/password-hash.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { EtcdError } from "../errors.ts";

@@ -1,7 +1,7 @@
 import type { KeyObject } from "node:crypto";
 import { type JWTPayload, jwtVerify, SignJWT } from "jose";
-import { limitReached } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { limitReached } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { MAX_NAME_BYTES, type UserCaller } from "../../store/users/caller.ts";
 import { MAX_TOKENS } from "../../store/users/token-table.ts";
 import { Code } from "../../net/grpc/call.ts";

@@ -1,4 +1,4 @@
-import { atLimit, type LimitName } from "../../base/errors/limit-reached.ts";
+import { atLimit, type LimitName } from "../../base/limit-reached.ts";
 import type { Job } from "../../net/scheduler/job.ts";
 import { type Leave, Seats } from "../../net/scheduler/seats.ts";
 import { etcdError } from "../errors.ts";

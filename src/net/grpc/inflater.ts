@@ -1,5 +1,5 @@
 import { gunzip } from "node:zlib";
-import { limitReached } from "../../base/errors/limit-reached.ts";
+import { limitReached } from "../../base/limit-reached.ts";
 import { Code } from "./call.ts";
 import type { Account } from "../ledger/ledger.ts";
 

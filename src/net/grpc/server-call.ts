@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { laneOf, SMALL_REQUEST_BYTES } from "../scheduler/lane.ts";
 import { scheduler } from "../scheduler/scheduler.ts";
 import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "./call.ts";

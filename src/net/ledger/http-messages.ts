@@ -1,5 +1,5 @@
 import { IncomingMessage, ServerResponse } from "node:http";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { type Account, CHUNK_BYTES } from "./ledger.ts";
 
 /** A chunk costs far more than its bytes, so a body may have only one more chunk for this many bytes. */

@@ -1,7 +1,7 @@
 import { createServer, maxHeaderSize, type Server, type ServerOptions } from "node:http";
 import type { Socket } from "node:net";
-import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { atLimit, limitReached } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { takeListener, takeParser } from "../node-internals.ts";
 import { CountedRequest, CountedResponse } from "./http-messages.ts";
 import type { Account, Ledger } from "./ledger.ts";

@@ -1,5 +1,5 @@
 import type { WebSocket } from "ws";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 
 /** Options for a WebSocket. Each fragment takes far more memory than its bytes, and `answerPings` sends the pongs. */
 export const BOUNDED_WEBSOCKET = { autoPong: false, maxFragments: LIMITS.messageFragments.value } as const;

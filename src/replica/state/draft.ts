@@ -1,4 +1,4 @@
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { Overlay } from "./overlay.ts";
 import { badData, type Container, copy, FIELD, isContainer, kindOf } from "./plain-data.ts";
 

@@ -2,7 +2,7 @@
 // The order of keys is kept, because `apply` can see it.
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import {
   ACCESS,
   badData,

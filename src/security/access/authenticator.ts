@@ -1,6 +1,6 @@
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey } from "jose";
-import { atLimit } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { atLimit } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type AccessFile, sha256 } from "./access-file.ts";
 import type { Principal, ServiceAccount } from "./principal.ts";

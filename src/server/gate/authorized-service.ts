@@ -1,5 +1,5 @@
 import type { ResetOptions } from "../../api/types.ts";
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import type { Fork } from "../../engine/state/commands.ts";
 import { type Caller, revokedError } from "./access-control.ts";
 import type {

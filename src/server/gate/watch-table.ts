@@ -1,5 +1,5 @@
 import type { OpenWatches } from "../../api/types.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import type { KeyRange } from "../../store/key-range.ts";
 
 const MAX_LISTED = LIMITS.listedWatches.value;

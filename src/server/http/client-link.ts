@@ -1,9 +1,9 @@
 import type { WebSocket } from "ws";
-import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
+import { atLimit, limitReached } from "../../base/limit-reached.ts";
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { CONNECTION_ID, MAX_OUTSTANDING, readRequest, type Request } from "../../api/client-protocol.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import {
   writeChangesHead,

@@ -6,7 +6,7 @@ import { ttl } from "../../api/numbers.ts";
 import { randomLeaseId } from "../../api/random-ids.ts";
 import { refusalError } from "../../api/refusal.ts";
 import { type CheckedTransaction, transactionCheck } from "../../api/transaction-request.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, described, integer, object } from "../../base/input/checks.ts";
 import { type Command, encodeCommand, type RetryToken, validateCommand } from "../../store/commands.ts";

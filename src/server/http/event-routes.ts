@@ -1,5 +1,5 @@
-import { atLimit } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { atLimit } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { EventStream } from "./event-stream.ts";
 import { RESUME_HEADER } from "./parameters.ts";

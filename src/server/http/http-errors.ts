@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
 /** Responds with the error's status and JSON body. */

@@ -1,4 +1,4 @@
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";

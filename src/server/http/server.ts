@@ -8,13 +8,13 @@ import fastify, {
   type FastifyReply,
   type FastifyRequest,
 } from "fastify";
-import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
+import { atLimit, limitReached } from "../../base/limit-reached.ts";
 import { Listener } from "../../net/listener/listener.ts";
 import { NO_SCHEMAS } from "./no-schemas.ts";
 import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
 import type { ListenAddress } from "../../net/listen.ts";
 import { CLIENT_PATH } from "../../api/client-protocol.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, text } from "../../base/input/checks.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";

@@ -1,5 +1,5 @@
 import type { Readable } from "node:stream";
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { MAX_VALUE_BYTES } from "../../store/limits.ts";
 

@@ -1,6 +1,6 @@
 import type { FastifyRequest } from "fastify";
-import { atLimit } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { atLimit } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, integerFrom } from "../../base/input/checks.ts";
 import { keysWithPrefix, type KeyRange, oneKey } from "../../store/key-range.ts";

@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import { AsyncLocalStorage } from "node:async_hooks";
-import { type LimitName, OTHER_LIMITS, onLimitReached } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { type LimitName, OTHER_LIMITS, onLimitReached } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import type { MemberMetrics } from "../metrics/metrics.ts";
 
 /** During a flood, log at most one line per interval. */

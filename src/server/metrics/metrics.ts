@@ -1,6 +1,6 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { collectDefaultMetrics, Registry } from "prom-client";
-import type { LimitName } from "../../base/errors/limit-reached.ts";
+import type { LimitName } from "../../base/limit-reached.ts";
 import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
 import type { MessageType } from "../../paxos/messages.ts";
 import { AccessMetrics } from "./access-metrics.ts";

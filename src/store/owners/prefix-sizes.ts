@@ -1,4 +1,4 @@
-import { quotaBytesOf } from "../../base/errors/limits.ts";
+import { quotaBytesOf } from "../../base/limits.ts";
 import { byteStringOf, type ByteString } from "../key.ts";
 import { keysWithPrefix, rangeAfter } from "../key-range.ts";
 import type { Steps } from "../steps.ts";

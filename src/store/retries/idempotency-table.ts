@@ -1,4 +1,4 @@
-import { limitReached } from "../../base/errors/limit-reached.ts";
+import { limitReached } from "../../base/limit-reached.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";

@@ -1,5 +1,5 @@
-import { atLimit } from "../../base/errors/limit-reached.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { atLimit } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import { isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../key-range.ts";

@@ -1,4 +1,4 @@
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { isOneKey, type KeyRange } from "../key-range.ts";
 import { type DataRange, isOwnKey } from "../own-keys.ts";
 import { sizeOf } from "../read-range.ts";

@@ -1,6 +1,6 @@
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
 import { isOneKey, keyAfter } from "../key-range.ts";
 import type { Keyspace } from "../keyspace.ts";

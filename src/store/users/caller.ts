@@ -1,7 +1,7 @@
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { keyToText } from "../key.ts";
 import { ownerEnd } from "../owners/owner.ts";
 

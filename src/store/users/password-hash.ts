@@ -1,4 +1,4 @@
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 
 /** Each step doubles the work. The default is etcd's, and takes about 60 ms. */
 export const BCRYPT_COST = { min: 4, default: 10, max: LIMITS.bcryptCost.value } as const;

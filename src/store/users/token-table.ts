@@ -1,7 +1,7 @@
-import { limitReached } from "../../base/errors/limit-reached.ts";
+import { limitReached } from "../../base/limit-reached.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { numberMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
 import type { UserCaller } from "./caller.ts";

@@ -1,8 +1,8 @@
-import { atLimit } from "../../base/errors/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
-import { LIMITS } from "../../base/errors/limits.ts";
+import { LIMITS } from "../../base/limits.ts";
 import { type OrderedMap, stringMap } from "../../engine/state/ordered-map.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
 import type { UserCaller } from "./caller.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { LIMITS } from "../../../src/base/errors/limits.ts";
+import { LIMITS } from "../../../src/base/limits.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { Job } from "../../../src/net/scheduler/job.ts";
 import { Lane } from "../../../src/net/scheduler/lane.ts";

@@ -3,7 +3,7 @@ import { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { parseInTurns } from "../../../src/server/http/parse-in-turns.ts";
-import { LIMITS } from "../../../src/base/errors/limits.ts";
+import { LIMITS } from "../../../src/base/limits.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { laneOf } from "../../../src/net/scheduler/lane.ts";
 import type { Steps } from "../../../src/store/steps.ts";

@@ -1,4 +1,4 @@
-import { LIMITS } from "../../../base/errors/limits.ts";
+import { LIMITS } from "../../../base/limits.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { isQuorum } from "../../../paxos/configuration.ts";
 import type { Epoch } from "../../../paxos/epochs.ts";

@@ -1,4 +1,4 @@
-import { atLimit } from "../../../base/errors/limit-reached.ts";
+import { atLimit } from "../../../base/limit-reached.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { ReadOutcome } from "../../../paxos/interface.ts";

@@ -1,5 +1,5 @@
 import { bound } from "../../../base/codec/bound.ts";
-import { LIMITS } from "../../../base/errors/limits.ts";
+import { LIMITS } from "../../../base/limits.ts";
 
 /** Limits on the client writes that a member holds. */
 export interface WriteLimits {

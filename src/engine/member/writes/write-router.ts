@@ -1,7 +1,7 @@
-import { atLimit } from "../../../base/errors/limit-reached.ts";
+import { atLimit } from "../../../base/limit-reached.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
-import { LIMITS } from "../../../base/errors/limits.ts";
+import { LIMITS } from "../../../base/limits.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../base/errors/table.ts";
 import type { MemberId } from "../../../paxos/ids.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { LIMITS } from "../../../../src/base/errors/limits.ts";
+import { LIMITS } from "../../../../src/base/limits.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../../../src/engine/state/weight.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";

@@ -1,4 +1,4 @@
-import type { ErrorCode } from "./table.ts";
+import type { ErrorCode } from "./errors/table.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
