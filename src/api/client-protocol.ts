@@ -47,9 +47,6 @@ export const CONNECTION_ID = 0;
 /** Highest `limit` of a range request. */
 export const MAX_RANGE_LIMIT = LIMITS.rangeLimit.value;
 
-/** The default `limit` for a range request. */
-export const DEFAULT_RANGE_LIMIT = 100;
-
 export type Request =
   | { readonly op: "write"; readonly id: number; readonly command: Uint8Array }
   | { readonly op: "read"; readonly id: number; readonly consistency: Consistency; readonly query: Query }

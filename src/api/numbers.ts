@@ -1,10 +1,9 @@
 import { atLimit } from "../base/limit-reached.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { described, integer, matching } from "../base/input/checks.ts";
-import { MAX_TTL_MS, MIN_TTL_MS } from "../store/commands.ts";
+import { MAX_TTL_MS, MIN_TTL_MS } from "../base/limits.ts";
 import type { LeaseId } from "./types.ts";
 
-export { MAX_TTL_MS, MIN_TTL_MS } from "../store/commands.ts";
 export { MAX_VALUE_BYTES } from "../store/limits.ts";
 
 export const leaseId = matching<LeaseId>(

@@ -109,8 +109,19 @@ const MACHINE = {
 /** The limits in the groups of docs/reference/limits.md, which `npm run limits` writes from them. */
 export const LIMIT_GROUPS = { state: STATE, request: REQUEST, member: MEMBER, machine: MACHINE };
 
-/** Every fixed limit that a client can reach. The limits on memory follow from a member's memory plan instead. */
+/** Every fixed limit that a client can reach. The quota follows from engine/member/memory/memory-plan.ts instead. */
 export const LIMITS = { ...STATE, ...REQUEST, ...MEMBER, ...MACHINE } satisfies Record<string, Limit>;
+
+/** The most voters in a cluster, and also the most learners. */
+export const MAX_MEMBERS = 9;
+/** The connections to one member, unless it may open fewer files. */
+export const MAX_CONNECTIONS = 10_000;
+export const MIN_TTL_MS = SECOND;
+export const MAX_TTL_MS = LIMITS.ttlMs.value;
+export const MIN_MEMORY_MIB = 192;
+/** 16 TiB. A larger `--memory-mib` is probably a number of bytes. */
+export const MAX_MEMORY_MIB = 16 * 1024 * 1024;
+export const MAX_HISTORY_MINUTES = 7 * 24 * 60;
 
 /** A key counts this much on top of its bytes, so that tiny keys cannot fill the memory. */
 const KEY_OVERHEAD_BYTES = 64;

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
+import { DEFAULT_DEV_FOLDER as FOLDER } from "../base/defaults.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import { pause } from "../base/time/clock.ts";
 import type { LocalNode } from "../local/local-node.ts";
-import { DEFAULT_DEV_FOLDER as FOLDER, readClusterFile } from "../local/cluster-file.ts";
+import { readClusterFile } from "../local/cluster-file.ts";
 import { callManager } from "../dev/manager-client.ts";
 import type { Target } from "./target.ts";
 

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { Command, Option } from "commander";
+import { DEFAULT_BACKUPS } from "../base/defaults.ts";
 import type { BackupFacts } from "../store/backup/backup-format.ts";
 import { nameTaken } from "../store/backup/backup-folder.ts";
 import { locateBackup, openStore } from "../store/backup/backup-location.ts";
@@ -54,7 +55,7 @@ export function backupCommand(): Command {
     withScratch(withKeyOptions(withEndpoint(new Command("rotate"))))
       .description("save a new backup to a folder, then delete the oldest ones there; for jobs that run on a schedule")
       .argument("<folder>", "folder or s3:// URL for backups of this cluster only; created if it does not exist")
-      .option("--keep <number>", "how many backups to keep, the new one included", parsePositive, 24)
+      .option("--keep <number>", "how many backups to keep, the new one included", parsePositive, DEFAULT_BACKUPS.keep)
       .action(rotate),
   );
   backup.addCommand(

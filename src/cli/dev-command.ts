@@ -1,10 +1,10 @@
 import { Command } from "commander";
+import { DEFAULT_NODES, DEFAULT_DEV_FOLDER, ETCD_PORT, MEMBER_PORT } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { ETCD_PORT, MEMBER_PORT } from "../controller/resource/names.ts";
+import { MAX_MEMBERS } from "../base/limits.ts";
 import type { LocalNode } from "../local/local-node.ts";
 import { logLevelOption } from "./shared-options.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
-import { DEFAULT_DEV_FOLDER } from "../local/cluster-file.ts";
 import { callManager, NODE_ACTIONS, type NodeAction } from "../dev/manager-client.ts";
 import { agrees } from "./question.ts";
 import { formatTable } from "./table.ts";
@@ -61,7 +61,11 @@ export function devCommand(): Command {
 function upCommand(): Command {
   return withData(new Command("up"))
     .description("start the cluster and watch it until Ctrl-C (the default command)")
-    .option("--nodes <count>", "number of nodes, 1 to 9 (default: as in the last run, or 5)", parseNodeCount)
+    .option(
+      "--nodes <count>",
+      `number of nodes, 1 to ${MAX_MEMBERS} (default: as in the last run, or ${DEFAULT_NODES})`,
+      parseNodeCount,
+    )
     .option(
       "--port <number>",
       "use this port and the next ones if they are free; 0 for any",

@@ -1,4 +1,5 @@
 import { Command, Option } from "commander";
+import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 import type { Coordination } from "../client/coordination/coordination.ts";
 import { processName, whileLeading } from "../client/coordination/with-lock.ts";
 import type { Leader } from "../client/coordination/leader.ts";
@@ -36,7 +37,12 @@ export function electCommand(): Command {
     .description("run a command only while this process is the elected leader")
     .argument("<name>", "name of the election")
     .argument("[command...]", "the command with its arguments, after --")
-    .option("--ttl <seconds>", "time after which another process can lead if the leader dies", parsePeriod, 10)
+    .option(
+      "--ttl <seconds>",
+      "time after which another process can lead if the leader dies",
+      parsePeriod,
+      DEFAULT_TTL_MS / 1_000,
+    )
     .addOption(
       new Option("--value <text>", "value that identifies this process to others while it leads").default(
         processName(),

@@ -1,10 +1,11 @@
+import { DEFAULT_DEV_FOLDER } from "../base/defaults.ts";
 import { SecurityFiles } from "../security/access/security-files.ts";
 import { keyPaths, readCallKeys, warningsAboutKeys } from "../security/cluster-key/key-folder.ts";
 import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { KeyFlags } from "./shared-options.ts";
-import { DEFAULT_DEV_FOLDER, localKeyFolder, readClusterFile } from "../local/cluster-file.ts";
+import { localKeyFolder, readClusterFile } from "../local/cluster-file.ts";
 import { chooseAmong } from "../client/admin/choose-member.ts";
 
 /** The keys the user specified, or else the local cluster's keys if `--endpoint` targets it. Null if there are none. */

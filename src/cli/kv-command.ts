@@ -1,4 +1,5 @@
 import { Command, Option } from "commander";
+import { DEFAULT_RANGE_LIMIT } from "../base/defaults.ts";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get, list } from "./kv/read.ts";
 import { txn } from "./kv/transaction.ts";
@@ -38,7 +39,7 @@ export function kvCommand(): Command {
       .description("list keys with their revisions and sizes, or with their values")
       .argument("[prefix]", "list only keys with this prefix", "")
       .option("--values", "print each key, a tab and its value")
-      .option("--limit <count>", "list at most this many keys", parsePositive, 100)
+      .option("--limit <count>", "list at most this many keys", parsePositive, DEFAULT_RANGE_LIMIT)
       .action(list),
     writeCommand("txn")
       .description("run a transaction: check, change and read several keys at once")

@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { withLock } from "../client/coordination/with-lock.ts";
 import { LastTick } from "../client/coordination/last-tick.ts";
@@ -32,7 +33,12 @@ export function lockCommand(): Command {
     .description("run a command while holding a lock")
     .argument("<name>", "name of the lock")
     .argument("<command...>", "the command with its arguments, after --")
-    .option("--ttl <seconds>", "time after which the lock is free if its holder dies", parsePeriod, 10)
+    .option(
+      "--ttl <seconds>",
+      "time after which the lock is free if its holder dies",
+      parsePeriod,
+      DEFAULT_TTL_MS / 1_000,
+    )
     .option("--wait <seconds>", "give up if the lock is not free after this time (default: wait forever)", parseSeconds)
     .option("--no-wait", "give up at once if another process holds the lock")
     .option(

@@ -1,4 +1,7 @@
 import { Command, Option } from "commander";
+import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS, DEFAULT_KEEP_HISTORY_MS } from "../base/defaults.ts";
+import { LIMITS } from "../base/limits.ts";
+import { DEFAULT_PROGRESS_MS } from "../etcd/defaults.ts";
 import { readPlace } from "../server/process/place.ts";
 import { runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./shared-options.ts";
@@ -63,10 +66,10 @@ export function nodeCommand(): Command {
       parseCount,
       0,
     )
-    .option("--heartbeat-ms <ms>", "interval of the leader's heartbeats (default: 80)", parseCount)
+    .option("--heartbeat-ms <ms>", `interval of the leader's heartbeats (default: ${DEFAULT_HEARTBEAT_MS})`, parseCount)
     .option(
       "--election-timeout-ms <ms>",
-      "lower bound of the time without a heartbeat before an election, at least three heartbeats (default: 400)",
+      `lower bound of the time without a heartbeat before an election, at least three heartbeats (default: ${DEFAULT_ELECTION_TIMEOUT_MS})`,
       parseCount,
     )
     .addOption(
@@ -82,16 +85,12 @@ export function nodeCommand(): Command {
       "memory that the process may use (default: the limit of its container, or all of the machine's)",
       parseCount,
     )
-    .option("--history-minutes <minutes>", "how long to keep the history of keys (default: 10)", parseCount)
-    .option("--etcd-listen <list>", "where to serve etcd's API: host:port, http(s):// or unix(s)://", parseEtcdListen)
-    .option("--etcd-advertise <urls>", "URLs for clients (default: the member's host with that port)", parseEtcdUrls)
-    .option("--etcd-cert-file <file>", "certificate for that port (default: tls.pem in the key folder)")
-    .option("--etcd-key-file <file>", "private key of that certificate")
-    .option("--etcd-trusted-ca-file <file>", "require client certificates from a CA in this file")
-    .option("--etcd-max-txn-ops <count>", "most operations in a transaction (default: 128)", parseCount)
-    .option("--etcd-max-request-bytes <bytes>", "largest request (default: 1572864)", parseCount)
-    .option("--etcd-root-password-file <file>", "require logins on that port, with this password for root")
-    .option("--etcd-progress-ms <ms>", "interval of progress notifications to idle watches (default: 5000)", parseCount)
+    .option(
+      "--history-minutes <minutes>",
+      `how long to keep the history of keys (default: ${DEFAULT_KEEP_HISTORY_MS / 60_000})`,
+      parseCount,
+    );
+  withEtcdOptions(node)
     .addOption(logLevelOption())
     .option("--stop-with-parent", "stop when standard input closes")
     .hook("preAction", checkUsage)
@@ -102,6 +101,31 @@ export function nodeCommand(): Command {
     if (!/^(true|1|false|0)$/i.test(value)) node.error("error: SYNOD_SECURE must be true, 1, false or 0");
     node.setOptionValueWithSource("secure", /^(true|1)$/i.test(value), "env");
   });
+}
+
+function withEtcdOptions(node: Command): Command {
+  return node
+    .option("--etcd-listen <list>", "where to serve etcd's API: host:port, http(s):// or unix(s)://", parseEtcdListen)
+    .option("--etcd-advertise <urls>", "URLs for clients (default: the member's host with that port)", parseEtcdUrls)
+    .option("--etcd-cert-file <file>", "certificate for that port (default: tls.pem in the key folder)")
+    .option("--etcd-key-file <file>", "private key of that certificate")
+    .option("--etcd-trusted-ca-file <file>", "require client certificates from a CA in this file")
+    .option(
+      "--etcd-max-txn-ops <count>",
+      `most operations in a transaction (default: ${LIMITS.branchSteps.value})`,
+      parseCount,
+    )
+    .option(
+      "--etcd-max-request-bytes <bytes>",
+      `largest request (default: ${LIMITS.etcdRequestBytes.value})`,
+      parseCount,
+    )
+    .option("--etcd-root-password-file <file>", "require logins on that port, with this password for root")
+    .option(
+      "--etcd-progress-ms <ms>",
+      `interval of progress notifications to idle watches (default: ${DEFAULT_PROGRESS_MS})`,
+      parseCount,
+    );
 }
 
 function checkUsage(command: Command): void {

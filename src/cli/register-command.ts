@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 import { writable } from "../client/own-keys.ts";
 import { untilAborted } from "../client/abort-signals.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
@@ -27,7 +28,12 @@ export function registerCommand(): Command {
     .argument("<key>", "the key to write")
     .argument("<value>", "its value, for example the address of the process")
     .argument("[command...]", "the command with its arguments, after --")
-    .option("--ttl <seconds>", "time after which the key expires if this process dies", parsePeriod, 10)
+    .option(
+      "--ttl <seconds>",
+      "time after which the key expires if this process dies",
+      parsePeriod,
+      DEFAULT_TTL_MS / 1_000,
+    )
     .option("--health <url>", "write the key only while this URL answers with a 2xx status", parsePageUrl)
     .addHelpText("after", EXAMPLE)
     .hook("preAction", requireSeparator)

@@ -1,17 +1,17 @@
 import { InvalidArgumentError } from "commander";
+import { MAX_TTL_MS, MIN_TTL_MS, MAX_MEMBERS } from "../base/limits.ts";
 import { isIdempotencyKey } from "../server/http/idempotency-key.ts";
 import { endpointOrigin, splitEndpoints } from "../client/endpoint.ts";
 import { isDialable, parseHostPort } from "../net/host-port.ts";
 import { leaseFromText } from "../api/lease-text.ts";
-import { MAX_TTL_MS, MIN_TTL_MS } from "../api/numbers.ts";
 import type { LeaseId } from "../api/types.ts";
-import { isNodeCount, MAX_NODES } from "../local/dev-folder.ts";
+import { isNodeCount } from "../local/dev-folder.ts";
 import { isMemberId, isMemberName } from "../paxos/ids.ts";
 
 export function parseNodeCount(text: string): number {
   const count = parseWhole(text);
   if (count === null || !isNodeCount(count))
-    throw new InvalidArgumentError(`It must be a whole number from 1 to ${MAX_NODES}.`);
+    throw new InvalidArgumentError(`It must be a whole number from 1 to ${MAX_MEMBERS}.`);
   return count;
 }
 

@@ -1,3 +1,4 @@
+import { DEFAULT_OUTSTANDING, DEFAULT_CALL_TIMEOUT_MS } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { badRequest } from "../base/input/checks.ts";
 import { encodeCommand } from "../store/commands.ts";
@@ -19,9 +20,6 @@ import type { Clock } from "../base/time/clock.ts";
 import { backgroundClock, keepProcessAlive, systemClock } from "../base/system/system-clock.ts";
 import { backOffMs } from "../base/time/back-off.ts";
 
-/** The deadline of a whole call. Attempts have none, so a slow attempt is never repeated. */
-const DEFAULT_TIMEOUT_MS = 10_000;
-const DEFAULT_OUTSTANDING = 1024;
 /** Lower than a member's limit for one connection, which leaves room for renewals. */
 export const MOST_OUTSTANDING = 4000;
 /** A renewal travels behind at most this much of other writes, and one more. That takes 3.4 s at 20 Mbit/s. */
@@ -112,7 +110,7 @@ export class Calls {
     const endpoints = given.flatMap(splitEndpoints);
     if (endpoints.length === 0) throw badRequest("Give the client at least one endpoint, or set SYNOD_ENDPOINT.");
     this.clock = options.clock ?? systemClock;
-    this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
+    this.#timeoutMs = options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS;
     this.#maxOutstanding = options.maxOutstanding ?? DEFAULT_OUTSTANDING;
     this.events.on("disconnected", () => this.#troubled());
     this.watchHost = this.#watchHost();

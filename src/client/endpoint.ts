@@ -1,8 +1,6 @@
+import { MEMBER_PORT } from "../base/defaults.ts";
 import { wrong } from "../base/input/checks.ts";
 import { CLIENT_PATH } from "../api/client-protocol.ts";
-
-/** The port of an endpoint that has neither a scheme nor a port. */
-const DEFAULT_PORT = 7400;
 
 /** Splits a list of endpoints separated by commas, spaces or line breaks. */
 export function splitEndpoints(text: string): string[] {
@@ -23,7 +21,7 @@ export function endpointOrigin(endpoint: string, refuse: (problem: string) => Er
     throw refuse("must be host:port or an http URL, such as 127.0.0.1:7400 or http://[::1]:7400");
   // Calls would drop these parts.
   if (url.href !== `${url.origin}/`) throw refuse("can have no path, no query, no user name and no password");
-  if (!hasScheme && !/:\d+\/?$/.test(endpoint)) url.port = String(DEFAULT_PORT);
+  if (!hasScheme && !/:\d+\/?$/.test(endpoint)) url.port = String(MEMBER_PORT);
   return url.origin;
 }
 

@@ -1,7 +1,7 @@
 import { type Bytes, type RangeName, valueOf } from "../api/bytes.ts";
 import type { Guard } from "../api/conditional-write.ts";
-import { DEFAULT_RANGE_LIMIT } from "../api/client-protocol.ts";
 import { deletedCheck, type TransactionRequest } from "../api/transaction-request.ts";
+import { DEFAULT_RANGE_LIMIT } from "../base/defaults.ts";
 import { aFunction, badRequest, nonEmptyText, refuseSurplus } from "../base/input/checks.ts";
 import { isOneKey, rangeAfter } from "../store/key-range.ts";
 import { getQuery } from "../store/queries.ts";

@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from "prom-client";
+import { DEFAULT_BACKUPS } from "../base/defaults.ts";
 import type { PaxosCluster } from "./resource/paxos-cluster.ts";
-import { DEFAULTS } from "./resource/spec.ts";
 
 export type CountedCluster = Pick<PaxosCluster, "metadata" | "spec" | "status">;
 
@@ -67,5 +67,5 @@ function registerConditions(registry: Registry, clusters: () => Iterable<Counted
 function backupDeadline({ spec, status }: CountedCluster): number | null {
   const since = status?.lastBackupAt ?? status?.conditions?.find(({ type }) => type === "BackedUp")?.lastTransitionTime;
   if (spec.backup === undefined || since === undefined) return null;
-  return Date.parse(since) / 1_000 + (spec.backup.maxAgeHours ?? DEFAULTS.maxAgeHours) * 3_600;
+  return Date.parse(since) / 1_000 + (spec.backup.maxAgeHours ?? DEFAULT_BACKUPS.maxAgeHours) * 3_600;
 }

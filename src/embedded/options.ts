@@ -1,9 +1,8 @@
 import { resolve } from "node:path";
+import { DEFAULT_EMBEDDED_MEMORY_MIB } from "../base/defaults.ts";
 import { boolean, integer, nonEmptyText, object, oneOf, optional } from "../base/input/checks.ts";
 import { clusterKey } from "../client/option-checks.ts";
 import { parseKeys } from "../security/cluster-key/key.ts";
-
-const DEFAULT_MEMORY_MIB = 256;
 
 /** The options of `startMember` and `startReplica`. */
 export interface MemberOptions {
@@ -41,7 +40,12 @@ const checkOptions = object<MemberOptions>(
 
 /** @internal */
 export function readOptions(options: MemberOptions) {
-  const { key, memoryMib = DEFAULT_MEMORY_MIB, logLevel = "warn", ...given } = checkOptions(options, "options");
+  const {
+    key,
+    memoryMib = DEFAULT_EMBEDDED_MEMORY_MIB,
+    logLevel = "warn",
+    ...given
+  } = checkOptions(options, "options");
   // The application may change its working directory later.
   return {
     ...given,

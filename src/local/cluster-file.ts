@@ -1,11 +1,9 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { DEFAULT_DEV_FOLDER } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { KEY_FOLDER } from "./dev-folder.ts";
 import { readJson } from "./json-file.ts";
-
-/** The local cluster's folder unless `--data` is given. */
-export const DEFAULT_DEV_FOLDER = ".synod/dev";
 
 interface ClusterFile {
   readonly manager: string;

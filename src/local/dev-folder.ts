@@ -1,7 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { DEFAULT_NODES } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { MAX_MEMBERS } from "../base/limits.ts";
 import { isMemberFile, isMemberFolder } from "../engine/storage/folder/folder-layout.ts";
 import { readJson, writeJson } from "./json-file.ts";
 
@@ -22,10 +24,6 @@ export interface DevNode {
   /** The port that the node last used for the etcd API. */
   readonly etcdPort?: number;
 }
-
-/** The maximum number of nodes in a local cluster. */
-export const MAX_NODES = 9;
-export const DEFAULT_NODES = 5;
 
 /** The manager's small files. The settings are deleted last, because without them `--fresh` deletes nothing. */
 const SETTINGS_FILE = "dev.json";
@@ -159,12 +157,12 @@ export class DevFolder {
 }
 
 export function isNodeCount(value: number): boolean {
-  return Number.isInteger(value) && value >= 1 && value <= MAX_NODES;
+  return Number.isInteger(value) && value >= 1 && value <= MAX_MEMBERS;
 }
 
 function newSettings(nodes: number): DevSettings {
   if (!isNodeCount(nodes))
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `A local cluster has 1 to ${MAX_NODES} nodes, not ${nodes}.`);
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `A local cluster has 1 to ${MAX_MEMBERS} nodes, not ${nodes}.`);
   return {
     nodes: Array.from({ length: nodes }, (_, index) => ({ name: `n${index + 1}`, port: null })),
     nextNumber: nodes + 1,

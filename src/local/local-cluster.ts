@@ -1,10 +1,11 @@
+import { MAX_MEMBERS } from "../base/limits.ts";
 import { readKeyFolder } from "../security/cluster-key/key-folder.ts";
 import { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { asSentence, SynodError } from "../base/errors/synod-error.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import { requireKnownFormat } from "../engine/storage/folder/identity-file.ts";
 import { credentialsIn, openKeyFolder, secureKeyFolder } from "./dev-credentials.ts";
-import { DevFolder, type DevNode, type DevSettings, MAX_NODES } from "./dev-folder.ts";
+import { DevFolder, type DevNode, type DevSettings } from "./dev-folder.ts";
 import type { LocalNode } from "./local-node.ts";
 import { endLeftovers } from "./leftovers.ts";
 import { joinCluster, leaveCluster, type MembershipTask } from "./membership.ts";
@@ -158,10 +159,10 @@ export class LocalCluster extends NodeProcesses {
     if (this.reachable().length === 0)
       throw new SynodError("SYNOD_ERR_NODE_STATE", "No node is running. Start one before you add another.");
     const { nodes, nextNumber } = this.#requireSettings();
-    if (nodes.length >= MAX_NODES)
+    if (nodes.length >= MAX_MEMBERS)
       throw new SynodError(
         "SYNOD_ERR_TOO_MANY_MEMBERS",
-        `A local cluster has at most ${MAX_NODES} nodes. Remove one first.`,
+        `A local cluster has at most ${MAX_MEMBERS} nodes. Remove one first.`,
       );
     const name = `n${nextNumber}`;
     this.#folder.requireFree(name);

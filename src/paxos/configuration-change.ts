@@ -1,11 +1,5 @@
-import {
-  assertConfiguration,
-  type Configuration,
-  isVoter,
-  MAX_MEMBERS,
-  MAX_REMOVED,
-  type MemberInfo,
-} from "./configuration.ts";
+import { MAX_MEMBERS } from "../base/limits.ts";
+import { assertConfiguration, type Configuration, isVoter, MAX_REMOVED, type MemberInfo } from "./configuration.ts";
 import type { MemberId } from "./ids.ts";
 
 /** A single configuration change. */

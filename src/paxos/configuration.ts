@@ -1,4 +1,5 @@
 import { assert } from "../base/codec/assert.ts";
+import { MAX_MEMBERS } from "../base/limits.ts";
 import type { MemberId } from "./ids.ts";
 
 /** One member of a configuration. `address` (host:port) is a hint: discovery may know a newer one. */
@@ -21,9 +22,6 @@ export interface Configuration {
    */
   readonly removed: readonly MemberId[];
 }
-
-/** The maximum number of voters, and also of learners. */
-export const MAX_MEMBERS = 9;
 
 /** How many removed member ids a configuration keeps. Older ones are forgotten. */
 export const MAX_REMOVED = 64;

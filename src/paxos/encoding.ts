@@ -1,8 +1,9 @@
 import { bound } from "../base/codec/bound.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
+import { MAX_MEMBERS } from "../base/limits.ts";
 import type { Ballot } from "./ballot.ts";
-import { type Configuration, MAX_MEMBERS, MAX_REMOVED, type MemberInfo } from "./configuration.ts";
+import { type Configuration, MAX_REMOVED, type MemberInfo } from "./configuration.ts";
 import { type MemberId, type Slot } from "./ids.ts";
 
 const MEMBER_ID_BYTES = 16;

@@ -1,3 +1,4 @@
+import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from "../base/defaults.ts";
 import type { Ballot } from "./ballot.ts";
 import type { Configuration } from "./configuration.ts";
 import type { MemberId, Slot } from "./ids.ts";
@@ -265,8 +266,8 @@ export interface Timings {
 
 export const DEFAULT_TIMINGS: Timings = Object.freeze({
   tickMs: 10,
-  heartbeatMs: 80,
-  electionTimeoutMs: 400,
+  heartbeatMs: DEFAULT_HEARTBEAT_MS,
+  electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
   diskStallMs: 1_500,
 });
 

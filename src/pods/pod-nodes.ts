@@ -1,11 +1,11 @@
 import type { KubeConfig, V1Pod } from "@kubernetes/client-node";
 import { EventEmitter } from "node:events";
+import { MEMBER_PORT } from "../base/defaults.ts";
 import { pause } from "../base/time/clock.ts";
 import { KubeClient } from "../controller/kube/client.ts";
 import { isOutcome } from "../controller/kube/kube-error.ts";
 import { PodTunnel } from "../controller/kube/pod-tunnel.ts";
 import { selectorText } from "../controller/manifests/labels.ts";
-import { MEMBER_PORT } from "../controller/resource/names.ts";
 import type { LocalNode } from "../local/local-node.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { systemClock } from "../base/system/system-clock.ts";

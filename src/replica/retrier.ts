@@ -1,11 +1,10 @@
+import { DEFAULT_REPLICA_TIMEOUT_MS } from "../base/defaults.ts";
 import { LIMITS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { backOffMs } from "../base/time/back-off.ts";
 import type { Cancel, Clock } from "../base/time/clock.ts";
 import type { WaitOptions } from "./options.ts";
 
-/** It outlasts several elections. The caller can choose another. */
-const DEFAULT_TIMEOUT_MS = 30_000;
 const BACK_OFF = { firstMs: 4, mostMs: 250 };
 /** These last until somebody acts. */
 const LASTING = new Set(["SYNOD_ERR_NO_SPACE", "SYNOD_ERR_LEFT"]);
@@ -37,7 +36,7 @@ export class Retrier {
 
   /** `bytes` is the memory that the call holds. */
   run<T>(
-    { timeoutMs = DEFAULT_TIMEOUT_MS, signal }: WaitOptions,
+    { timeoutMs = DEFAULT_REPLICA_TIMEOUT_MS, signal }: WaitOptions,
     bytes: number,
     attempt: (call: Call) => void,
   ): Promise<T> {

@@ -2,7 +2,7 @@ import { atLimit } from "../base/limit-reached.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { pooledCopy } from "../base/codec/pooled-copy.ts";
-import { LIMITS } from "../base/limits.ts";
+import { MAX_TTL_MS, MIN_TTL_MS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import {
   decodeEngineCommand,
@@ -251,10 +251,6 @@ function retryOf(fields: CommandFields, bytes: Uint8Array): RetryToken {
   if (fields.retry === RETRY_SESSION) return { kind: "session", session, sequence, acknowledged };
   return { kind: "key", key: keyToText(bytes.subarray(fields.idempotencyStart, fields.idempotencyEnd)) as string };
 }
-
-/** The bounds on the TTL of a lease that a client may ask for, in milliseconds: one second and 30 days. */
-export const MIN_TTL_MS = 1_000;
-export const MAX_TTL_MS = LIMITS.ttlMs.value;
 
 /**
  * Checks a client's command before it is proposed. Throws `SYNOD_ERR_KEY_LENGTH`, `SYNOD_ERR_VALUE_TOO_LARGE`,

@@ -1,8 +1,8 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { badRequest, integerFrom, object, optional } from "../base/input/checks.ts";
+import { MAX_MEMBERS } from "../base/limits.ts";
 import { requireMemberPlatform } from "../base/system/platform.ts";
 import { type ClientOptions, SynodClient } from "../client/client.ts";
-import { MAX_MEMBERS } from "../paxos/configuration.ts";
 import { Supervisor } from "./supervisor.ts";
 
 /** The options of `startCluster`. */

@@ -13,7 +13,7 @@ const UNREPORTED = {
 
 it("every limit is reported somewhere in the source, or has a reason why not", () => {
   const source = globSync(
-    join(import.meta.dirname, "../../src/{api,base,engine,etcd,net,security,server,store}/**/*.ts"),
+    join(import.meta.dirname, "../../src/{api,base,engine,etcd,net,replica,security,server,store}/**/*.ts"),
   )
     .map((file) => readFileSync(file, "utf8"))
     .join("");

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { MEMBER_PORT } from "../../src/base/defaults.ts";
 import { chooseEndpoint } from "../../src/cli/endpoint.ts";
 import type { Status } from "../../src/api/types.ts";
-import { MEMBER_PORT } from "../../src/controller/resource/names.ts";
 import { serve } from "../support/serve.ts";
 import { chooseAmong } from "../../src/client/admin/choose-member.ts";
 

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { MAX_MEMBERS } from "../../src/base/limits.ts";
 import {
   allMembers,
   assertConfiguration,
   type Configuration,
-  MAX_MEMBERS,
   MAX_REMOVED,
   quorumSize,
 } from "../../src/paxos/configuration.ts";

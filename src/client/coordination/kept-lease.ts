@@ -1,3 +1,4 @@
+import { DEFAULT_TTL_MS } from "../../base/defaults.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
@@ -6,9 +7,6 @@ import { EitherSignal, onAbort } from "../abort-signals.ts";
 import { ContenderKeys } from "./contender-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";
-
-/** A renewal has half of the TTL to be acknowledged, which is two commits with syncs of 1 s. */
-const DEFAULT_TTL_MS = 10_000;
 
 /**
  * Fractions of the TTL, counted from when the last acknowledged renewal was sent. The cluster does not end the lease

@@ -1,10 +1,11 @@
+import { MEMBER_PORT } from "../../base/defaults.ts";
 import { ACCESS_FILE, type AccessFile, CA_FILE, fileFingerprint, TLS_FILE } from "../../security/access/access-file.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { nameConflict } from "../plan/objects.ts";
 import type { ObservedCredentials } from "../plan/observed.ts";
 import type { Reason } from "../plan/step.ts";
 import { audienceOf } from "../resource/access.ts";
-import { clientHost, MEMBER_PORT } from "../resource/names.ts";
+import { clientHost } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { bundleOf, caFiles, desiredCa } from "./cluster-ca.ts";
 import type { Files } from "./files.ts";

@@ -1,7 +1,7 @@
 import type { V1CronJob, V1EnvVar, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
-import { clientHost, MEMBER_PORT, namesOf } from "../resource/names.ts";
+import { DEFAULT_BACKUPS, MEMBER_PORT } from "../../base/defaults.ts";
+import { clientHost, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { DEFAULTS } from "../resource/spec.ts";
 import { audienceOf } from "../resource/access.ts";
 import { locationIn } from "./backup-place.ts";
 import { backupPod } from "./backup-pod.ts";
@@ -25,7 +25,7 @@ const SCRATCH_MOUNT = { name: "scratch", mountPath: "/tmp" };
 export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1CronJob | null {
   const { metadata, spec } = cluster;
   if (spec.backup === undefined) return null;
-  const { schedule, timeZone, keep = DEFAULTS.keep } = spec.backup;
+  const { schedule, timeZone, keep = DEFAULT_BACKUPS.keep } = spec.backup;
   const names = namesOf(metadata.name);
   const folder = locationIn(spec.backup, cluster);
   return {

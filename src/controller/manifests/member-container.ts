@@ -1,5 +1,6 @@
 import type { V1Container, V1Probe } from "@kubernetes/client-node";
-import { DATA_CLAIM, ETCD_PORT, ETCD_PORT_NAME, MEMBER_PORT, MEMBER_PORT_NAME, namesOf } from "../resource/names.ts";
+import { ETCD_PORT, MEMBER_PORT } from "../../base/defaults.ts";
+import { DATA_CLAIM, ETCD_PORT_NAME, MEMBER_PORT_NAME, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { containerSecurity, imageOf, KEY_MOUNT, ROOT_PASSWORD_FILE, resourcesOf } from "./pod-parts.ts";
 

@@ -5,8 +5,9 @@ import type {
   V1NetworkPolicyPort,
   V1NetworkPolicySpec,
 } from "@kubernetes/client-node";
+import { ETCD_PORT, MEMBER_PORT } from "../../base/defaults.ts";
 import { clientNamespacesOf } from "../resource/access.ts";
-import { ETCD_PORT, MEMBER_PORT, NAME_LABEL, namesOf } from "../resource/names.ts";
+import { NAME_LABEL, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { backupLabels, controllerLabels, demoLabels, memberLabels, testLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";

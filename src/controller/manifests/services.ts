@@ -1,5 +1,6 @@
 import type { V1Service, V1ServicePort } from "@kubernetes/client-node";
-import { ETCD_PORT, ETCD_PORT_NAME, MEMBER_PORT, MEMBER_PORT_NAME, namesOf, ROLE_LABEL } from "../resource/names.ts";
+import { ETCD_PORT, MEMBER_PORT } from "../../base/defaults.ts";
+import { ETCD_PORT_NAME, MEMBER_PORT_NAME, namesOf, ROLE_LABEL } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { memberLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";

@@ -1,5 +1,6 @@
 import type { V1PersistentVolumeClaim, V1PodSpec, V1PodTemplateSpec, V1StatefulSet } from "@kubernetes/client-node";
-import { DATA_CLAIM, MEMBER_PORT, namesOf } from "../resource/names.ts";
+import { MEMBER_PORT } from "../../base/defaults.ts";
+import { DATA_CLAIM, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { memberLabels } from "./labels.ts";
 import { memberContainer } from "./member-container.ts";

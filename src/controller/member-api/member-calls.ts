@@ -1,10 +1,10 @@
+import { MEMBER_PORT } from "../../base/defaults.ts";
 import { formatHostPort } from "../../net/host-port.ts";
 import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
 import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";
 import type { Members, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { MEMBER_PORT } from "../resource/names.ts";
 import { type ClusterKeys, ringOf } from "./cluster-keys.ts";
 
 /** The handshakes of TCP and TLS take two round trips. A slower member may be frozen, and must not delay a pass. */

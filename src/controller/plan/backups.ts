@@ -1,8 +1,8 @@
 import type { V1CronJob } from "@kubernetes/client-node";
+import { DEFAULT_BACKUPS } from "../../base/defaults.ts";
 import { backupLabels, textOf } from "../manifests/labels.ts";
 import { namesOf } from "../resource/names.ts";
 import type { Condition } from "../resource/paxos-cluster.ts";
-import { DEFAULTS } from "../resource/spec.ts";
 import type { Situation } from "./situation.ts";
 import type { Verdict } from "./step.ts";
 import { parseRfc3339 } from "./time.ts";
@@ -36,7 +36,7 @@ function stalled(situation: Situation): Verdict | null {
   if (spec?.suspend === true)
     return { status: "Unknown", reason: "Suspended", message: `The CronJob ${metadata?.name} is suspended.` };
   const since = lastBackupAt(situation) ?? textOrNothing(metadata?.creationTimestamp);
-  const hours = cluster.spec.backup?.maxAgeHours ?? DEFAULTS.maxAgeHours;
+  const hours = cluster.spec.backup?.maxAgeHours ?? DEFAULT_BACKUPS.maxAgeHours;
   if (since === undefined || nowMs - timeOf(since) <= hours * 3_600_000) return null;
   const message = `No backup was saved since ${since}. Check spec.backup.schedule and spec.backup.maxAgeHours.`;
   return { status: "Unknown", reason: "Overdue", message };

@@ -1,4 +1,4 @@
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { memberAddress, namesOf, podName } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
 import { votersOf } from "./configured-members.ts";

@@ -1,4 +1,4 @@
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { memberAddress, podName } from "../resource/names.ts";
 import { isLive, learnersOf, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedMember } from "./observed.ts";

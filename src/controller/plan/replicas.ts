@@ -1,4 +1,4 @@
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { podOrdinalOf } from "./configured-members.ts";
 import { doomedPods } from "./doomed-volumes.ts";
 import { isInitialMember, ordinalsBelow, type Situation } from "./situation.ts";

@@ -1,12 +1,9 @@
 import type { V1Service } from "@kubernetes/client-node";
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { MEMBER_PORT } from "../../base/defaults.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import type { PaxosCluster } from "./paxos-cluster.ts";
 
-/** A member's port for clients, peers and metrics. */
-export const MEMBER_PORT = 7400;
 export const MEMBER_PORT_NAME = "synod";
-/** Open only if `spec.etcd` is set. */
-export const ETCD_PORT = 2379;
 export const ETCD_PORT_NAME = "etcd";
 export const DATA_CLAIM = "data";
 

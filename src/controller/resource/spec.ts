@@ -1,11 +1,9 @@
 // The fields of a PaxosCluster's spec. After a change, run `npm run k8s` to renew the CRD and its reference page.
 import type * as k8s from "@kubernetes/client-node";
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { DEFAULT_MEMBERS, DEFAULT_BACKUPS } from "../../base/defaults.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import { boolean, int32, int64, kubernetes, list, map, object, oneOf, required, string } from "./schema.ts";
-
-/** The controller and the schema share these defaults. The age suits any schedule with a backup every day. */
-export const DEFAULTS = { keep: 24, maxAgeHours: 25 };
 
 const { heartbeatMs, electionTimeoutMs } = DEFAULT_TIMINGS;
 const OBJECT_NAME = { minLength: 1, maxLength: 253 };
@@ -326,11 +324,11 @@ const backup = object(
     keep: int32("How many backups to keep. The volume needs room for one more.", {
       minimum: 1,
       maximum: 10_000,
-      default: DEFAULTS.keep,
+      default: DEFAULT_BACKUPS.keep,
     }),
     maxAgeHours: int32(
       `The alert SynodBackupTooOld fires when the last good backup is older than this.
-      By default, ${DEFAULTS.maxAgeHours}.`,
+      By default, ${DEFAULT_BACKUPS.maxAgeHours}.`,
       { minimum: 1, maximum: 10_000 },
     ),
   },
@@ -369,7 +367,7 @@ export const spec = object(
         `The number of members. The cluster serves requests while more than half of them are up: 3 members tolerate the
         loss of one, and 5 the loss of two. An even number tolerates no more failures than the odd number below it.
         0 stops the cluster, and keeps its data and its membership.`,
-        { minimum: 0, maximum: MAX_MEMBERS, default: 3 },
+        { minimum: 0, maximum: MAX_MEMBERS, default: DEFAULT_MEMBERS },
       ),
     ),
     image: required(

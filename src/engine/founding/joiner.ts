@@ -1,5 +1,6 @@
 import type { Members, Status } from "../../api/cluster/types.ts";
-import { type Configuration, MAX_MEMBERS, type MemberInfo } from "../../paxos/configuration.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
+import type { Configuration, MemberInfo } from "../../paxos/configuration.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import {
   abandonedCluster,

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { badRequest } from "../../base/input/checks.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { isDialable, parseListen } from "../../net/host-port.ts";
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import { isMemberName } from "../../paxos/ids.ts";
 
 export interface Peer {

@@ -1,4 +1,5 @@
 import { bound } from "../../base/codec/bound.ts";
+import { DEFAULT_SEGMENT_BYTES } from "../../base/defaults.ts";
 import type { Timers } from "../../base/time/clock.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
@@ -55,7 +56,7 @@ export interface OpenStorage {
 }
 
 const MAX_BATCH_BYTES = bound("logBatchBytes", 1024 * 1024);
-const DEFAULTS = { segmentBytes: 8 * 1024 * 1024, markAfterMs: 50, timers: systemClock };
+const DEFAULTS = { segmentBytes: DEFAULT_SEGMENT_BYTES, markAfterMs: 50, timers: systemClock };
 
 /**
  * Opens the data folder of a member, or creates it. When this resolves, everything that was read is durable, and the

@@ -1,9 +1,9 @@
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../node/start.ts";
+import { DEFAULT_CLIENT_URL } from "../defaults.ts";
 import { defined, type Given } from "./given.ts";
 import type { OptionName } from "./option-table.ts";
 
-const DEFAULT_URL = "http://localhost:2379";
 /** The dates in a certificate end with the year 9999. */
 const MAX_VALIDITY_YEARS = 1_000;
 
@@ -12,7 +12,7 @@ export function clientOptions(given: Given): Partial<NodeOptions> {
   const maxStreams = given.number("max-concurrent-streams") ?? 0;
   if (maxStreams < 0) throw badRequest("--max-concurrent-streams must not be negative.");
   return defined({
-    etcdListen: urls(given, "listen-client-urls") ?? DEFAULT_URL,
+    etcdListen: urls(given, "listen-client-urls") ?? DEFAULT_CLIENT_URL,
     etcdListenHttp: urls(given, "listen-client-http-urls"),
     etcdListenMetrics: urls(given, "listen-metrics-urls"),
     etcdAdvertise: urls(given, "advertise-client-urls"),
@@ -46,5 +46,7 @@ function tlsOptions(given: Given): Partial<NodeOptions> {
 function urls(given: Given, option: OptionName): string | undefined {
   const wrong = given.list(option)?.find((url) => !/^(https?:\/\/[^/]*:\d+|unixs?:\/\/.+)$/.test(url));
   if (wrong === undefined) return given.list(option)?.join();
-  throw badRequest(`--${option} needs URLs such as ${DEFAULT_URL} or unix://PATH, not ${JSON.stringify(wrong)}.`);
+  throw badRequest(
+    `--${option} needs URLs such as ${DEFAULT_CLIENT_URL} or unix://PATH, not ${JSON.stringify(wrong)}.`,
+  );
 }

@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { ETCD_PEER_PORT } from "../../base/defaults.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import type { NodeOptions } from "../../node/start.ts";
+import { DEFAULT_PEER_URL } from "../defaults.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import { BOOTSTRAP_FILE, join } from "../../engine/storage/folder/folder-layout.ts";
 import { readDiscovery } from "./discovery-options.ts";
@@ -79,8 +81,10 @@ function listedMembers(given: Given): Map<string, string[]> {
 export function ownPeerUrls(given: Given, name: string): string[] {
   const known = given.list("initial-advertise-peer-urls") ?? listedMembers(given).get(name);
   if (known !== undefined) return known;
-  const [listen = "http://localhost:2380"] = given.list("listen-peer-urls") ?? [];
-  return [listen.replace(/\/\/(0\.0\.0\.0|\[::\]):/, () => `//${machineAddress()}:`).replace(/:0$/, ":2380")];
+  const [listen = DEFAULT_PEER_URL] = given.list("listen-peer-urls") ?? [];
+  return [
+    listen.replace(/\/\/(0\.0\.0\.0|\[::\]):/, () => `//${machineAddress()}:`).replace(/:0$/, `:${ETCD_PEER_PORT}`),
+  ];
 }
 
 function machineAddress(): string {

@@ -1,7 +1,7 @@
 import dns from "node:dns/promises";
 import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 import type { Attempt } from "../process/discover-peers.ts";
 

@@ -1,3 +1,4 @@
+import { DEFAULT_CLIENT_URL, DEFAULT_PEER_URL } from "../defaults.ts";
 import { type EtcdOption, honoured, needless, refused } from "./option.ts";
 
 const NO_BOLT = "synod has no bbolt database.";
@@ -39,7 +40,7 @@ export const OPTIONS = {
   "max-learners": honoured("integer", "The most learners that clients may add. Default: 1."),
 
   // The client ports
-  "listen-client-urls": honoured("text", "Where to serve clients. Default: http://localhost:2379."),
+  "listen-client-urls": honoured("text", `Where to serve clients. Default: ${DEFAULT_CLIENT_URL}.`),
   "advertise-client-urls": honoured("text", "The client URLs in the member list."),
   "listen-client-http-urls": honoured("text", "Where to serve the gateway. The client URLs then serve only gRPC."),
   "listen-metrics-urls": honoured("text", "More URLs that serve only metrics and health."),
@@ -69,7 +70,7 @@ export const OPTIONS = {
   "tls-max-version": honoured("text", "TLS1.2 or TLS1.3. Default: TLS1.3."),
 
   // The peer port
-  "listen-peer-urls": honoured("text", "Where to listen for peers. Default: http://localhost:2380."),
+  "listen-peer-urls": honoured("text", `Where to listen for peers. Default: ${DEFAULT_PEER_URL}.`),
   "peer-cert-file": honoured("text", "The certificate for https peer URLs. The member picks up renewed files."),
   "peer-key-file": honoured("text", "The private key of that certificate."),
   "peer-trusted-ca-file": honoured("text", "Peers need a certificate from a CA in this file."),

@@ -1,10 +1,11 @@
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../node/start.ts";
+import { DEFAULT_PEER_URL } from "../defaults.ts";
 import { defined, type Given } from "./given.ts";
 import type { OptionName } from "./option-table.ts";
 import { listenAddress } from "./urls.ts";
 
-const DEFAULT_URLS = ["http://localhost:2380"];
+const DEFAULT_URLS = [DEFAULT_PEER_URL];
 
 /** The first option of each pair would have no effect without the second. etcd ignores some of them in silence. */
 const NEEDS: readonly (readonly [OptionName, OptionName])[] = [

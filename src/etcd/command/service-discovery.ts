@@ -3,7 +3,7 @@ import { addAbortListener } from "node:events";
 import { posix } from "node:path";
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 import { Code } from "../../net/grpc/call.ts";
 import type { Attempt } from "../process/discover-peers.ts";

@@ -4,6 +4,7 @@ import { type KeyRange, keysWithPrefix, oneKey } from "../../store/key-range.ts"
 import { getQuery } from "../../store/queries.ts";
 import { type LeaseId, NO_LEASE } from "../../store/records.ts";
 import type { Compare, Operation, TransactionResult } from "../../store/transactions/transaction.ts";
+import { DEFAULT_LOCK_TTL_SECONDS } from "../defaults.ts";
 import { EtcdError, hasCode } from "../errors.ts";
 import { transact } from "../kv/transact.ts";
 import { grantLease } from "../lease.ts";
@@ -12,9 +13,6 @@ import type { LockRequest } from "../proto/concurrency.ts";
 import type { CallContext } from "../call-context.ts";
 
 // Locks and elections are the same queue: keys under `name/`, ordered by their create revision.
-
-/** The TTL of the lease granted to a caller that supplies none, in seconds. That lease is never renewed. */
-const DEFAULT_TTL = 60;
 
 /** A place in the queue. */
 export interface Contender {
@@ -35,7 +33,9 @@ export async function reachHead(
   request: LockRequest,
   value: Uint8Array,
 ): Promise<Contender & { readonly lease: LeaseId; readonly revision: number }> {
-  const lease = request.lease.isZero() ? await grantLease(context, NO_LEASE, DEFAULT_TTL) : toLeaseId(request.lease);
+  const lease = request.lease.isZero()
+    ? await grantLease(context, NO_LEASE, DEFAULT_LOCK_TTL_SECONDS)
+    : toLeaseId(request.lease);
   const queue = queueOf(request.name);
   const contender = await join(context, Buffer.concat([queue.start, Buffer.from(lease.toString(16))]), lease, value);
   try {

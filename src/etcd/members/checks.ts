@@ -1,7 +1,7 @@
 import { atLimit } from "../../base/limit-reached.ts";
-import { LIMITS } from "../../base/limits.ts";
+import { MAX_MEMBERS, LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { majorityOf, MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { majorityOf } from "../../paxos/configuration.ts";
 import { addressOf, isLearner, type Listed } from "./roster.ts";
 import { etcdError } from "../errors.ts";
 

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { isDialable } from "../../net/host-port.ts";
-import { allMembers, type Configuration, isVoter, MAX_MEMBERS, type MemberInfo } from "../../paxos/configuration.ts";
+import { allMembers, type Configuration, isVoter, type MemberInfo } from "../../paxos/configuration.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { RosterContents, RosterEntry } from "../../store/roster-table.ts";
 import { catchUp } from "../read-barrier.ts";

@@ -11,13 +11,11 @@ import { type Listener, listenersOf, splitList } from "../../etcd/port/listeners
 import { nameOf } from "../../net/listen.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { WAITS } from "../../engine/member/waits.ts";
+import { DEFAULT_PROGRESS_MS } from "../defaults.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { PluginHost } from "../../server/process/plugin.ts";
 import { sampleStore } from "../../server/metrics/store-metrics.ts";
-
-/** The interval that kubeadm configures. etcd's own default is ten minutes. */
-const DEFAULT_PROGRESS_MS = 5_000;
 
 export interface EtcdOptions extends RequestOptions, GatewayOptions, EtcdTlsOptions {
   /** The URLs for clients, separated by commas. Default: the listeners, with the host of the member's address. */

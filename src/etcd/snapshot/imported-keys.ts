@@ -1,6 +1,6 @@
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { MIN_TTL_MS } from "../../store/commands.ts";
+import { MIN_TTL_MS } from "../../base/limits.ts";
 import { ALL_KEYS } from "../../store/key-range.ts";
 import { DEFAULT_STATE_LIMITS, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../store/limits.ts";
 import { FORGOTTEN, type KeyVersion, NO_LEASE } from "../../store/records.ts";

@@ -1,11 +1,10 @@
 import { badRequest } from "../../base/input/checks.ts";
 import { BCRYPT_COST } from "../../store/users/password-hash.ts";
+import { DEFAULT_TOKEN_TTL_SECONDS } from "../defaults.ts";
 import { Passwords } from "./passwords.ts";
 import { checkRootPassword, readRootPassword } from "./root-password.ts";
 import { SimpleTokens, type Tokens } from "./tokens.ts";
 
-/** A matter of security, not of speed. A client whose token has expired logs in again. */
-const DEFAULT_TTL_SECONDS = 86_400;
 /** It keeps the time of expiry a safe integer. */
 const MAX_TTL_SECONDS = 2 ** 32;
 
@@ -38,7 +37,7 @@ export async function readLogins(options: LoginOptions): Promise<Logins> {
 }
 
 async function readTokens(options: LoginOptions): Promise<Tokens> {
-  const { etcdAuthToken = "simple", etcdAuthTokenTtl: ttl = DEFAULT_TTL_SECONDS } = options;
+  const { etcdAuthToken = "simple", etcdAuthTokenTtl: ttl = DEFAULT_TOKEN_TTL_SECONDS } = options;
   if (ttl < 1 || ttl > MAX_TTL_SECONDS)
     throw badRequest(`The TTL of tokens must be from 1 to ${MAX_TTL_SECONDS} seconds.`);
   if (etcdAuthToken === "simple") return new SimpleTokens(ttl * 1_000);

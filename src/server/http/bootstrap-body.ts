@@ -10,8 +10,9 @@ import {
   object,
   textLike,
 } from "../../base/input/checks.ts";
+import { MAX_MEMBERS } from "../../base/limits.ts";
 import { ID_PATTERN, type MemberId, NAME_PATTERN, NAME_RULE, slot } from "../../paxos/ids.ts";
-import { MAX_MEMBERS, MAX_REMOVED, type MemberInfo } from "../../paxos/configuration.ts";
+import { MAX_REMOVED, type MemberInfo } from "../../paxos/configuration.ts";
 import type { PeerAddress } from "../../api/service.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { readAddress } from "./request-fields.ts";

@@ -7,7 +7,8 @@ import {
   type WriteConditions,
 } from "../../api/conditional-write.ts";
 import { leaseToText } from "../../api/lease-text.ts";
-import { DEFAULT_RANGE_LIMIT, MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
+import { MAX_RANGE_LIMIT } from "../../api/client-protocol.ts";
+import { DEFAULT_RANGE_LIMIT } from "../../base/defaults.ts";
 import { about, badRequest, integer, integerFrom, oneOf } from "../../base/input/checks.ts";
 import { refusalError } from "../../api/refusal.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";

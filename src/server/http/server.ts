@@ -14,7 +14,7 @@ import { NO_SCHEMAS } from "./no-schemas.ts";
 import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
 import type { ListenAddress } from "../../net/listen.ts";
 import { CLIENT_PATH } from "../../api/client-protocol.ts";
-import { LIMITS } from "../../base/limits.ts";
+import { MAX_CONNECTIONS, LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, text } from "../../base/input/checks.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
@@ -56,7 +56,6 @@ const SILENT_FACTOR = 1.2;
 const REQUEST_TIMEOUT_MS = 60_000;
 /** Above the minute after which many proxies close an idle connection, so that they close it first. */
 const KEEP_ALIVE_TIMEOUT_MS = 65_000;
-const DEFAULT_MAX_CONNECTIONS = 10_000;
 const DEFAULT_LEDGER_BYTES = 128 * 1024 * 1024;
 const TOO_MANY_CONNECTIONS =
   "Clients have reached their connection limit on this member. The request was not executed. Ask another member, and close connections that you no longer need.";
@@ -163,7 +162,7 @@ class ApiServer implements Api {
     this.#watches = new WatchRoutes(options.watchHeartbeatMs);
     this.#listener = new Listener({
       ledger: this.#ledger,
-      maxConnections: options.maxConnections ?? DEFAULT_MAX_CONNECTIONS,
+      maxConnections: options.maxConnections ?? MAX_CONNECTIONS,
       silentMs: this.#headersTimeoutMs * SILENT_FACTOR,
       onLimit: () => options.onLimit?.(),
     });

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { isMainThread } from "node:worker_threads";
+import { MAX_CONNECTIONS } from "../../base/limits.ts";
 
 /**
  * Files that a member opens for itself: about 40 for its log, snapshots, links to peers and calls to other members, and
@@ -8,7 +9,6 @@ import { isMainThread } from "node:worker_threads";
 const OWN_FILES = 128;
 /** Serve some clients even under a very low file limit, although the member then waits for files more often. */
 const MIN_CONNECTIONS = 16;
-const MAX_CONNECTIONS = 10_000;
 
 /** How many connections a process may accept, given a limit of `files` open files. */
 export function connectionLimit(files: number): number {

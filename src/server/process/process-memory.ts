@@ -4,9 +4,6 @@ import { isMainThread } from "node:worker_threads";
 import { forceCollection, trimMalloc } from "../../net/node-internals.ts";
 import { type MemoryPlan, planMemory } from "../../engine/member/memory/memory-plan.ts";
 
-/** 16 TiB. A larger `--memory-mib` is probably a number of bytes. */
-export const MAX_MEMORY_MIB = 16 * 1024 * 1024;
-
 /**
  * Plans how this process uses its memory. The total is `givenBytes` if set, otherwise the container's limit, or else
  * all of the machine's memory.

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { MAX_MEMORY_MIB, MIN_MEMORY_MIB } from "../../base/limits.ts";
 import { TLS_FILE } from "../../security/access/access-file.ts";
 import { SecurityFiles } from "../../security/access/security-files.ts";
 import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
@@ -7,7 +8,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { type Place, readPlace } from "./place.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import type { MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
-import { MAX_MEMORY_MIB, planProcessMemory } from "./process-memory.ts";
+import { planProcessMemory } from "./process-memory.ts";
 import type { MemberOptions } from "./options.ts";
 
 /** The options that need validation, checked and parsed. */
@@ -36,8 +37,6 @@ export async function readSettings(options: Partial<MemberOptions>): Promise<Set
   const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));
   return { ...place, timings, keys, security, warnings, memory };
 }
-
-const MIN_MEMORY_MIB = 192;
 
 /** Returns the memory in bytes. */
 function checkMemory(mib: number): number {

@@ -1,8 +1,9 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
+import { MAX_MEMORY_MIB } from "../../base/limits.ts";
 import { heapFlag } from "../../net/node-internals.ts";
 import { planHeap } from "../../engine/member/memory/memory-plan.ts";
-import { availableBytes, MAX_MEMORY_MIB } from "./process-memory.ts";
+import { availableBytes } from "./process-memory.ts";
 
 const MIB = 1024 * 1024;
 

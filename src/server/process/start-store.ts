@@ -1,12 +1,12 @@
+import { DEFAULT_KEEP_HISTORY_MS } from "../../base/defaults.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { DEFAULT_KEEP_HISTORY_MS, type Retention } from "../../store/member/auto-compaction.ts";
+import { MAX_HISTORY_MINUTES } from "../../base/limits.ts";
+import type { Retention } from "../../store/member/auto-compaction.ts";
 import { STORE } from "../../store/store-state.ts";
 import { StoreService } from "../service/store-service.ts";
 import type { MemberOptions } from "./options.ts";
 import type { Plugin } from "./plugin.ts";
 import { type RunningMember, startMember } from "./start.ts";
-
-const MAX_HISTORY_MINUTES = 7 * 24 * 60;
 
 export interface StoreOptions extends MemberOptions {
   /** How long the history of keys is kept, in minutes. Default: 10. */

@@ -1,3 +1,4 @@
+import { DEFAULT_KEEP_HISTORY_MS } from "../../base/defaults.ts";
 import type { MemberClock } from "../../engine/member/member-parts.ts";
 import type { Member } from "../../engine/member/member.ts";
 import type { StoreState } from "../store-state.ts";
@@ -5,12 +6,6 @@ import { encodeCommand, NO_RETRY } from "../commands.ts";
 
 /** How much history to keep while it fits in memory. The time can be infinite. */
 export type Retention = { readonly ms: number } | { readonly revisions: number };
-
-/**
- * Ten minutes. Watchers reconnect within seconds. Every five minutes, the Kubernetes API server compacts history older
- * than five minutes. Its requests fail if history is compacted sooner.
- */
-export const DEFAULT_KEEP_HISTORY_MS = 10 * 60 * 1_000;
 
 /** etcd counts revisions at this interval, so its clients expect that a burst of writes does not end their watches. */
 const COUNT_REVISIONS_MS = 5 * 60 * 1_000;

@@ -1,4 +1,4 @@
-import { MEMBER_PORT } from "../../../src/controller/resource/names.ts";
+import { MEMBER_PORT } from "../../../src/base/defaults.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { PaxosUnderTest } from "../../../tools/harness/kubernetes/paxos-under-test.ts";
 

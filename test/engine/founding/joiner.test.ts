@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
-import { MAX_MEMBERS } from "../../../src/paxos/configuration.ts";
+import { MAX_MEMBERS } from "../../../src/base/limits.ts";
 import type { Call } from "../../../src/engine/founding/former-peers.ts";
 import type { Report } from "../../../src/engine/founding/founding.ts";
 import { Joiner, type JoinerParts } from "../../../src/engine/founding/joiner.ts";

@@ -1,7 +1,7 @@
+import { MEMBER_PORT } from "../../../src/base/defaults.ts";
 import { PodTunnel } from "../../../src/controller/kube/pod-tunnel.ts";
 import type { V1Pod } from "@kubernetes/client-node";
 import { podUrl } from "../../../src/controller/member-api/member-calls.ts";
-import { MEMBER_PORT } from "../../../src/controller/resource/names.ts";
 import { testCluster } from "./cluster/chosen.ts";
 import { Api } from "./api.ts";
 

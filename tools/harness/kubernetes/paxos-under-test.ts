@@ -1,4 +1,5 @@
 import type { V1Pod } from "@kubernetes/client-node";
+import { MEMBER_PORT } from "../../../src/base/defaults.ts";
 import type { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { defaultFetch } from "../../../src/security/credentials/fetch-with.ts";
 import { type Call, send } from "../../../src/api/calls/http-call.ts";
@@ -6,7 +7,7 @@ import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import type { Members, Status } from "../../../src/api/types.ts";
 import { ringOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import { readKeys } from "../../../src/controller/reconcile/key-secret.ts";
-import { claimName, MEMBER_PORT, namesOf, ordinalOf, podName } from "../../../src/controller/resource/names.ts";
+import { claimName, namesOf, ordinalOf, podName } from "../../../src/controller/resource/names.ts";
 import {
   type ConditionType,
   GROUP,

@@ -1,4 +1,5 @@
 import { bound } from "../../../base/codec/bound.ts";
+import { DEFAULT_SNAPSHOT_BYTES } from "../../../base/defaults.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import type { Storage } from "../../storage/interface.ts";
@@ -8,7 +9,6 @@ import { SNAPSHOT_PART_BYTES, SnapshotServer } from "./snapshot-server.ts";
 import { SnapshotTaker } from "./snapshot-taker.ts";
 import type { Context } from "../context.ts";
 
-const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 /**
  * The log that is kept for peers may grow to this many snapshots plus this many of the shortest logs between snapshots.
  * If the link is faster than the writes, the log grows by less than one snapshot while a peer receives one.

@@ -1,0 +1,39 @@
+// What users get unless they choose otherwise. etcd's own defaults are in etcd/defaults.ts.
+
+/** A member's port for clients, peers and metrics. An endpoint without a scheme and a port has it. */
+export const MEMBER_PORT = 7400;
+export const ETCD_PORT = 2379;
+export const ETCD_PEER_PORT = 2380;
+
+/** The size of a PaxosCluster. The chart has its own value. */
+export const DEFAULT_MEMBERS = 3;
+/** The size and the folder of the cluster of `synod dev`. */
+export const DEFAULT_NODES = 5;
+export const DEFAULT_DEV_FOLDER = ".synod/dev";
+
+export const DEFAULT_HEARTBEAT_MS = 80;
+/** A lower bound. paxos/timeouts.ts raises it on slow links, and engine/member/waits.ts has a member's other timeouts. */
+export const DEFAULT_ELECTION_TIMEOUT_MS = 400;
+
+/** The deadline of a client's whole call. Attempts have none, so a slow attempt is never repeated. */
+export const DEFAULT_CALL_TIMEOUT_MS = 10_000;
+/** The same for a command or a query of a replica. It outlasts several elections. */
+export const DEFAULT_REPLICA_TIMEOUT_MS = 30_000;
+/** How many calls a client sends before it waits for a response. */
+export const DEFAULT_OUTSTANDING = 1024;
+/** For locks, elections and registrations. A renewal has half of it, which is two commits with syncs of 1 s. */
+export const DEFAULT_TTL_MS = 10_000;
+/** The keys in one page of a range. */
+export const DEFAULT_RANGE_LIMIT = 100;
+
+/**
+ * Watchers reconnect within seconds. Every five minutes, the Kubernetes API server compacts history older than five
+ * minutes. Its requests fail if history is compacted sooner.
+ */
+export const DEFAULT_KEEP_HISTORY_MS = 10 * 60 * 1_000;
+export const DEFAULT_BACKUPS = { keep: 24, maxAgeHours: 25 };
+/** The growth of the log between two snapshots. A large state raises it, and little memory lowers it. */
+export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
+/** The size of one file of the log. */
+export const DEFAULT_SEGMENT_BYTES = 8 * 1024 * 1024;
+export const DEFAULT_EMBEDDED_MEMORY_MIB = 256;
