@@ -30,7 +30,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   // The seam: state-machine.ts, and the state that every machine extends.
   engine: BASICS,
   store: `${BASICS} engine`,
-  "engine/storage": `${BASICS} ${TIME} base/input paxos`,
+  "engine/storage": `${BASICS} ${TIME} base/input paxos engine`,
   "api/cluster": "base/errors paxos engine/storage",
   "security/certificates": "base/errors net",
   "security/cluster-key": "base/errors",

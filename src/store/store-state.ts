@@ -1,7 +1,7 @@
 import { atLimit } from "../base/limit-reached.ts";
 import { assert } from "../base/codec/assert.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
-import { STATE_VERSIONS } from "../base/codec/formats.ts";
+import { STORE_IDENTITY } from "../base/codec/formats.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import type { StateMachine } from "../engine/state-machine.ts";
 import { isEngineCode } from "../engine/state/commands.ts";
@@ -9,7 +9,7 @@ import { answerRepetition } from "../engine/state/recorded-result.ts";
 import { type Execution, ReplicatedState, type StateMemory } from "../engine/state/replicated-state.ts";
 import { isForgotten } from "../engine/state/results.ts";
 import type { StateTable } from "../engine/state/state-table.ts";
-import { type Alarm } from "./alarms.ts";
+import type { Alarm } from "./alarms.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { STORE_COMMANDS } from "./command-rules.ts";
 import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
@@ -52,7 +52,7 @@ const LOG_BYTES_PER_SCANNED_KEY = 4;
 /** The store as a machine on the engine. All members of a cluster need the same limits. */
 export function storeMachine(limits = DEFAULT_STATE_LIMITS): StateMachine<StoreState, StoreResult> {
   const create = (): StoreState => new StoreState(limits);
-  return { name: "store", versions: STATE_VERSIONS, create, commands: STORE_COMMANDS, results: STORE_RESULTS };
+  return { ...STORE_IDENTITY, create, commands: STORE_COMMANDS, results: STORE_RESULTS };
 }
 
 export const STORE = storeMachine();

@@ -1,4 +1,4 @@
-import type { Status } from "../../api/types.ts";
+import type { Status } from "./types.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
 
 /**

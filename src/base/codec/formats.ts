@@ -6,6 +6,9 @@
  */
 export const STATE_VERSIONS: { readonly first: number; readonly newest: number } = { first: 1, newest: 1 };
 
+/** Folders and peers know the store by this name. */
+export const STORE_IDENTITY = { name: "store", versions: STATE_VERSIONS };
+
 /**
  * The format of a data folder, and of a backup. All others are refused. Until a release is tagged, formats change in
  * place: raise both numbers whenever the same bytes would get another meaning.

@@ -100,7 +100,7 @@ export class FolderStorage implements Storage {
 
   async #allowVersion(version: number): Promise<void> {
     if (version <= this.#stateVersion) return;
-    await writeIdentity(this.#parts.fileSystem, this.#parts.folder, { identity: this.identity, stateVersion: version });
+    await writeIdentity(this.#parts.fileSystem, this.#parts.folder, { ...this.#parts.owner, stateVersion: version });
     this.#stateVersion = version;
   }
 
@@ -162,7 +162,7 @@ export class FolderStorage implements Storage {
       await this.progress.rewrite();
       // The identity comes last. Alone in an emptied folder, it would look like a member that has never voted.
       if (this.#bootstrap !== null) await saveBootstrap(fileSystem, folder, null, this.#bootstrap);
-      await writeIdentity(fileSystem, folder, { identity: this.identity, stateVersion: this.#stateVersion });
+      await writeIdentity(fileSystem, folder, { ...this.#parts.owner, stateVersion: this.#stateVersion });
       for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await fileSystem.makeFolder(join(folder, name));
       await log.renewBlanks();
       this.#snapshotSuspect = snapshots.newest !== null;

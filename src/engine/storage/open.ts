@@ -27,6 +27,8 @@ import { type LogEvidence, recoverLog } from "./recovery/recover-log.ts";
 import { SegmentList } from "./log/segment-list.ts";
 import { SnapshotStore } from "./snapshots/snapshot-store.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
+import type { MachineIdentity } from "../state-machine.ts";
+import { STORE_IDENTITY } from "../../base/codec/formats.ts";
 
 export interface StorageOptions {
   /** Size of a log segment in bytes. A batch that is larger gets a larger segment. Default 8 MiB. */
@@ -49,8 +51,8 @@ export interface OpenStorage {
   readonly folder: string;
   /** A folder that belongs to a member with a different name is refused with `SYNOD_ERR_BAD_REQUEST`. */
   readonly memberName: string;
-  /** A folder whose state may have a later version is refused with `SYNOD_ERR_VERSION`. */
-  readonly newestVersion?: number;
+  /** The state machine that owns the data. Default: the store. */
+  readonly machine?: MachineIdentity;
   readonly listener: StorageListener;
   readonly options?: StorageOptions;
 }
@@ -64,6 +66,7 @@ const DEFAULTS = { segmentBytes: DEFAULT_SEGMENT_BYTES, markAfterMs: 50, timers:
  *
  * - `SYNOD_ERR_FOLDER_LOCKED` while another process uses the folder
  * - `SYNOD_ERR_VERSION` when the folder has another format, or a state version that this release does not know
+ * - `SYNOD_ERR_OTHER_MACHINE` when the folder holds the data of another state machine
  * - `SYNOD_ERR_CORRUPT` when data that was once durable is damaged, and `SYNOD_ERR_FENCED` on every later attempt
  * - `SYNOD_ERR_NO_SPACE` when the disk has no space for a log segment
  * - `SYNOD_ERR_DISK` for all other disk errors
@@ -87,7 +90,7 @@ export async function openStorage(open: OpenStorage): Promise<Storage> {
 async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>): Promise<Storage> {
   const { fileSystem, folder } = open;
   try {
-    await requireKnownFormat(fileSystem, folder, open.newestVersion);
+    await requireKnownFormat(fileSystem, folder, open.machine);
     await finishSwap(fileSystem, folder);
   } catch (error) {
     // New damage must not hide an earlier fence, which may keep the folder.
@@ -116,6 +119,7 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
     fileSystem,
     folder,
     memberName,
+    open.machine ?? STORE_IDENTITY,
     mayCreate ? (open.options?.drawMemberId ?? drawMemberId) : null,
   );
   for (const path of foldersOf(folder)) await fileSystem.syncFolder(path);

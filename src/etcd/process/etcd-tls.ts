@@ -6,7 +6,7 @@ import type { SecurityFiles } from "../../security/access/security-files.ts";
 import { autoTls } from "../../security/certificates/auto-tls.ts";
 import { tlsPolicy, type TlsPolicyOptions } from "../../security/certificates/tls-policy.ts";
 import { readTlsFiles, type TlsFiles, type TlsMaterial } from "../../security/certificates/tls-settings.ts";
-import { type Listener, type ListenerOptions, listenersOf } from "../../etcd/port/listeners.ts";
+import { type Listener, type ListenerOptions, listenersOf } from "../port/listeners.ts";
 
 export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
   /** Errors name the flags of `synod etcd`. */

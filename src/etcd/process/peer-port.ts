@@ -4,9 +4,9 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import type { Cancel } from "../../base/time/clock.ts";
 import type { Gate } from "../../server/gate/gate.ts";
 import type { ApiOptions } from "../../server/http/server.ts";
-import { reverseLookup } from "../../etcd/peer-port/certificate-names.ts";
-import type { PeerTls } from "../../etcd/peer-port/peer-tls.ts";
-import { PEER_ROUTES } from "../../etcd/peer-port/routes.ts";
+import { reverseLookup } from "../peer-port/certificate-names.ts";
+import type { PeerTls } from "../peer-port/peer-tls.ts";
+import { refuseRoute } from "../peer-port/routes.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
 
 /** Clients can turn on users at any time. This poll only delays a warning. */
@@ -16,10 +16,10 @@ const OPEN_TO_PEERS =
 
 /** Turns the member's own port into the peer port of `synod etcd`. */
 export function peerPortOptions(tls: PeerTls | null, names: NameLookup, gate: Gate): ApiOptions {
-  if (tls === null) return { onlyRoutes: PEER_ROUTES };
+  if (tls === null) return { refuseRoute };
   const dns = { find: (host: string) => names.find(host), reverse: reverseLookup };
   return {
-    onlyRoutes: PEER_ROUTES,
+    refuseRoute,
     // Peers may know this member by any name in its certificate. A web page with another name fails the handshake.
     allowsHost: () => true,
     requiredTls: {

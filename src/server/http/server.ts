@@ -61,7 +61,6 @@ const TOO_MANY_CONNECTIONS =
   "Clients have reached their connection limit on this member. The request was not executed. Ask another member, and close connections that you no longer need.";
 const PROOF = { [PROOF_HEADER]: about("The proof of the caller. It holds only for this connection.", text) };
 const NO_HTTPS = "This member has no certificate for clients. Use http://, or put tls.pem into its key folder.";
-const PEERS_ONLY = "This is the peer port of `synod etcd`. Send requests to its client URL, with a client for etcd.";
 /** For clients to close their connections. Open requests extend it; see `Api.close`. */
 const DEFAULT_CLOSE_GRACE_MS = 1000;
 /** Keeps an idle stream open through proxies. It waits for nothing. */
@@ -82,8 +81,8 @@ export interface ApiOptions {
   readonly credentials?: CertifiedKey;
   /** If set, the port accepts only TLS, by these rules instead of `credentials`. */
   readonly requiredTls?: RequiredTls | undefined;
-  /** If set, the port serves only links and the routes with these ids. */
-  readonly onlyRoutes?: ReadonlySet<string> | undefined;
+  /** Returns an error for each route that the port does not serve. Links between peers are no routes. */
+  readonly refuseRoute?: (id: string) => SynodError | null;
   /** Called with errors that are bugs in synod. The client only gets `SYNOD_ERR_INTERNAL`. */
   readonly onFault?: (error: unknown, request: { readonly method: string; readonly url: string }) => void;
   /** Decides who may do what. If absent, everybody may do everything. */
@@ -295,8 +294,9 @@ class ApiServer implements Api {
     { socket, headers, rawHeaders, url }: IncomingMessage,
     { id = "", probe = false }: FastifyContextConfig,
   ): SynodError | null {
-    const { onlyRoutes, requiredTls } = this.#options;
-    if (onlyRoutes?.has(id) === false) return new SynodError("SYNOD_ERR_FORBIDDEN", PEERS_ONLY);
+    const { refuseRoute, requiredTls } = this.#options;
+    const refusal = refuseRoute?.(id) ?? null;
+    if (refusal !== null) return refusal;
     if (rawHeaders.length > 2 * MAX_HEADERS)
       return atLimit("headers", badRequest(`A request can have at most ${MAX_HEADERS} headers.`));
     const lacksCertificate =

@@ -18,7 +18,7 @@ const MESSAGES: Readonly<Record<string, string>> = {
   ...OTHER_LIMITS,
 };
 
-/** Tells whose work is running in a shared thread. Sockets and timers inherit it from the code that made them. */
+/** Tells whose work is running in a shared thread. Timers and promises inherit it from the code that made them. */
 const owner = new AsyncLocalStorage<LimitReports>();
 
 /** Counts how often a limit is reached, and logs it: the first time, and then at most every ten seconds. */
@@ -55,6 +55,11 @@ export class LimitReports {
   /** Counts `task`, and all that it starts, as this member's work. */
   within<T>(task: () => T): T {
     return this.#sharesThread ? owner.run(this, task) : task();
+  }
+
+  /** Counts the events of an accepted socket as this member's work. It inherits nothing from its listener. */
+  adopt(socket: Socket): void {
+    if (this.#sharesThread) socket.emit = this.within(() => AsyncLocalStorage.bind(socket.emit));
   }
 
   report(limit: LimitName): void {

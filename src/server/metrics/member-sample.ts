@@ -1,5 +1,5 @@
 import type { Ledger } from "../../net/ledger/ledger.ts";
-import type { MemberSample, PeerSample } from "../metrics/sample.ts";
+import type { MemberSample, PeerSample } from "./sample.ts";
 import { allMembers, type Configuration, quorumSize } from "../../paxos/configuration.ts";
 import type { Latency } from "../../paxos/interface.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";

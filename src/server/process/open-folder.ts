@@ -49,7 +49,7 @@ async function openOrFence(
   const { data: folder, name: memberName } = options;
   try {
     return await openStorage({
-      newestVersion: machine.versions.newest,
+      machine,
       fileSystem,
       folder,
       memberName,

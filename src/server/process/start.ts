@@ -164,6 +164,7 @@ class MemberProcess<S extends MemberService> {
     });
     this.#plugin = parts.plugin?.attach(this.#pluginHost());
     this.#api = this.#createApi();
+    this.#api.server.on("connection", (socket) => parts.limits.adopt(socket));
     this.#joiner = createJoiner(this.#joinParts());
     this.#gatherer = createGatherer(this.#joinParts());
   }

@@ -252,7 +252,7 @@ export class Computer<M extends Member = Member> {
     const clock = (this.#processClock = this.#clockOf(boot));
     const machine = program.loadMachine();
     const storage = await openStorage({
-      newestVersion: machine.versions.newest,
+      machine,
       fileSystem: this.#disk.fileSystem(),
       folder: FOLDER,
       memberName: this.owner?.name ?? String(this.number),

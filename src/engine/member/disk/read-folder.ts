@@ -107,9 +107,9 @@ function noMemberData(folder: string): SynodError {
   return new SynodError("SYNOD_ERR_NOT_BOOTSTRAPPED", `There is no member data in ${folder}. Nothing was changed.`);
 }
 
-async function readDocuments(reading: Reading, { versions }: MachineIdentity) {
+async function readDocuments(reading: Reading, machine: MachineIdentity) {
   const { fileSystem, folder, damage } = reading;
-  const owner = await unlessDamaged(reading, readIdentity(fileSystem, folder, versions.newest));
+  const owner = await unlessDamaged(reading, readIdentity(fileSystem, folder, machine));
   const record = await unlessDamaged(reading, loadBootstrap(fileSystem, folder));
   const progress = await readProgress(fileSystem, folder);
   const identity = owner?.identity ?? (progress === null ? null : { name: progress.name, id: progress.id });

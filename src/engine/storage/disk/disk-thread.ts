@@ -29,7 +29,9 @@ export class DiskThread {
   #failure: Error | null = null;
 
   constructor() {
-    this.#worker = new Worker(MAIN, { workerData: this.#memory, resourceLimits: HEAP_LIMITS, name: "disk" });
+    // The flags, loaders and agents of an application are not meant for this thread.
+    const plain = { execArgv: [], env: {} };
+    this.#worker = new Worker(MAIN, { ...plain, workerData: this.#memory, resourceLimits: HEAP_LIMITS, name: "disk" });
     this.#worker.on("message", (reply: DiskThreadReply) => this.#receive(reply));
     this.#worker.on("error", (error) => this.#fail(error instanceof Error ? error : new Error(String(error))));
     this.#ended = new Promise((resolve) => {

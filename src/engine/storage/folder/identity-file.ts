@@ -1,15 +1,17 @@
 import { randomBytes } from "node:crypto";
-import { FOLDER_FORMAT, STATE_VERSIONS } from "../../../base/codec/formats.ts";
+import { FOLDER_FORMAT, STORE_IDENTITY } from "../../../base/codec/formats.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { type MemberId, memberId, isMemberId, NO_MEMBER_ID } from "../../../paxos/ids.ts";
 import { corrupt } from "../errors.ts";
 import { IDENTITY_FILE, join, RECOVERED_FOLDER } from "./folder-layout.ts";
 import type { FileSystem, Identity } from "../interface.ts";
 import { readSealed, writeSealed } from "./sealed-document.ts";
+import type { MachineIdentity } from "../../state-machine.ts";
 
-/** The member that owns a folder, and the newest state version that the folder may hold. */
+/** The member that owns a folder, the name of its state machine, and the newest state version that the folder may hold. */
 export interface FolderOwner {
   readonly identity: Identity;
+  readonly machine: string;
   readonly stateVersion: number;
 }
 
@@ -28,13 +30,18 @@ export async function loadIdentity(
   fileSystem: FileSystem,
   folder: string,
   memberName: string,
+  machine: MachineIdentity,
   draw: (() => MemberId) | null,
 ): Promise<FolderOwner> {
   const found = await readIdentity(fileSystem, folder);
   if (found === null) {
     if (draw === null)
       throw corrupt(join(folder, IDENTITY_FILE), 0, "the identity is missing, but the folder has data");
-    const owner = { identity: { name: memberName, id: draw() }, stateVersion: STATE_VERSIONS.first };
+    const owner = {
+      identity: { name: memberName, id: draw() },
+      machine: machine.name,
+      stateVersion: machine.versions.first,
+    };
     await writeIdentity(fileSystem, folder, owner);
     return owner;
   }
@@ -52,23 +59,29 @@ export async function loadIdentity(
 export function writeIdentity(
   fileSystem: FileSystem,
   folder: string,
-  { identity, stateVersion }: FolderOwner,
+  { identity, machine, stateVersion }: FolderOwner,
 ): Promise<void> {
   const { name, id } = identity;
-  return writeSealed(fileSystem, join(folder, IDENTITY_FILE), { format: FOLDER_FORMAT, stateVersion, name, id });
+  return writeSealed(fileSystem, join(folder, IDENTITY_FILE), {
+    format: FOLDER_FORMAT,
+    machine,
+    stateVersion,
+    name,
+    id,
+  });
 }
 
 /**
- * Throws `SYNOD_ERR_VERSION` if this release cannot read the folder, or the new contents that wait in it. It changes
+ * Throws like `readIdentity` if `reader` cannot read the folder, or the new contents that wait in it. It changes
  * nothing and ignores damage. Call it before reading other files: in another format they would look corrupt.
  */
 export async function requireKnownFormat(
   fileSystem: FileSystem,
   folder: string,
-  newestVersion = STATE_VERSIONS.newest,
+  reader: MachineIdentity = STORE_IDENTITY,
 ): Promise<void> {
   for (const path of [folder, join(folder, RECOVERED_FOLDER)]) {
-    await readIdentity(fileSystem, path, newestVersion).catch((error: unknown) => {
+    await readIdentity(fileSystem, path, reader).catch((error: unknown) => {
       if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_CORRUPT") throw error;
     });
   }
@@ -76,24 +89,30 @@ export async function requireKnownFormat(
 
 /**
  * Null when the folder has no identity. Throws `SYNOD_ERR_CORRUPT`, or `SYNOD_ERR_VERSION` for another format or a
- * state version above `newestVersion`.
+ * state version that `reader` does not know. Throws `SYNOD_ERR_OTHER_MACHINE` if the data is not that of `reader`.
  */
 export async function readIdentity(
   fileSystem: FileSystem,
   folder: string,
-  newestVersion = Infinity,
+  reader?: MachineIdentity,
 ): Promise<FolderOwner | null> {
   const path = join(folder, IDENTITY_FILE);
   const document = await readSealed(fileSystem, path);
   if (document === null) return null;
-  const { format, stateVersion, name, id } = document;
+  const { format, machine, stateVersion, name, id } = document;
   if (format !== FOLDER_FORMAT)
     throw new SynodError(
       "SYNOD_ERR_VERSION",
       `The data in ${folder} has format ${String(format)}, and this release of synod reads only format ${FOLDER_FORMAT}. Nothing was changed. Use the release that wrote it, or an empty folder.`,
     );
   if (typeof stateVersion !== "number") throw corrupt(path, 0, "the state version is missing");
-  if (stateVersion > newestVersion)
+  if (typeof machine !== "string") throw corrupt(path, 0, "the state machine is missing");
+  if (reader !== undefined && machine !== reader.name)
+    throw new SynodError(
+      "SYNOD_ERR_OTHER_MACHINE",
+      `The data in ${folder} belongs to the state machine "${machine}", not "${reader.name}". Nothing was changed. Use the program that wrote it, or an empty folder.`,
+    );
+  if (reader !== undefined && stateVersion > reader.versions.newest)
     throw new SynodError(
       "SYNOD_ERR_VERSION",
       `The data in ${folder} has state version ${stateVersion}, which this release does not know. Nothing was changed. Start the newer release again.`,
@@ -101,5 +120,5 @@ export async function readIdentity(
   if (typeof name !== "string") throw corrupt(path, 0, "the member name is missing");
   if (typeof id !== "string" || !isMemberId(id) || id === NO_MEMBER_ID)
     throw corrupt(path, 0, "the member id is missing");
-  return { identity: { name, id }, stateVersion };
+  return { identity: { name, id }, machine, stateVersion };
 }

@@ -77,7 +77,7 @@ describe("the state version of a folder", () => {
     const disk = new SimulatedDisk();
     const { storage } = await Boot.start(disk);
     await storage.close();
-    const later = { identity: storage.identity, stateVersion: 3 };
+    const later = { identity: storage.identity, machine: "store", stateVersion: 3 };
     await writeIdentity(disk.fileSystem(), FOLDER, later);
     await expect(Boot.start(disk)).rejects.toMatchObject({ code: "SYNOD_ERR_VERSION" });
     await writeIdentity(disk.fileSystem(), FOLDER, { ...later, stateVersion: 2 });
