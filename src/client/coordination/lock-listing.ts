@@ -1,6 +1,6 @@
 import type { LeaseId } from "../../api/types.ts";
-import { lockNameOf } from "../../client/coordination/contender-keys.ts";
-import { partOf, type RecipePart } from "../../client/coordination/recipe-names.ts";
+import { lockNameOf } from "./contender-keys.ts";
+import { partOf, type RecipePart } from "./recipe-names.ts";
 
 /** Thousands of locks can share a lease, and each would name all the others. */
 const MAX_COMPANIONS = 10;

@@ -1,6 +1,6 @@
 import type { NamedBallot, ServiceEvent } from "../../api/service.ts";
 import { followStream } from "../../client/admin/event-stream.ts";
-import type { Election } from "../../console/answers.ts";
+import type { Election } from "../answers.ts";
 
 const MAX_ELECTIONS = 100;
 /** Several heartbeats of the stream. A tunnel to a lost machine never closes by itself. */

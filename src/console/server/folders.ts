@@ -1,6 +1,6 @@
 import type { RangeItem, RangeQuery } from "../../api/types.ts";
 import { quotaBytesOf } from "../../base/limits.ts";
-import type { Child, Level, Size, Space } from "../../console/answers.ts";
+import type { Child, Level, Size, Space } from "../answers.ts";
 import { type ByteString, bytesOf, byteStringOf } from "../../store/key.ts";
 import { keyAfter } from "../../store/key-range.ts";
 import { type Reader, under } from "./reader.ts";

@@ -1,6 +1,6 @@
 import { leaseToText } from "../../api/lease-text.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { History, Version, Versions } from "../../console/answers.ts";
+import type { History, Version, Versions } from "../answers.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { NO_LEASE } from "../../store/records.ts";
 import type { Reader } from "./reader.ts";

@@ -1,6 +1,6 @@
 import { leaseToText } from "../../api/lease-text.ts";
 import type { LeaseId, LeaseStatus, RangeItem } from "../../api/types.ts";
-import type { Lease, LeaseKeys, Leases } from "../../console/answers.ts";
+import type { Lease, LeaseKeys, Leases } from "../answers.ts";
 import { type ByteString, byteStringOf } from "../../store/key.ts";
 import { rangeAfter } from "../../store/key-range.ts";
 import { NO_LEASE } from "../../store/records.ts";

@@ -3,7 +3,7 @@ import type { RangeItem } from "../../api/types.ts";
 import { lockNameOf } from "../../client/coordination/contender-keys.ts";
 import { contendersIn, queueRange } from "../../client/coordination/queue.ts";
 import { offerOf, partOf } from "../../client/coordination/recipe-names.ts";
-import type { Contender, Lock, Locks, WorkerGroup } from "../../console/answers.ts";
+import type { Contender, Lock, Locks, WorkerGroup } from "../answers.ts";
 import { type ByteString, byteStringOf } from "../../store/key.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { type Found, MAX_LEASES, MAX_SCANNED, scanForLeases, statusOf } from "./leases.ts";

@@ -1,7 +1,7 @@
 import { MemberClient } from "../../api/calls/member-client.ts";
 import type { MemberEntry, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Cluster, Coverage, Member } from "../../console/answers.ts";
+import type { Cluster, Coverage, Member } from "../answers.ts";
 import { describeHealth } from "../../client/admin/describe-health.ts";
 import { patience, SLOWEST_CONNECTION_MS } from "../../client/connect-timeouts.ts";
 import { orAborted } from "../../client/abort-signals.ts";

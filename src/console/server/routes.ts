@@ -4,7 +4,7 @@ import { keyOf } from "../../api/bytes.ts";
 import { leaseFromText } from "../../api/lease-text.ts";
 import { badRequest, matching, text } from "../../base/input/checks.ts";
 import { Turns } from "../../client/turns.ts";
-import type { Answers } from "../../console/answers.ts";
+import type { Answers } from "../answers.ts";
 import { readBuiltFile } from "../../server/http/page.ts";
 import { anyBytes, decimal } from "../../server/http/parameters.ts";
 import { queryOf } from "../../server/http/request-fields.ts";

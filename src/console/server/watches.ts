@@ -1,4 +1,4 @@
-import type { Answers, WatchedRange } from "../../console/answers.ts";
+import type { Answers, WatchedRange } from "../answers.ts";
 import { byteStringOf } from "../../store/key.ts";
 import { askAll, memberAt, type Node } from "./members.ts";
 import { under } from "./reader.ts";

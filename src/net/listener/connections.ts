@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Ledger } from "../../net/ledger/ledger.ts";
+import type { Ledger } from "../ledger/ledger.ts";
 
 /**
  * Slots that clients cannot use: they are for probes, peers, and connections that have not identified themselves yet.

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { CHUNK_BYTES, type Ledger } from "../../net/ledger/ledger.ts";
+import { CHUNK_BYTES, type Ledger } from "../ledger/ledger.ts";
 
 /** Callers that do not wait may fill this share of the memory for unauthenticated ones. The queue needs the rest. */
 const RUNNING_SHARE = 1 / 2;

@@ -1,8 +1,9 @@
 import type { Logger } from "pino";
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { Socket } from "node:net";
 import { type LimitName, OTHER_LIMITS, onLimitReached } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
-import type { MemberMetrics } from "../metrics/metrics.ts";
+import type { MemberMetrics } from "./metrics.ts";
 
 /** During a flood, log at most one line per interval. */
 const QUIET_MS = 10_000;

@@ -5,7 +5,7 @@ import { readBackup } from "../../store/backup/backup-location.ts";
 import type { ReadBackup } from "../../store/backup/backup-reader.ts";
 import type { BackupStore } from "../../store/backup/backup-store.ts";
 import { writeParts, writing } from "../../store/backup/local-files.ts";
-import type { CheckedBackup } from "../../server/recovery/verify-backup.ts";
+import type { CheckedBackup } from "./verify-backup.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { countBytes, type Progress } from "../../base/text/progress.ts";
 

@@ -1,4 +1,4 @@
-import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../../../store/key-range.ts";
+import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../../key-range.ts";
 
 interface Node<T> {
   readonly value: T;

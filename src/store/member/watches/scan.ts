@@ -1,8 +1,8 @@
 import { bound } from "../../../base/codec/bound.ts";
 import type { WatchReader } from "../../../api/service.ts";
 import { type ChangeBatch, type HistoryPosition, isBefore, type WatchQuery } from "../../../api/watch-types.ts";
-import type { KeyRange } from "../../../store/key-range.ts";
-import type { Change } from "../../../store/records.ts";
+import type { KeyRange } from "../../key-range.ts";
+import type { Change } from "../../records.ts";
 import { RangeIndex } from "./range-index.ts";
 import type { TimeLimit } from "./time-limit.ts";
 import type { WaitingWatchers } from "./waiting-watchers.ts";
