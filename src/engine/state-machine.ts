@@ -25,7 +25,7 @@ export interface StateMachine<S = unknown, R extends Result = Result> extends Ma
   readonly results: ResultRules<R>;
 }
 
-/** What the engine asks about an encoded command. The bytes may be malformed, and no method may throw. */
+/** The engine's questions about an encoded command. The bytes may be malformed, and no method may throw. */
 export interface CommandRules {
   /** Whether it can make the state larger. It is then refused while disks or memory are full (rule 15, full disk). */
   grows(command: Uint8Array): boolean;

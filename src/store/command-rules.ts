@@ -4,7 +4,7 @@ import { growsState } from "./growth.ts";
 import { joinRenewals } from "./leases/joined-renewals.ts";
 import { commandStart } from "./users/caller.ts";
 
-/** What the engine needs to know about the store's commands. */
+/** Describes the store's commands to the engine. */
 export const STORE_COMMANDS: CommandRules = {
   grows: growsState,
   isSafeToRetry,

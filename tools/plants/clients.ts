@@ -104,8 +104,8 @@ export const CLIENTS: readonly Plant[] = [
       },
       {
         file: "engine/state/session-table.ts",
-        replace: '    assert(session !== null, "a write");',
-        by: "    if (session === null) return;",
+        replace: 'const session = this.#session; assert(session !== null, "a write");',
+        by: "const session = this.#session; if (session === null) return;",
       },
     ],
   },

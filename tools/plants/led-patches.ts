@@ -11,8 +11,8 @@ const COMMAND = "../tools/plants/led-command.ts";
 export const LED_COMMAND: readonly Patch[] = [
   {
     file: "engine/member/member.ts",
-    replace: "export class Member {",
-    by: `import { ledCommand } from "../../${COMMAND}";\nexport class Member {`,
+    replace: "export class Member<",
+    by: `import { ledCommand } from "../../${COMMAND}";\nexport class Member<`,
   },
   {
     file: "engine/member/member.ts",

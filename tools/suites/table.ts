@@ -39,9 +39,9 @@ export const CI_SUITES: readonly Suite[] = [
   long(
     "units",
     "controller/{reconcile/*,plan/{lost-volumes,member-states}}",
-    "engine/member/{memory/*,watches/*,health/member-health,slow-cluster}",
+    "engine/member/{memory/*,health/member-health,slow-cluster}",
     "simulation/{plants/patches,simulator/{lifetime,full-disk-and-partition}}",
-    "{base/input,client/coordination,server/recovery,store,store/owners}/*",
+    "{base/input,client/coordination,server/recovery,store,store/owners,store/member/watches}/*",
     "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership}"),

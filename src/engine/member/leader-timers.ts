@@ -39,9 +39,9 @@ export class LeaderTimers {
   }
 
   /**
-   * Notifies the followers of chosen changes. They apply a change, and tell their watchers, only when they hear that it
-   * is chosen. Usually the next accept tells them. If there is none within `ANNOUNCE_MS`, a tick does. While there are
-   * leases, somebody is probably waiting for a lock, so an idle leader does not wait for the next accept.
+   * Notifies the followers of chosen changes. They apply a change, and tell their listeners, only when they hear that
+   * it is chosen. Usually the next accept tells them. If there is none within `ANNOUNCE_MS`, a tick does. While there
+   * are deadlines, somebody probably waits for a change, so an idle leader does not wait for the next accept.
    */
   #announceSoon(): void {
     const { unannounced, unchosenBytes } = this.#context.core;

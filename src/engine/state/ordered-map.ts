@@ -15,7 +15,7 @@ function compare<K extends string | number>(left: K, right: K): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** A map with string keys, ordered by UTF-16 code unit. For a `ByteString` that is byte order. */
+/** A map with string keys, ordered by UTF-16 code unit. */
 export function stringMap<V>(): OrderedMap<string, V> {
   return new Tree<string, V>(undefined, compare<string>);
 }

@@ -35,8 +35,8 @@ const SESSION_CLOSED: EngineResult = Object.freeze({ type: "sessionClosed" });
 const TIME_ADVANCED: EngineResult = Object.freeze({ type: "timeAdvanced" });
 
 /**
- * What the state of every machine has: log time, a version, sessions, alarms about forks, and a checksum. A machine
- * extends it with its own data and commands. The whole state must be a pure function of the log.
+ * The state of every machine has log time, a version, sessions, alarms about forks, and a checksum. A machine extends
+ * it with its own data and commands. The whole state must be a pure function of the log.
  */
 export abstract class ReplicatedState<R extends Result = Result> {
   readonly machine: StateMachine<ReplicatedState, R>;

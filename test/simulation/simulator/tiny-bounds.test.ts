@@ -7,11 +7,11 @@ import { ROOT } from "../../../tools/harness/paths.ts";
 
 /** Constants that are named like a bound but that no seed shrinks, by the reason. */
 const FIXED = {
-  "They belong to a format, or limit input": `MAX_MEMBERS MAX_REMOVED MAX_ROUNDS_AHEAD MAX_FIRST_ROUND MAX_SLOT
+  "They belong to a format, or limit input": `MAX_REMOVED MAX_ROUNDS_AHEAD MAX_FIRST_ROUND MAX_SLOT
     MAX_FIXED_BYTES MAX_HEADER_BYTES MAX_COMMAND_BYTES MAX_RECORD_BYTES MAX_SESSION_WINDOW MAX_DEPTH MAX_ANCESTORS
     MAX_IMPORTED_COUNTER MAX_RESTORED_COUNTER`,
   "They measure time or cost": `MAX_TICK_STEPS WINDOW MAX_LANE_WEIGHT PROGRESS_MS_PER_WATCHER BYTES_PER_WORK MS_PER_ENTRY
-    BYTES_PER_KEY KEYS_PER_PART COMPARED_BYTES_PER_KEY CHANGES_PER_KEY COMPARISONS_PER_VALUE LOG_BYTES_PER_SCANNED_KEY`,
+    BYTES_PER_WEIGHT KEYS_PER_PART COMPARED_BYTES_PER_KEY CHANGES_PER_KEY COMPARISONS_PER_VALUE LOG_BYTES_PER_SCANNED_KEY`,
   "They size memory, which the simulator does not model": `MAX_OVERSHOOT MAX_STATE_BYTES MAX_LOG_BYTES MAX_WRITES_BYTES
     MAX_CLIENTS_BYTES MAX_SHARED_MESSAGE MAX_SHARED_BYTES MAX_UNUSED_PART MAX_PREFIXES`,
   "The guarantees about forks rest on them": "MAX_EPOCHS MAX_BOOTS MAX_VOTES MAX_REPORT_BYTES",
@@ -22,8 +22,8 @@ const FIXED = {
 };
 
 it("every constant of the simulated code that is named like a bound is one, or has a reason not to be", () => {
-  const files = globSync(`${ROOT}/src/{paxos,engine/storage,engine/member,store}/**/*.ts`).filter(
-    (file) => !file.includes("/storage/backup/"),
+  const files = globSync(`${ROOT}/src/{paxos,engine/storage,engine/member,engine/state,store}/**/*.ts`).filter(
+    (file) => !file.includes("/store/backup/"),
   );
   const names = files
     .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/^(?:export )?const ([A-Z_]+) = \d/gm)])

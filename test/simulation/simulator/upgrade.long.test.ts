@@ -8,6 +8,8 @@ import { STORE } from "../../../src/store/store-state.ts";
 import { addNextVersion, NEXT_VERSION, useNextPut } from "../../support/next-release/next-version.ts";
 
 const SEEDS = 12;
+/** The codec of this release, from before a test adds a version. */
+const PEER_CODEC = peerCodec(STORE);
 const FIRST_SEED = 4_000;
 
 /** Simulates clusters of different sizes that are updated from one release to the other. */
@@ -21,7 +23,7 @@ async function updates(from: PeerCodec, to: PeerCodec): Promise<readonly Simulat
 }
 
 describe("a rolling update to a release with another message format", () => {
-  const LATER = peerCodec(STORE).newest + 1;
+  const LATER = PEER_CODEC.newest + 1;
   const HEAD_BYTES = 5;
   /** Number of messages written and read, by version. */
   const spoken = { written: new Map<number, number>(), read: new Map<number, number>() };
@@ -36,7 +38,7 @@ describe("a rolling update to a release with another message format", () => {
     newest: LATER,
     encode(message, version) {
       count(spoken.written, version);
-      const bytes = peerCodec(STORE).encode(message, version);
+      const bytes = PEER_CODEC.encode(message, version);
       if (version < LATER) return bytes;
       const marked = new Uint8Array(HEAD_BYTES + bytes.length);
       marked[0] = 0xff;
@@ -46,18 +48,17 @@ describe("a rolling update to a release with another message format", () => {
     },
     decode(bytes, version) {
       count(spoken.read, version);
-      if (version < LATER) return peerCodec(STORE).decode(bytes, version);
+      if (version < LATER) return PEER_CODEC.decode(bytes, version);
       const inner = bytes.subarray(HEAD_BYTES);
       const sum = new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(1);
       if (bytes[0] !== 0xff || sum !== crc32(inner)) throw new DecodeError("not written by the later release");
-      return peerCodec(STORE).decode(inner, version);
+      return PEER_CODEC.decode(inner, version);
     },
   };
 
   it("keeps the members safe", async () => {
-    for (const { acknowledged } of await updates(peerCodec(STORE), LATER_CODEC))
-      expect(acknowledged).toBeGreaterThan(0);
-    for (const version of [peerCodec(STORE).newest, LATER]) {
+    for (const { acknowledged } of await updates(PEER_CODEC, LATER_CODEC)) expect(acknowledged).toBeGreaterThan(0);
+    for (const version of [PEER_CODEC.newest, LATER]) {
       expect(spoken.written.get(version)).toBeGreaterThan(1_000);
       expect(spoken.read.get(version)).toBeGreaterThan(1_000);
     }
@@ -69,7 +70,7 @@ describe("a rolling update to a release with the next version of the state", () 
   beforeAll(() => useNextPut((key) => key === "k1"));
 
   it("raises the state once all members understand the next version, and then none can roll back", async () => {
-    const reports = await updates(peerCodec(STORE), { ...peerCodec(STORE), newest: NEXT_VERSION });
+    const reports = await updates(PEER_CODEC, { ...PEER_CODEC, newest: NEXT_VERSION });
     // A member that is gone for good blocks the new state version until it is removed.
     expect(reports.filter(({ stateVersion }) => stateVersion === NEXT_VERSION).length).toBeGreaterThan(SEEDS / 2);
     expect(reports.some(({ reached }) => reached.has("effect refusedFolder"))).toBe(true);

@@ -9,14 +9,14 @@ export interface MemoryUse {
   readonly quotaBytes: number;
 }
 
-/** Once this share of a quota is in use, history is compacted to make room. */
+/** Once this share of a quota is in use, the machine should make room. */
 const TIGHT_SHARE = 0.9;
 /**
- * A delete is never refused, but it takes memory until it is compacted. Deleting all keys may take the state to this
- * multiple of its quota, and no further. So a state that consists mostly of keys is full earlier than one of values.
+ * A delete is never refused, but it may take memory for a while. Deleting everything may take the state to this
+ * multiple of its quota, and no further.
  */
 const MAX_OVERSHOOT = 1.4;
-/** Nothing grows beyond this multiple. It adds room for the slab that the store allocates at once. */
+/** Nothing grows beyond this multiple. It adds room for the buffer that a machine allocates at once. */
 const CEILING = 1.5;
 
 /**
@@ -43,10 +43,7 @@ export class MemoryGuard {
     return { usedBytes: usedBytes(this.#context.state.memory), quotaBytes: this.#quotaBytes };
   }
 
-  /**
-   * Like `own`, but without what the last compaction left over. Only a compaction after another write can free that, so
-   * it must not block writes.
-   */
+  /** Like `own`, but without the memory that only a later write can free. That part must not block writes. */
   get counted(): MemoryUse {
     const { memory } = this.#context.state;
     return {
@@ -61,7 +58,7 @@ export class MemoryGuard {
     return this.counted.usedBytes >= quota || this.own.usedBytes >= CEILING * quota;
   }
 
-  /** Whether the state is so close to the smallest quota that history must be compacted to make room. */
+  /** Whether the state is so close to the smallest quota that the machine should make room. */
   get tight(): boolean {
     return this.own.usedBytes >= this.#smallestQuota * TIGHT_SHARE;
   }

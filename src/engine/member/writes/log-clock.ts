@@ -38,7 +38,7 @@ export class LogClock {
   readonly #maxAheadMs: () => number;
 
   /**
-   * `maxAheadMs` limits how far log time can be ahead of the state while there are leases. A leader that has lost its
+   * `maxAheadMs` limits how far log time can be ahead of the state while it has deadlines. A leader that has lost its
    * quorum applies nothing, and its successor may adopt what it proposed. Without this limit, those proposals would end
    * the leases of clients that could not renew them. With a limit below one commit, log time would run slow.
    */

@@ -2,9 +2,12 @@ import { expect, vi } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { restoreState } from "../../../../src/engine/member/apply/restore-state.ts";
 import type { MemberObserver } from "../../../../src/engine/member/member-parts.ts";
+import { Member } from "../../../../src/engine/member/member.ts";
 import { peerCodec } from "../../../../src/engine/member/peers/peer-codec.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import type { MembersView } from "../../../../src/engine/member/membership/member-request-codec.ts";
+import type { StateMachine } from "../../../../src/engine/state-machine.ts";
+import type { ReplicatedState } from "../../../../src/engine/state/replicated-state.ts";
 import type { ConfigurationChange } from "../../../../src/paxos/configuration-change.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import {
@@ -19,21 +22,20 @@ import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-di
 import { World } from "../../../../src/simulation/simulator/world.ts";
 import { foundedAt } from "../../../../src/engine/storage/folder/origin.ts";
 import { openStorage } from "../../../../src/engine/storage/open.ts";
-import { StoreMember } from "../../../../src/store/member/store-member.ts";
-import { STORE } from "../../../../src/store/store-state.ts";
+import { STORE, type StoreState } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
 import { LOSSLESS } from "../computers.ts";
 
 /** A real member on a simulated disk. Unlike a `Computer`, it keeps running on a folder that went back in time. */
 export class Host implements Endpoint {
-  readonly version = peerCodec(STORE).newest;
-  readonly oldestVersion = peerCodec(STORE).oldest;
+  /** The machine that the next start runs. */
+  machine: StateMachine<ReplicatedState> = STORE;
   readonly number: number;
   disk = new SimulatedDisk(1);
   /** Changes each message that arrives. Null drops it. */
   filter: (message: PeerMessage, from: number) => PeerMessage | null = (message) => message;
   readonly #cluster: Cluster;
-  #member: StoreMember | null = null;
+  #member: Member | null = null;
   #boot = 1;
 
   constructor(cluster: Cluster, number: number) {
@@ -41,8 +43,16 @@ export class Host implements Endpoint {
     this.number = number;
   }
 
-  get member(): StoreMember {
+  get member(): Member {
     return this.#member ?? expect.unreachable(`member ${this.number} is down`);
+  }
+
+  get version(): number {
+    return this.machine.versions.newest;
+  }
+
+  get oldestVersion(): number {
+    return this.machine.versions.first;
   }
 
   get reachable(): boolean {
@@ -55,6 +65,7 @@ export class Host implements Endpoint {
     const storage = await openStorage({
       fileSystem: this.disk.fileSystem(),
       folder: "data",
+      machine: this.machine,
       memberName: String(this.number),
       listener: {
         onDurable: (record) => clock.defer(() => this.member.durable(record)),
@@ -66,11 +77,11 @@ export class Host implements Endpoint {
     const first = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0), origin: foundedAt(0) };
     const bootstrap = storage.bootstrap ?? { ...first, ...addedIn };
     await storage.saveBootstrap(bootstrap);
-    this.#member = new StoreMember({
+    this.#member = new Member({
       storage,
       bootstrap,
       clock,
-      state: await restoreState(storage, STORE),
+      state: await restoreState(storage, this.machine),
       nonceSeed: this.#boot * 1_000_000,
       snapshotBytes: 10_000,
       timings: { tickMs: 40 },
@@ -118,12 +129,12 @@ export class Host implements Endpoint {
   }
 
   has(key: string): boolean {
-    return this.member.state.get(Buffer.from(key)) !== null;
+    return (this.member.state as StoreState).get(Buffer.from(key)) !== null;
   }
 
   receive(from: number, bytes: Uint8Array): void {
-    const message = this.filter(peerCodec(STORE).decode(bytes, this.version), from);
-    if (message !== null) this.member.receive(memberIdOf(from), peerCodec(STORE).encode(message, this.version));
+    const message = this.filter(peerCodec(this.machine).decode(bytes, this.version), from);
+    if (message !== null) this.member.receive(memberIdOf(from), peerCodec(this.machine).encode(message, this.version));
   }
 
   linkUp(peer: number, version: number): void {
