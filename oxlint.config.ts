@@ -90,6 +90,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client",
   "replica/state": `${BASICS} base/input`,
   replica: `${BASICS} ${TIME} base/input engine engine/member server/service server/process embedded replica/state`,
+  "replica/simulate": `${BASICS} base/input base/time engine engine/member replica replica/state simulation/scenario
+    simulation/simulator`,
   testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
     local`,
   cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
@@ -153,10 +155,14 @@ const BANS: Readonly<Record<string, Ban>> = {
   "simulation/linearizability": PURE,
   "simulation/scenario": PURE,
   "simulation/simulator": { message: "The same seed must lead to the same run.", globals: IMPURE },
+  "replica/simulate": {
+    message: "The store's simulation sets tiny bounds, which would reach the real replicas of a user's process.",
+    imports: "/simulator/(simulation\\.ts|main\\.ts|command/|lifetime/)",
+  },
   page: { message: "src/page may import only preact and reveal.js.", imports: "^([^.pr]|p[^r]|r[^e])" },
 };
 
-/** No row of `MAY_IMPORT` names the simulator, so no real member can get tiny bounds. */
+/** No other folder may import the store's simulation, so no real member can get tiny bounds. */
 const TINY_BOUNDS = {
   regex: "/bound\\.ts$",
   importNames: ["withBounds"],

@@ -19,6 +19,13 @@ const PROGRAMS: Record<string, readonly [names: string, code: string]> = {
     void (() => member.client.json<number>().put("a", "7"));
     console.log((await member.client.update("a", () => "7", { timeoutMs: 120_000 })).value);`,
   ],
+  "synod-engine/simulate": [
+    "simulate",
+    `const counter = { initial: { count: 0 }, apply: (state: { count: number }, by: number) => (state.count += by) };
+    // @ts-expect-error The command has the wrong type.
+    void (() => simulate(counter, { commands: ["1"] }));
+    console.log((await simulate(counter, { commands: [1], seed: 7, runs: 1 })).seed);`,
+  ],
   "synod-engine/testing": [
     "startCluster",
     `await using cluster = await startCluster();

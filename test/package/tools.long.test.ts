@@ -33,8 +33,9 @@ beforeAll(async () => {
   cluster = await startCluster();
   env = { PATH: String(process.env["PATH"]), SYNOD_ENDPOINT: cluster.endpoints.join(), NEXT_TELEMETRY_DISABLED: "1" };
   const tarball = await run("npm", ["run", "-s", "pack:client", cwd], { cwd: ROOT });
+  const engine = await run("npm", ["run", "-s", "pack:engine", cwd], { cwd: ROOT });
   write("package.json", "{}");
-  await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball, ...TOOLS], { cwd });
+  await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball, engine, ...TOOLS], { cwd });
 }, INSTALL_MS);
 afterAll(async () => {
   await cluster.close();
@@ -75,8 +76,23 @@ describe.each([
   ["vitest", "{}"],
   ["vitest", "{ fakeNodeBuiltins: true }"],
 ])("under the fake timers of %s with the options %s", (runner, options) => {
+  const [timers, load, ...flags] = runner === "jest" ? ["jest", "require"] : ["vi", "import", "run", "--globals"];
+
+  it("simulates a machine, and finds its mistake", async () => {
+    write(
+      "timers.test.js",
+      `test("simulate", async () => {
+        ${timers}.useFakeTimers(${options});
+        const { simulate } = await ${load}("synod-engine/simulate");
+        const apply = (state, read, { timeMs }) => state.set("at", read ? new Date() : new Date(timeMs));
+        const run = (read) => simulate({ initial: new Map(), apply }, { commands: [read], seed: 1, runs: 1 });
+        await Promise.all([run(false), expect(run(true)).rejects.toThrow("apply calls new Date()")]);
+      });`,
+    );
+    await run(tool(runner), [...flags, "--testTimeout=60000"], { cwd, env });
+  });
+
   it.each(["before", "after"])("works if they begin %s the import", async (FAKE) => {
-    const [timers, load, ...flags] = runner === "jest" ? ["jest", "require"] : ["vi", "import", "run", "--globals"];
     write(
       "timers.test.js",
       `const timers = ${timers}, fake = () => timers.useFakeTimers(${options}), load = () => ${load}("synod-client");`,

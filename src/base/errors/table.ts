@@ -165,6 +165,10 @@ export const ERRORS = {
   SYNOD_ERR_REJECTED: final(422, "The machine's `apply` threw. Nothing was changed."),
   SYNOD_ERR_BAD_DATA: final(422, "The value is not plain data, or it is too large. Nothing was changed."),
   SYNOD_ERR_CALLBACK: final(500, "A listener or a snapshot function of your program threw."),
+  SYNOD_ERR_SIMULATION: final(
+    422,
+    "`simulate` found a mistake. The message has its story, and a seed that repeats it.",
+  ),
 
   // The member cannot serve requests
   SYNOD_ERR_NOT_BOOTSTRAPPED: temporary(503, "This member does not belong to a cluster yet."),

@@ -260,7 +260,7 @@ function slowedDown(plan: Plan): Plan {
 }
 
 /** Tiny limits allow only a few writes for each round trip or sync. So runs that depend on speed get larger ones. */
-function withRealSizes(plan: Plan): Plan {
+export function withRealSizes(plan: Plan): Plan {
   const { maxMessageBytes, maxUnchosenBytes } = DEFAULT_LIMITS;
   const isLarge = plan.spell === "backlog" || plan.longValueBytes > plan.segmentBytes / 8;
   return {

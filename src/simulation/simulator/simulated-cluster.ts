@@ -131,7 +131,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
         !this.workload.unanswered &&
         !this.administrator.busy &&
         this.#hasConverged() &&
-        this.hasUpgradedState(),
+        this.#hasUpgradedState(),
     );
     if (this.administrator.busy)
       throw new NoProgress(
@@ -149,7 +149,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
       throw new NoProgress(
         `the members did not reach the same slot and ballot within ${this.bounds.recoveryMs} ms after everything had healed`,
       );
-    if (!this.hasUpgradedState())
+    if (!this.#hasUpgradedState())
       throw new NoProgress(
         `the state did not get the version that all members understand within ${this.bounds.recoveryMs} ms after everything had healed`,
       );
@@ -168,7 +168,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
    * Whether the leader has raised the state version as far as possible (rule 25a, rolling updates). The leader cannot
    * know which versions a permanently lost member supports.
    */
-  hasUpgradedState(): boolean {
+  #hasUpgradedState(): boolean {
     const members = this.members;
     if (members.some(({ member }) => member === null)) return true;
     const understood = Math.min(this.#newestVersion, ...members.map(({ version }) => version));

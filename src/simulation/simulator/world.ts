@@ -82,6 +82,11 @@ export class World {
     this.#pending = true;
   }
 
+  /** The first error that `fail` got, or null. */
+  get failure(): unknown {
+    return this.#failure;
+  }
+
   /** Ends the run with this error. Only the first one counts. */
   fail(error: unknown): void {
     this.#failure ??= error;

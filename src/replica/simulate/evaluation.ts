@@ -1,0 +1,120 @@
+import { describe } from "../apply.ts";
+import { copy } from "../state/plain-data.ts";
+import { State, synchronously } from "../state/state.ts";
+import { type Difference, differences, show } from "./difference.ts";
+import { type Line, Mistake } from "./story.ts";
+import { type Surroundings, within } from "./surroundings.ts";
+
+/** The effect of one call of the user's function. */
+export interface Effect {
+  readonly threw: boolean;
+  /** The value that it returned or threw. */
+  readonly given: unknown;
+  /** The same, with a result as plain data. */
+  readonly value: unknown;
+  readonly state: unknown;
+  /** The fields of the state that it read. */
+  readonly read: ReadonlySet<unknown>;
+  /** The sources of time and randomness that it called. */
+  readonly used: ReadonlySet<string>;
+}
+
+export interface Input {
+  /** `apply`, or the name of a query as in `query.balance`. */
+  readonly name: string;
+  /** The beginning of its line in the story. */
+  readonly title: Line;
+  readonly state: unknown;
+  readonly surroundings: Surroundings;
+  readonly run: (draft: unknown) => unknown;
+}
+
+const OUTSIDE =
+  "depends on something outside the state: a module's variable, a cache, or a function such as randomUUID() of " +
+  "node:crypto. Each member has its own, and a restart loses it. Keep it in the state, or send it in the command.";
+
+/** A command or a query on one state. Every repetition must have the same effect. */
+export class Evaluation {
+  readonly input: Input;
+  readonly effect: Effect;
+  readonly line: Line = () => `${this.input.title()} → ${outcomeOf(this.effect)}`;
+
+  constructor(input: Input) {
+    this.input = input;
+    this.effect = this.on(input.state);
+  }
+
+  /** Evaluates it on a state of plain data, which stays as it is. */
+  on(state: unknown, surroundings = this.input.surroundings): Effect {
+    let effect: Effect | undefined;
+    new State(state, 0).read((draft) => void (effect = this.onDraft(draft, surroundings)));
+    return effect as Effect;
+  }
+
+  onDraft(draft: unknown, surroundings: Surroundings): Effect {
+    const { name, run, state } = this.input;
+    const [read, used] = [new Set<unknown>(), new Set<string>()];
+    const watched = new Proxy(draft as object, { get: (target, key) => (read.add(key), Reflect.get(target, key)) });
+    let result: unknown;
+    try {
+      result = within(surroundings, () => run(watched), used);
+      if (result === watched) result = draft;
+    } catch (thrown) {
+      return { threw: true, given: thrown, value: thrown, state, read, used };
+    }
+    try {
+      const value = copy(synchronously(result), ["result"]);
+      return {
+        threw: false,
+        given: result,
+        value,
+        state: name === "apply" ? copy(draft, ["state"]) : state,
+        read,
+        used,
+      };
+    } catch (cause) {
+      throw this.unfit(cause);
+    }
+  }
+
+  /** The function has returned, but a real replica would answer with this error. */
+  unfit(error: unknown): Mistake {
+    const { name, title } = this.input;
+    return new Mistake(`${title()}, but no member can accept what ${name} did.`, describe(error).message);
+  }
+
+  /** Throws a `Mistake` unless a repetition had the first effect. */
+  expect(again: Effect): void {
+    const difference = this.#differenceTo(again);
+    if (difference === null) return;
+    const { name, state } = this.input;
+    const [path, first, second] = difference;
+    // The clock may only serve a log line. It is to blame if its first reading brings back the first effect.
+    const used = [...this.effect.used];
+    const cause =
+      used.length > 0 && name === "apply" && this.#differenceTo(this.on(state)) === null
+        ? `calls ${used.join(" and ")}, which each member answers differently. Use timeMs or random of its third parameter.`
+        : OUTSIDE;
+    const finding = `${name} ran twice with the same state and input. First ${path} was ${first}, and then ${second}.`;
+    throw new Mistake(finding, `${name} ${cause}`, [this.line]);
+  }
+
+  #differenceTo(again: Effect): Difference | null {
+    const { effect } = this;
+    if (effect.threw !== again.threw) return ["the outcome", outcomeOf(effect), outcomeOf(again)];
+    // As in production, the words of an error may differ.
+    const difference = effect.threw
+      ? null
+      : (differences(effect.state, again.state, "state")[0] ??
+        differences(effect.value, again.value, "result")[0] ??
+        null);
+    if (difference !== null || effect.used.size > 0) return difference;
+    // All simulated members share one module, so they agree even on a stale cache. But only the first one fills it.
+    const cached = [...effect.read].find((key) => !again.read.has(key));
+    return cached === undefined ? null : [`state.${String(cached)}`, "read", "not read"];
+  }
+}
+
+export function outcomeOf({ threw, value }: Pick<Effect, "threw" | "value">): string {
+  return threw ? `the error ${show(describe(value).message)}` : value === undefined ? "done" : show(value);
+}

@@ -1,0 +1,190 @@
+import { wrong } from "../../base/input/checks.ts";
+import type { SeededRandom } from "../../simulation/scenario/seeded-random.ts";
+import { Violation } from "../../simulation/scenario/violation.ts";
+import { applyCommand, describe, resultOf } from "../apply.ts";
+import type { ApplyContext, Machine } from "../machine.ts";
+import { copy, weigh } from "../state/plain-data.ts";
+import { State, synchronously } from "../state/state.ts";
+import { differences, isSame, show } from "./difference.ts";
+import { type Effect, Evaluation, type Input, outcomeOf } from "./evaluation.ts";
+import type { SimulateOptions } from "./options.ts";
+import { type Line, Mistake, type Story } from "./story.ts";
+import { type Surroundings, within } from "./surroundings.ts";
+
+/** A command that a client has sent. */
+export interface Sent {
+  readonly command: unknown;
+  readonly title: Line;
+  /** The queries that its routine has asked since its previous command. */
+  readonly queries: readonly Evaluation[];
+  /** Its place in the log, from 1 on. The first member that applies it sets this. */
+  position?: number;
+}
+
+/** The single copy of the machine that the cluster pretends to be. It keeps all its states, and checks each. */
+export class Model {
+  /** The commands, in the order of the log. */
+  readonly steps: Evaluation[] = [];
+  /** About how many bytes all kept states take. */
+  weight = 0;
+  readonly #all: Evaluation[] = [];
+  readonly #machine: Machine;
+  readonly #initial: unknown;
+  readonly #invariant: SimulateOptions["invariant"];
+  readonly #random: SeededRandom;
+  readonly #story: Story;
+
+  constructor(machine: Machine, invariant: SimulateOptions["invariant"], random: SeededRandom, story: Story) {
+    this.#machine = machine;
+    this.#initial = copy(machine.initial, ["initial"]);
+    this.#invariant = invariant;
+    this.#random = random;
+    this.#story = story;
+  }
+
+  surroundings(nowMs: number): Surroundings {
+    return { nowMs, seed: this.#random.below(2 ** 32) };
+  }
+
+  /** Another member applies a command a moment later, or replays it after years. */
+  #later({ input }: Evaluation): Surroundings {
+    if (input.name !== "apply") return input.surroundings;
+    return this.surroundings(input.surroundings.nowMs + Math.ceil(10 ** (12 * this.#random.next())));
+  }
+
+  stateAt(position: number): unknown {
+    return this.steps[position - 1]?.effect.state ?? this.#initial;
+  }
+
+  /** Applies a command to a member's draft, and compares the effect with the model's. */
+  repeat(position: number, draft: unknown): Effect {
+    const step = this.steps[position - 1] as Evaluation;
+    const effect = step.onDraft(draft, this.#later(step));
+    step.expect(effect);
+    return effect;
+  }
+
+  /** Applies the next command of the log, and returns its position. */
+  append({ command, title, queries }: Sent, context: ApplyContext): number {
+    const draws: number[] = [];
+    const run = (draft: unknown): unknown => {
+      let drawn = 0;
+      const random = (): number => (draws[drawn++] ??= context.random());
+      return this.#machine.apply(draft, copy(command, []) as never, { ...context, random });
+    };
+    const state = this.stateAt(this.steps.length);
+    const step = this.evaluate({ name: "apply", title, state, run, surroundings: this.surroundings(context.timeMs) });
+    this.steps.push(step);
+    if (!step.effect.threw) this.#checkAccepted(step, context);
+    this.checkState(context.timeMs, queries);
+    return this.steps.length;
+  }
+
+  /** A replica also rejects some commands for which `apply` returns, such as a reducer's. */
+  #checkAccepted(step: Evaluation, context: ApplyContext): void {
+    let effect = step.effect;
+    const apply = (draft: unknown): unknown => (effect = step.onDraft(draft, this.#later(step))).given;
+    const outcome = applyCommand({ ...this.#machine, apply }, new State(copy(step.input.state, []), 0), null, context);
+    step.expect(effect);
+    try {
+      resultOf(outcome);
+    } catch (error) {
+      throw step.unfit(error);
+    }
+  }
+
+  /** Evaluates a call twice. It also repeats earlier ones, which notice if this one has changed a variable. */
+  evaluate(input: Input): Evaluation {
+    const evaluation = new Evaluation(input);
+    // A query can be answered after a later command was applied elsewhere.
+    const next = this.steps.findLast((step) => step.input.state === input.state && !step.effect.threw);
+    this.#story.add(evaluation.line, next?.line);
+    this.#all.push(evaluation);
+    this.weight += weigh(evaluation.effect.state) + (evaluation.effect.threw ? 0 : weigh(evaluation.effect.value));
+    for (const each of [evaluation, this.#random.pick(this.#all)])
+      each.expect(each.on(each.input.state, this.#later(each)));
+    return evaluation;
+  }
+
+  /** The first position from `from` on with the state that a query saw. A linearizable query always has one. */
+  positionOf(state: unknown, from: number): number {
+    for (let position = from; position <= this.steps.length; position++)
+      if (isSame(state, this.stateAt(position))) return position;
+    throw new Violation("a query saw a stale state");
+  }
+
+  /** Checks the newest state. `queries` led to the newest command. */
+  checkState(nowMs: number, queries: readonly Evaluation[] = []): void {
+    const state = this.stateAt(this.steps.length);
+    within(this.surroundings(nowMs), () => this.#checkSnapshot(state));
+    let verdict: unknown;
+    try {
+      verdict = within(this.surroundings(nowMs), () => this.#invariant?.(copy(state, [])));
+    } catch (cause) {
+      throw this.#broken(`threw ${show(describe(cause).message)}`, queries, { cause });
+    }
+    try {
+      synchronously(verdict);
+    } catch {
+      throw wrong("options.invariant", "must be synchronous, but it returned a promise");
+    }
+    // Some libraries return an object from an assertion that holds.
+    if (verdict !== true && verdict !== undefined && Object(verdict) !== verdict)
+      throw this.#broken(`returned ${show(verdict)}`, queries);
+  }
+
+  /** A member may take its snapshot after any command. */
+  #checkSnapshot(state: unknown): void {
+    const { snapshots, version = 1 } = this.#machine;
+    if (snapshots === undefined) return;
+    let restored: unknown;
+    try {
+      const save = (draft: unknown): unknown[] => {
+        const parts = [];
+        for (const part of synchronously(snapshots.save(draft))) parts.push(copy(part, ["part"]));
+        return parts;
+      };
+      restored = copy(synchronously(snapshots.restore(new State(state, 0).read(save), version)), ["state"]);
+    } catch (cause) {
+      const advice = `snapshots.save or snapshots.restore cannot handle the state ${show(state)}.`;
+      throw new Mistake(`A snapshot failed with ${show(describe(cause).message)}.`, advice, [], { cause });
+    }
+    const [path, before, after] = differences(state, restored, "state")[0] ?? [];
+    if (path === undefined) return;
+    throw new Mistake(
+      `A restart would change the state. ${path} is ${before} before a snapshot, and ${after} after it.`,
+      "snapshots.save leaves out this field, or snapshots.restore does not bring it back as it was.",
+    );
+  }
+
+  #broken(how: string, queries: readonly Evaluation[], options?: ErrorOptions): Mistake {
+    const step = this.steps.at(-1);
+    const broken = `The invariant ${how} for the state ${show(this.stateAt(this.steps.length))}.`;
+    if (step === undefined) return new Mistake(broken, "the initial state breaks the invariant.", [], options);
+    const changes = differences(step.input.state, step.effect.state, "state").map(
+      ([path, before, after]) => `The last command changed ${path} from ${before} to ${after}.`,
+    );
+    const finding = [broken, ...changes].join("\n");
+    for (const query of queries) {
+      const differs = (...states: [unknown, unknown]): boolean => {
+        const [first, second] = states
+          .map((state) => query.on(state))
+          .map((each) => (each.threw ? outcomeOf(each) : each.value));
+        return !isSame(first, second);
+      };
+      if (!differs(query.input.state, step.input.state)) continue;
+      const since = this.steps.findIndex(({ input }) => input.state === query.input.state);
+      const between = this.steps.slice(since, -1).filter(({ input, effect }) => differs(input.state, effect.state));
+      const advice =
+        `a read followed by a write. ${query.input.name} answered ${outcomeOf(query.effect)}, but that had become ` +
+        `${outcomeOf(query.on(step.input.state))} when the command was applied. Check the condition inside apply.`;
+      return new Mistake(
+        finding,
+        advice,
+        [query, ...between.slice(-3), step].map(({ line }) => line),
+        options,
+      );
+    }
+    return new Mistake(finding, "apply must reject the last command, or handle it differently.", [step.line], options);
+  }
+}

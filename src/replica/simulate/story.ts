@@ -1,0 +1,52 @@
+import type { World } from "../../simulation/simulator/world.ts";
+
+/** One event of a run. Its text is made only if the run fails. */
+export type Line = () => string;
+
+/** A mistake in the user's code. The story must show its `lines`. */
+export class Mistake extends Error {
+  readonly lines: readonly Line[];
+
+  constructor(finding: string, advice: string, lines: readonly Line[] = [], options?: ErrorOptions) {
+    super(`${finding}\nLikely mistake: ${advice}`, options);
+    this.lines = lines;
+  }
+}
+
+const LAST_LINES = 5;
+/** The lines of the simulator's trace that a user cares about. */
+const FAULTS: readonly (readonly [RegExp, string])[] = [
+  [/^fault: (?:kill|powerLoss|crashLoop), computer (\d+)$/, "member $1 crashes"],
+  [/^fault: pause, computer (\d+)$/, "member $1 is paused"],
+  [/^(?:partition around|leader) (\d+)(?:: (?!whole)| is cut off).*/, "the network splits around member $1"],
+];
+
+/** The events of a run, in the user's terms. */
+export class Story {
+  readonly #world: World;
+  readonly #times = new Map<Line, number>();
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** Adds a line at the end, or just before another one. */
+  add(line: Line, before?: Line): void {
+    this.#times.set(line, before ? (this.#times.get(before) as number) - 1e-6 : this.#world.nowMs);
+  }
+
+  addTrace(trace: string): void {
+    for (const [pattern, text] of FAULTS) if (pattern.test(trace)) this.add(() => trace.replace(pattern, text));
+  }
+
+  /** Marks the lines that matter. Unless they make a story of their own, it adds the last ones. */
+  tell(important: readonly Line[]): string[] {
+    const all = [...this.#times].sort(([, one], [, other]) => one - other);
+    const told = all.map(([line, atMs], index) =>
+      important.includes(line) || (important.length < 2 && index >= all.length - LAST_LINES)
+        ? `${important.includes(line) ? ">" : " "}${(atMs / 1_000).toFixed(3).padStart(7)} s  ${line()}`
+        : "       …",
+    );
+    return told.filter((text, index) => text !== told[index - 1]);
+  }
+}
