@@ -20,7 +20,7 @@ process.stdout.write(`${JSON.stringify(found)}\n`);
 async function search(tried: readonly number[]): Promise<{ seed: number; checker: string; violation: string } | null> {
   const simulate = [...PEERS, ...LIFETIMES].some((known) => known === plant)
     ? (await import("../../src/simulation/simulator/lifetime/simulation.ts")).simulateLifetime
-    : (await import("../../src/simulation/simulator/simulation.ts")).simulate;
+    : (await import("../../src/simulation/simulator/simulation.ts")).simulateStore;
   const { drainPromises } = await import("../../src/simulation/simulator/drain-promises.ts");
   for (const seed of tried) {
     try {

@@ -68,7 +68,7 @@ export interface SimulationReport {
  * Then a quorum heals, and later everything, and each time the cluster must make progress within a bound. Some runs end
  * with a spell. Throws the violation that it finds.
  */
-export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
+export async function simulateStore(options: SimulationOptions): Promise<SimulationReport> {
   const { seed, overrides, log } = options;
   const plan = drawPlan(seed, overrides);
   const choose = (name: string, usual: number, least: number): number => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { simulate } from "../../../src/simulation/simulator/simulation.ts";
+import { simulateStore } from "../../../src/simulation/simulator/simulation.ts";
 import { SEED } from "../../../tools/harness/seed.ts";
 import { CORPUS } from "./corpus.ts";
 import { expectSeedsToPass } from "./seeds.ts";
@@ -14,7 +14,7 @@ describe("a simulated cluster", () => {
     "passes with seed $seed, which once failed",
     { timeout: 5 * MINUTE_MS },
     async ({ seed, overrides }) => {
-      await simulate({ seed, drainPromises, overrides });
+      await simulateStore({ seed, drainPromises, overrides });
     },
   );
 

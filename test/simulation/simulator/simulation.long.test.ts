@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { search } from "../../../src/simulation/simulator/command/search.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { simulate, type SimulationReport } from "../../../src/simulation/simulator/simulation.ts";
+import { simulateStore, type SimulationReport } from "../../../src/simulation/simulator/simulation.ts";
 
 async function trace(seed: number, skipIdleTicks = true): Promise<{ report: SimulationReport; lines: string[] }> {
   const lines: string[] = [];
-  const report = await simulate({ seed, drainPromises, skipIdleTicks, log: (line) => lines.push(line) });
+  const report = await simulateStore({ seed, drainPromises, skipIdleTicks, log: (line) => lines.push(line) });
   return { report, lines };
 }
 

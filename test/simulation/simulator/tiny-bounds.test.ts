@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { MAX_OPEN_ROUNDS } from "../../../src/paxos/read-rounds.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { simulate } from "../../../src/simulation/simulator/simulation.ts";
+import { simulateStore } from "../../../src/simulation/simulator/simulation.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";
 
 /** Constants that are named like a bound but that no seed shrinks, by the reason. */
@@ -34,6 +34,6 @@ it("every constant of the simulated code that is named like a bound is one, or h
 
 it("a cluster stays safe and recovers with tiny bounds, which end with its run", async () => {
   const seen = new Set<number>();
-  await simulate({ seed: 20_143, drainPromises, log: () => seen.add(MAX_OPEN_ROUNDS.value) });
+  await simulateStore({ seed: 20_143, drainPromises, log: () => seen.add(MAX_OPEN_ROUNDS.value) });
   expect([Math.min(...seen), MAX_OPEN_ROUNDS.value]).toEqual([1, 64]);
 });

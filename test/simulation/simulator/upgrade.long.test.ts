@@ -3,7 +3,7 @@ import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { crc32 } from "../../../src/base/codec/crc32.ts";
 import { type PeerCodec, peerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { simulate, type SimulationReport } from "../../../src/simulation/simulator/simulation.ts";
+import { simulateStore, type SimulationReport } from "../../../src/simulation/simulator/simulation.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { addNextVersion, NEXT_VERSION, useNextPut } from "../../support/next-release/next-version.ts";
 
@@ -17,7 +17,7 @@ async function updates(from: PeerCodec, to: PeerCodec): Promise<readonly Simulat
   const reports: SimulationReport[] = [];
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     const overrides = { size: 3 + (seed % 3) };
-    reports.push(await simulate({ seed, drainPromises, update: { from, to }, overrides }));
+    reports.push(await simulateStore({ seed, drainPromises, update: { from, to }, overrides }));
   }
   return reports;
 }

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { COMMANDS } from "../../../src/store/command-table.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { drawPlan } from "../../../src/simulation/simulator/plan.ts";
-import { simulate } from "../../../src/simulation/simulator/simulation.ts";
+import { simulateStore } from "../../../src/simulation/simulator/simulation.ts";
 
 /** It needs a second release, so only `upgrade.long.test.ts` has it. */
 const IN_UPGRADES = "upgradeStateVersion";
@@ -12,7 +12,7 @@ const IN_LIFETIMES = "setForkAlarm";
 it("a run with all kinds of clients chooses every command of the table", async () => {
   const clients = { clients: 2, sessions: 1, coordinators: 8, tenants: 2 };
   const overrides = { ...clients, size: 3, faultPhaseMs: 5_000, climate: "fast" };
-  const { reached } = await simulate({ seed: 4, drainPromises, overrides });
+  const { reached } = await simulateStore({ seed: 4, drainPromises, overrides });
   expect(Object.keys(COMMANDS).filter((type) => !reached.has(`command ${type}`))).toEqual([IN_UPGRADES, IN_LIFETIMES]);
 });
 

@@ -2,7 +2,7 @@ import { isMainThread, parentPort } from "node:worker_threads";
 import type { PlanOverrides } from "../plan.ts";
 import { drainPromises } from "../drain-promises.ts";
 import { simulateLifetime } from "../lifetime/simulation.ts";
-import { simulate, type SimulationReport } from "../simulation.ts";
+import { simulateStore, type SimulationReport } from "../simulation.ts";
 import { NotLinearizable } from "../violations.ts";
 import { type TimeByPart, TimeProfile } from "./time-profile.ts";
 
@@ -43,7 +43,7 @@ export type ThreadMessage =
 
 async function runSeed({ seed, overrides }: Task, log: ((line: string) => void) | undefined): Promise<SeedAnswer> {
   try {
-    const run = overrides.lifetimes ? simulateLifetime : simulate;
+    const run = overrides.lifetimes ? simulateLifetime : simulateStore;
     const report = await run({ seed, drainPromises, overrides, ...(log === undefined ? {} : { log }) });
     return { type: "passed", seed, report };
   } catch (error) {
