@@ -1,4 +1,4 @@
-// What users get unless they choose otherwise. etcd's own defaults are in etcd/defaults.ts.
+// Users get these values unless they choose otherwise. etcd's own defaults are in etcd/defaults.ts.
 
 /** A member's port for clients, peers and metrics. An endpoint without a scheme and a port has it. */
 export const MEMBER_PORT = 7400;

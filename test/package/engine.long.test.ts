@@ -10,21 +10,36 @@ const installed = join(cwd, "node_modules/synod-engine");
 const write = (name: string, text: string): void => writeFileSync(join(cwd, name), text);
 const read = (name: string): string => readFileSync(join(installed, name), "utf8");
 
+const COUNTER = `const counter = defineMachine({
+  initial: { count: 0 },
+  apply: (state, step: number) => (state.count += step),
+  queries: { count: (state) => state.count },
+});`;
+
 /** For each entry, the names that a program takes from it, and code that prints 7. */
 const PROGRAMS: Record<string, readonly [names: string, code: string]> = {
+  "synod-engine": [
+    "startReplica",
+    `await using replica = await startReplica(counter, options);
+    // @ts-expect-error The command has the wrong type.
+    void (() => replica.execute("7"));
+    await replica.ready();
+    await replica.execute(7);
+    console.log((await replica.query.count()).toFixed());`,
+  ],
+  "synod-engine/simulate": [
+    "simulate",
+    `const report = await simulate(counter, { commands: [7], invariant: ({ count }) => count % 7 === 0, seed: 7, runs: 1 });
+    // @ts-expect-error The command has the wrong type.
+    void (() => simulate(counter, { commands: ["7"] }));
+    if (report.applied > 0) console.log(report.seed.toFixed());`,
+  ],
   "synod-engine/embedded": [
     "startMember",
     `await using member = await startMember(options);
     // @ts-expect-error The value has the wrong type.
     void (() => member.client.json<number>().put("a", "7"));
     console.log((await member.client.update("a", () => "7", { timeoutMs: 120_000 })).value);`,
-  ],
-  "synod-engine/simulate": [
-    "simulate",
-    `const counter = { initial: { count: 0 }, apply: (state: { count: number }, by: number) => (state.count += by) };
-    // @ts-expect-error The command has the wrong type.
-    void (() => simulate(counter, { commands: ["1"] }));
-    console.log((await simulate(counter, { commands: [1], seed: 7, runs: 1 })).seed);`,
   ],
   "synod-engine/testing": [
     "startCluster",
@@ -45,6 +60,7 @@ it("installs at most 15 MB in blocks of 4 KiB, and no library for Kubernetes or 
   const paths = globSync("node_modules/**", { cwd });
   const bytes = paths.reduce((sum, path) => sum + Math.ceil(statSync(join(cwd, path)).size / 4096) * 4096, 0);
   expect(bytes).toBeLessThanOrEqual(15_000_000);
+  expect(globSync("node_modules/*", { cwd })).toEqual(["node_modules/synod-engine"]);
   expect(paths.filter((path) => /@(kubernetes|aws|smithy)/.test(path))).toEqual([]);
 });
 
@@ -56,6 +72,13 @@ it("has its license, and those of the libraries inside", () => {
 it("has a program below for each entry", () => {
   const entries = Object.keys(JSON.parse(read("package.json")).exports).map((path) => join("synod-engine", path));
   expect(entries.sort()).toEqual([...Object.keys(PROGRAMS), "synod-engine/package.json"].sort());
+});
+
+it("runs the example of its README", async () => {
+  write("readme.mjs", /```js\n(.*?)```/s.exec(read("README.md"))?.[1] ?? "");
+  const [port] = await findPorts("127.0.0.1", [null]);
+  const env = { NAME: "a", PEERS: `a=127.0.0.1:${port}`, KEY: "5e".repeat(32) };
+  expect(await run(process.execPath, ["readme.mjs"], { cwd, env })).toBe("7");
 });
 
 describe.for(Object.entries(PROGRAMS))("%s", ([entry, [names, code]]) => {
@@ -71,6 +94,8 @@ describe.for(Object.entries(PROGRAMS))("%s", ([entry, [names, code]]) => {
     write(
       file,
       `import { ${names} } from "${entry}";
+      import { defineMachine } from "synod-engine";
+      ${COUNTER}
       const options = ${JSON.stringify(options)};
       void (async () => { ${code} })();`,
     );

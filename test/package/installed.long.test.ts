@@ -105,7 +105,8 @@ describe.each(["import", "require"])("the members that a program loads with %s",
     const file = load === "import" ? "members.mts" : "members.cts";
     writeFileSync(
       join(project, file),
-      'export { startMember } from "synod/embedded";\nexport { startCluster } from "synod/testing";\n',
+      'export { startMember } from "synod/embedded";\nexport { startCluster } from "synod/testing";\n' +
+        'export { startReplica } from "synod/engine";\nexport { simulate } from "synod/simulate";\n',
     );
     run(join(ROOT, "node_modules/.bin/tsc"), "--ignoreConfig", "--noEmit", "--strict", "--module", "node16", file);
   });

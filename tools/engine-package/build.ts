@@ -5,16 +5,13 @@ import { bundle } from "../bundle/bundle.mjs";
 import { inTemporaryFolder, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 
-/** These two are most of the size of `synod`. */
-const TOO_LARGE = /^@(kubernetes|aws-sdk)\//;
-
 /** All entries of `synod` but the client. `synod/engine` takes its place. */
 export const ENTRIES = Object.entries(synod.exports).flatMap(([path, targets]) => {
   if (path === "." || typeof targets === "string") return [];
   return [{ path: path === "./engine" ? "." : path, ...targets }];
 });
 
-function manifestWith(imports: readonly string[]): object {
+function manifest(): object {
   const exports = Object.fromEntries(ENTRIES.map(({ path, types, default: code }) => [path, { types, default: code }]));
   return {
     name: "synod-engine",
@@ -26,7 +23,6 @@ function manifestWith(imports: readonly string[]): object {
     main: exports["."]?.default,
     types: exports["."]?.types,
     exports: { ...exports, "./package.json": "./package.json" },
-    dependencies: Object.fromEntries(Object.entries(synod.dependencies).filter(([name]) => imports.includes(name))),
     engines: synod.engines,
   };
 }
@@ -34,8 +30,8 @@ function manifestWith(imports: readonly string[]): object {
 /** Builds the package `synod-engine`, and returns the path of its tarball in `destination`. */
 export async function packEngine(destination: string): Promise<string> {
   const { files, imports } = await bundle(ENTRIES);
-  const large = imports.find((name) => TOO_LARGE.test(name));
-  if (large !== undefined) throw new Error(`synod-engine must do without ${large}, but one of its sources imports it.`);
+  if (imports.length > 0)
+    throw new Error(`synod-engine has no dependencies, but its sources import ${imports.join(", ")}.`);
   const types = await declarationsOf(ENTRIES.map((entry) => entry["synod-source"].replace("./src/", "")));
   return inTemporaryFolder(async (cwd) => {
     const write = async (path: string, text: string): Promise<void> => {
@@ -44,7 +40,7 @@ export async function packEngine(destination: string): Promise<string> {
     };
     for (const [path, text] of files) await write(`dist/${path}`, text);
     for (const [path, text] of types) await write(`dist/types/${path.replace(/ts$/, "d.ts")}`, text);
-    await write("package.json", `${JSON.stringify(manifestWith(imports), null, 2)}\n`);
+    await write("package.json", `${JSON.stringify(manifest(), null, 2)}\n`);
     await write("README.md", await readFile(join(import.meta.dirname, "README.md"), "utf8"));
     await write("LICENSE", await readFile(join(ROOT, "LICENSE"), "utf8"));
     await mkdir(destination, { recursive: true });

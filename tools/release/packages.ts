@@ -26,28 +26,13 @@ export async function buildPackages(plan: Plan, output: string): Promise<void> {
 /** The libraries in the bundle are development dependencies, which a list of software would leave out. */
 async function writeBundleLock(folder: string, tarball: string): Promise<string> {
   const files = await run("tar", ["-tzf", tarball]);
-  const installed = installedWith(JSON.parse(await run("tar", ["-xzOf", tarball, "package/package.json"])));
+  const { dependencies } = JSON.parse(await run("tar", ["-xzOf", tarball, "package/package.json"]));
   const packages = Object.entries(lock.packages).filter(([path, entry]) => {
-    const isBundled = files.includes(`/dist/licenses/${nameAt(path).replace("/", "+")}@${entry.version}/`);
-    return isBundled || (!("dev" in entry) && installed.has(nameAt(path)));
+    const name = path.replace(/.*node_modules\//, "").replace("/", "+");
+    const isInstalled = dependencies !== undefined && !("dev" in entry);
+    return isInstalled || files.includes(`/dist/licenses/${name}@${entry.version}/`);
   });
   return writeLock(folder, packages);
-}
-
-const nameAt = (path: string): string => path.replace(/.*node_modules\//, "");
-
-/** The names of all that npm installs beside a package. */
-function installedWith(manifest: object): Set<string> {
-  const needsOf = (entry: object): string[] =>
-    ["dependencies", "optionalDependencies", "peerDependencies"].flatMap((kind) =>
-      Object.keys(Reflect.get(entry, kind) ?? {}),
-    );
-  const names = new Set(needsOf(manifest));
-  for (const name of names) {
-    const copies = Object.entries(lock.packages).filter(([path]) => nameAt(path) === name);
-    for (const need of copies.flatMap(([, entry]) => needsOf(entry))) names.add(need);
-  }
-  return names;
 }
 
 function writeClientLock(folder: string): Promise<string> {

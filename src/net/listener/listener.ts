@@ -12,7 +12,7 @@ export const TLS_START = 0x16;
 
 export type Serve = (socket: Socket) => void;
 
-/** What a port does with one new connection. */
+/** The handlers of a port for one new connection. */
 export interface Protocols {
   /** Gets a connection that does not begin with TLS. Without `tls`, it gets every connection at once. */
   readonly plain: Serve;
