@@ -210,6 +210,13 @@ function forbiddenFolders(folder: string): { regex: string; message: string } {
   };
 }
 
+/** A path that leaves a folder and enters it again would escape `forbiddenFolders`. */
+function detours(folder: string): { regex: string; message: string } {
+  const names = `src/${folder}`.split("/").toReversed();
+  const paths = names.map((name, index) => `(\\.\\./){${index + 1}}${name}/`);
+  return { regex: `^(${paths.join("|")})|\\w/\\.\\./`, message: "Import by the shortest path." };
+}
+
 function rulesOf(folder: string): OxlintOverride {
   const { message = "", imports, allowTypeImports = false, globals } = BANS[rowOf(folder, BANS)] ?? {};
   const banned = imports === undefined ? [] : [{ regex: imports, message, allowTypeImports }];
@@ -217,7 +224,10 @@ function rulesOf(folder: string): OxlintOverride {
   return {
     files: [`src/${folder}/*.{ts,tsx}`],
     rules: {
-      "no-restricted-imports": ["error", { patterns: [forbiddenFolders(folder), ...banned, ...tinyBounds, TESTS] }],
+      "no-restricted-imports": [
+        "error",
+        { patterns: [forbiddenFolders(folder), detours(folder), ...banned, ...tinyBounds, TESTS] },
+      ],
       ...(folder !== "paxos" && { "max-lines": ["error", { max: 600 }] }),
       ...(globals && {
         "no-restricted-globals": ["error", ...globals.map((name) => ({ name, message }))],
