@@ -12,7 +12,10 @@ export const DEFAULT_NODES = 5;
 export const DEFAULT_DEV_FOLDER = ".synod/dev";
 
 export const DEFAULT_HEARTBEAT_MS = 80;
-/** A lower bound. paxos/timeouts.ts raises it on slow links, and engine/member/waits.ts has a member's other timeouts. */
+/**
+ * A lower bound. paxos/measured-timeouts.ts raises it on slow links, and engine/member/request-timeouts.ts has a
+ * member's other timeouts.
+ */
 export const DEFAULT_ELECTION_TIMEOUT_MS = 400;
 
 /** The deadline of a client's whole call. Attempts have none, so a slow attempt is never repeated. */

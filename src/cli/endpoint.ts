@@ -1,5 +1,5 @@
 import { DEFAULT_DEV_FOLDER } from "../base/defaults.ts";
-import { SecurityFiles } from "../security/access/security-files.ts";
+import { SecurityFiles } from "../security/access/tls-and-access-files.ts";
 import { keyPaths, readCallKeys, warningsAboutKeys } from "../security/cluster-key/key-folder.ts";
 import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";

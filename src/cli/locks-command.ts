@@ -2,7 +2,7 @@ import { Command } from "commander";
 import type { LeaseId } from "../api/types.ts";
 import type { SynodClient } from "../client/client.ts";
 import { leaseToText } from "../api/lease-text.ts";
-import { lockNameOf } from "../client/coordination/contender-keys.ts";
+import { lockNameOf } from "../client/coordination/lock-keys.ts";
 import { offerOf } from "../client/coordination/recipe-names.ts";
 import { leaseIdOf } from "../client/values/entry.ts";
 import { connect } from "./connect.ts";

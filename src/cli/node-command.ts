@@ -2,7 +2,7 @@ import { Command, Option } from "commander";
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS, DEFAULT_KEEP_HISTORY_MS } from "../base/defaults.ts";
 import { LIMITS } from "../base/limits.ts";
 import { DEFAULT_PROGRESS_MS } from "../etcd/defaults.ts";
-import { readPlace } from "../server/process/place.ts";
+import { readPlace } from "../server/process/listen-and-peers.ts";
 import { runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./shared-options.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";

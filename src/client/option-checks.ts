@@ -25,7 +25,7 @@ import { type CheckedSelection, SELECTION } from "../api/selection.ts";
 import type { LeaseId } from "../api/types.ts";
 import { isKey } from "../security/cluster-key/key.ts";
 import type { Credentials, KeyCredentials, TokenCredentials } from "../security/credentials/credentials.ts";
-import { MOST_OUTSTANDING } from "./calls.ts";
+import { MOST_OUTSTANDING } from "./send-and-retry.ts";
 import type {
   CallOptions,
   ClientOptions,

@@ -17,7 +17,7 @@ import { getQuery } from "../store/queries.ts";
 import type { Change } from "../store/records.ts";
 import type { Result } from "../store/results.ts";
 import type { Transaction } from "../store/transactions/transaction.ts";
-import { Calls, type StepOptions } from "./calls.ts";
+import { Calls, type StepOptions } from "./send-and-retry.ts";
 import type { CoordinationClient, RawRangeOptions } from "./coordination/coordination-client.ts";
 import type { CallOptions, ClientOptions, ReadOptions, WriteOptions } from "./options.ts";
 import { LiveChanges } from "./watches/live-changes.ts";

@@ -17,7 +17,7 @@ import { laneOf } from "../net/scheduler/lane.ts";
 import type { COMMANDS } from "../store/command-table.ts";
 import { type Command, encodeCommand, NO_RETRY } from "../store/commands.ts";
 import { refused, type Result } from "../store/results.ts";
-import { type UserCaller, withCaller } from "../store/users/caller.ts";
+import { type UserCaller, withCaller } from "../store/etcd-users/caller.ts";
 import { AuthError } from "./users/auth-error.ts";
 import { Identity } from "./users/identity.ts";
 import { EtcdError, hasCode } from "./errors.ts";

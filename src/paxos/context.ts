@@ -3,7 +3,7 @@ import type { MemberId } from "./ids.ts";
 import type { Limits, Timings } from "./interface.ts";
 import type { Outbox } from "./outbox.ts";
 import type { ReplicaLog } from "./replica-log.ts";
-import type { Timeouts } from "./timeouts.ts";
+import type { Timeouts } from "./measured-timeouts.ts";
 
 /** State that the parts of one core share. Each field has one writer. */
 export interface Context {

@@ -49,7 +49,7 @@ import { Proposals } from "./proposals.ts";
 import { ReadRounds } from "./read-rounds.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "./records.ts";
 import { type LogEntry, ReplicaLog } from "./replica-log.ts";
-import { Timeouts } from "./timeouts.ts";
+import { Timeouts } from "./measured-timeouts.ts";
 import { TransferBackOff } from "./transfer-back-off.ts";
 import { Transfer } from "./leadership-transfer.ts";
 

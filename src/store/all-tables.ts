@@ -6,8 +6,8 @@ import { IdempotencyTable } from "./retries/idempotency-table.ts";
 import { RosterTable } from "./roster-table.ts";
 import type { StateTable } from "../engine/state/state-table.ts";
 import { KeyStore } from "./keys/key-store.ts";
-import { TokenTable } from "./users/token-table.ts";
-import { UserTable } from "./users/user-table.ts";
+import { TokenTable } from "./etcd-users/token-table.ts";
+import { UserTable } from "./etcd-users/user-table.ts";
 
 /**
  * Creates the store's own tables, empty. Add new tables at the end, because snapshots use this order. `revision` is the

@@ -1,7 +1,7 @@
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
 import { ENGINE_COMMANDS } from "../engine/state/commands.ts";
 import type { Result } from "./results.ts";
-import { commandStart } from "./users/caller.ts";
+import { commandStart } from "./etcd-users/caller.ts";
 
 /** The properties of a command type that other parts of synod need to know. */
 interface CommandTraits {

@@ -4,7 +4,7 @@ import { COMMANDS } from "./command-table.ts";
 import { decodeCommand } from "./commands.ts";
 import type { KeyStore } from "./keys/key-store.ts";
 import { weightOf } from "./transactions/weight.ts";
-import { commandStart, withoutCaller } from "./users/caller.ts";
+import { commandStart, withoutCaller } from "./etcd-users/caller.ts";
 
 /** The weight of an encoded command. One that cannot be decoded has none, because it is refused at once. */
 export function weightOfCommand(store: KeyStore, bytes: Uint8Array): number {

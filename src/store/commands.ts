@@ -21,7 +21,7 @@ import { type RosterContents, rosterOf, writeRoster } from "./roster-table.ts";
 import { checkTransaction } from "./transactions/check.ts";
 import { readTransaction, writeTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
-import { readUserChange, type UserChange, writeUserChange } from "./users/user-change.ts";
+import { readUserChange, type UserChange, writeUserChange } from "./etcd-users/user-change.ts";
 
 /** How the state machine recognizes a repeated write (rule 22, exactly once). */
 export type RetryToken =

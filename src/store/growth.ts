@@ -3,8 +3,8 @@ import { CommandFields } from "./command-fields.ts";
 import { COMMANDS, traitsOf } from "./command-table.ts";
 import { readTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
-import { withoutCaller } from "./users/caller.ts";
-import { growsUsers } from "./users/user-change.ts";
+import { withoutCaller } from "./etcd-users/caller.ts";
+import { growsUsers } from "./etcd-users/user-change.ts";
 
 /**
  * Whether applying this encoded command can make the state larger, in which case it is refused while the disk is full

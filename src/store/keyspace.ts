@@ -5,7 +5,7 @@ import { type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import type { Steps } from "./steps.ts";
 import type { FrozenStore } from "./keys/frozen-store.ts";
 import type { KeyStore } from "./keys/key-store.ts";
-import type { UserList } from "./users/user-table.ts";
+import type { UserList } from "./etcd-users/user-table.ts";
 
 /** The keys, the leases and etcd's users at one moment. Release `store` after use. */
 export interface FrozenKeyspace {

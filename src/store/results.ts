@@ -13,7 +13,7 @@ import {
   writeTransactionResult,
 } from "./transactions/result-codec.ts";
 import type { TransactionResult } from "./transactions/transaction.ts";
-import { type Denial, DENIALS } from "./users/denial.ts";
+import { type Denial, DENIALS } from "./etcd-users/denial.ts";
 
 /** The result of applying a command. It is the same on every member. */
 export type Result = StoreResult | EngineResult;

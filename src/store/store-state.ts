@@ -41,10 +41,10 @@ import { KeyStore } from "./keys/key-store.ts";
 import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
 import { weightOfCommand } from "./command-weight.ts";
-import { CALLER_CODE, callerOf, withoutCaller } from "./users/caller.ts";
-import { applyUserRules } from "./users/check-rights.ts";
-import type { TokenTable } from "./users/token-table.ts";
-import type { Users } from "./users/user-table.ts";
+import { CALLER_CODE, callerOf, withoutCaller } from "./etcd-users/caller.ts";
+import { applyUserRules } from "./etcd-users/check-rights.ts";
+import type { TokenTable } from "./etcd-users/token-table.ts";
+import type { Users } from "./etcd-users/user-table.ts";
 
 /** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
 const LOG_BYTES_PER_SCANNED_KEY = 4;

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { LIMITS } from "../../src/base/limits.ts";
 import { ALARM_KINDS, type Alarm } from "../../src/store/alarms.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
-import { ANONYMOUS, withCaller } from "../../src/store/users/caller.ts";
+import { ANONYMOUS, withCaller } from "../../src/store/etcd-users/caller.ts";
 import { bytesOfSnapshot, Machine, put, restore } from "./helpers.ts";
 
 const setAlarm = (kind: Alarm["kind"], raised: boolean, member = 0n): Uint8Array =>

@@ -6,7 +6,7 @@ import type { ErrorCode } from "../../base/errors/table.ts";
 import { isMemberId } from "../../paxos/ids.ts";
 import { type ChangeOptions, MemberClient } from "../../api/calls/member-client.ts";
 import { membersNamed } from "../../api/cluster/members-named.ts";
-import { type RetryOptions, retry } from "../../api/calls/retry.ts";
+import { type RetryOptions, retry } from "../../api/calls/http-retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
 
 /** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */

@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { AdminClient } from "./admin.ts";
 import type { Fetch } from "../../api/calls/http-call.ts";
-import type { RetryOptions } from "../../api/calls/retry.ts";
+import type { RetryOptions } from "../../api/calls/http-retry.ts";
 import type { Members } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";

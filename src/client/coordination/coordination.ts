@@ -6,7 +6,7 @@ import type { CallOptions, LeaseOptions } from "../options.ts";
 import { acquire, type AcquireOptions } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { Holdings } from "./holdings.ts";
-import { KeptLease, type LeaseContext } from "./kept-lease.ts";
+import { KeptLease, type LeaseContext } from "./lease-keep-alive.ts";
 import { findLeader, type Leader, watchLeader } from "./leader.ts";
 import { Lock } from "./lock.ts";
 import { PauseDetector } from "./pause-detector.ts";

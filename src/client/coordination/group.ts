@@ -5,8 +5,8 @@ import type { RawClient } from "../raw-client.ts";
 import { untilSuccess } from "../until-success.ts";
 import { pagesOf } from "../values/pages.ts";
 import { LiveChanges } from "../watches/live-changes.ts";
-import { assign } from "./assignment.ts";
-import { lockNameOf } from "./contender-keys.ts";
+import { assign } from "./partition-assignment.ts";
+import { lockNameOf } from "./lock-keys.ts";
 import type { Lock } from "./lock.ts";
 import { offerOf, type PartKind, partOf, partPrefix } from "./recipe-names.ts";
 

@@ -5,7 +5,7 @@ import type { CallOptions, SignalOption } from "../options.ts";
 import { orAborted } from "../abort-signals.ts";
 import { trace } from "../error-context.ts";
 import type { Format } from "../values/format.ts";
-import type { KeptLease } from "./kept-lease.ts";
+import type { KeptLease } from "./lease-keep-alive.ts";
 import type { HoldState } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
 import type { RegisteredKey } from "./registration.ts";

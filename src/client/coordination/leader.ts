@@ -4,7 +4,7 @@ import type { CallOptions } from "../options.ts";
 import { EitherSignal } from "../abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
-import type { LeaseContext } from "./kept-lease.ts";
+import type { LeaseContext } from "./lease-keep-alive.ts";
 import { queueRange, readQueue } from "./queue.ts";
 
 /** The current leader of an election. */

@@ -1,5 +1,5 @@
 import type { LeaseId } from "../../api/types.ts";
-import { lockNameOf } from "./contender-keys.ts";
+import { lockNameOf } from "./lock-keys.ts";
 import { partOf, type RecipePart } from "./recipe-names.ts";
 
 /** Thousands of locks can share a lease, and each would name all the others. */

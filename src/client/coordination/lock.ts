@@ -5,7 +5,7 @@ import type { CallOptions } from "../options.ts";
 import { EitherSignal, onAbort } from "../abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { giveUp, type Place } from "./acquire.ts";
-import { type KeptLease, type LeaseContext, RELEASED } from "./kept-lease.ts";
+import { type KeptLease, type LeaseContext, RELEASED } from "./lease-keep-alive.ts";
 
 /** A holder begins to watch its own key after this time. Most locks are released earlier, and save that work. */
 const WATCH_AFTER_MS = 50;

@@ -8,7 +8,7 @@ import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../abort-signals.ts";
 import { Group } from "./group.ts";
 import { processName, whileLeading } from "./with-lock.ts";
-import type { KeptLease } from "./kept-lease.ts";
+import type { KeptLease } from "./lease-keep-alive.ts";
 import { type Offer, partName } from "./recipe-names.ts";
 import type { Work } from "./term.ts";
 

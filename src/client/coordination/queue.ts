@@ -3,7 +3,7 @@ import type { KeyRange } from "../../store/key-range.ts";
 import type { RangeItem } from "../../store/records.ts";
 import type { ReadOptions } from "../options.ts";
 import { pagesOf } from "../values/pages.ts";
-import { lockNameOf } from "./contender-keys.ts";
+import { lockNameOf } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 
 const NO_FILTER = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };

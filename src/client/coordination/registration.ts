@@ -9,7 +9,7 @@ import { untilSuccess } from "../until-success.ts";
 import { keyText } from "../values/key-text.ts";
 import { grantLease } from "./acquire.ts";
 import type { Holdings } from "./holdings.ts";
-import type { KeptLease, LeaseContext } from "./kept-lease.ts";
+import type { KeptLease, LeaseContext } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 
 /** The pause before a refused write or watch is tried again. */

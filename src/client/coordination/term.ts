@@ -3,10 +3,10 @@ import type { Scope } from "../scope.ts";
 import { EitherSignal, onAbort } from "../abort-signals.ts";
 import type { AcquireOptions } from "./acquire.ts";
 import { type Caller, callers, runAsCaller } from "./callers.ts";
-import { RELEASED } from "./kept-lease.ts";
+import { RELEASED } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
-import { queueName } from "./one-limit.ts";
+import { queueName } from "./semaphore-limit.ts";
 import { readQueue } from "./queue.ts";
 
 /** The scope of a function under a lock. It is fenced by that lock, and ends when the function must stop. */

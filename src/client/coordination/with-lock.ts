@@ -5,7 +5,7 @@ import type { WithLeaseId } from "../option-checks.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../abort-signals.ts";
 import { Term, type TermOptions, type Work } from "./term.ts";
-import { lockNameOf } from "./contender-keys.ts";
+import { lockNameOf } from "./lock-keys.ts";
 
 /** The pause before a deposed leader campaigns again. */
 const AGAIN_MS = 100;

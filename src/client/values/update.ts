@@ -4,7 +4,7 @@ import { backOffMs } from "../../base/time/back-off.ts";
 import { pause } from "../../base/time/clock.ts";
 import { getQuery } from "../../store/queries.ts";
 import { NO_LEASE, type RangeItem } from "../../store/records.ts";
-import { MAX_CALLS } from "../calls.ts";
+import { MAX_CALLS } from "../send-and-retry.ts";
 import type { UpdateOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../abort-signals.ts";

@@ -1,6 +1,6 @@
 import { leaseToText } from "../../api/lease-text.ts";
 import type { RangeItem } from "../../api/types.ts";
-import { lockNameOf } from "../../client/coordination/contender-keys.ts";
+import { lockNameOf } from "../../client/coordination/lock-keys.ts";
 import { contendersIn, queueRange } from "../../client/coordination/queue.ts";
 import { offerOf, partOf } from "../../client/coordination/recipe-names.ts";
 import type { Contender, Lock, Locks, WorkerGroup } from "../answers.ts";

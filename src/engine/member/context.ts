@@ -14,7 +14,7 @@ import { LogClock } from "./writes/log-clock.ts";
 import { LinkedPeers } from "./peers/linked-peers.ts";
 import type { MemberClock, MemberParts, StateListener } from "./member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "./memory/memory-plan.ts";
-import { type Wait, waitMs } from "./waits.ts";
+import { type Wait, waitMs } from "./request-timeouts.ts";
 
 /** A tick advances the core's clock by at most this many tick periods. See `AwakeTime`. */
 const MAX_TICK_STEPS = 3;

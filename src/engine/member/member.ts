@@ -22,7 +22,7 @@ import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { ReadAnswer } from "./reads/read-router.ts";
 import type { MemoryGuard } from "./memory/memory-guard.ts";
 import { healthOf, type Problem } from "./health/verdict.ts";
-import type { Wait } from "./waits.ts";
+import type { Wait } from "./request-timeouts.ts";
 import { Context } from "./context.ts";
 import { Components } from "./components.ts";
 import { Sweeper } from "./sweeper.ts";

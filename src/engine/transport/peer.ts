@@ -2,7 +2,7 @@ import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Cancel } from "../../base/time/clock.ts";
 import type { Connection } from "./connection.ts";
-import type { Dialer } from "./dialer.ts";
+import type { Dialer } from "./redial.ts";
 import type { Hello } from "./hello.ts";
 import { type LinkCounters, type LinkStatus, newCounters } from "./link-status.ts";
 

@@ -9,7 +9,7 @@ import type { MemberId } from "../../paxos/ids.ts";
 import type { Cancel, Timers } from "../../base/time/clock.ts";
 import { channelId } from "../../security/cluster-key/channel-id.ts";
 import { Connection, type ConnectionEvents } from "./connection.ts";
-import { Dialer } from "./dialer.ts";
+import { Dialer } from "./redial.ts";
 import { CLOSE, type Rejection, inboundWins, checkHello, runsTwice } from "./handshake.ts";
 import { decodeHello, encodeHello, type Hello, type HelloFrame } from "./hello.ts";
 import { DEFAULT_LIMITS, type TransportLimits } from "./limits.ts";

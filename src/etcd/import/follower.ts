@@ -6,7 +6,7 @@ import type { EtcdLease } from "../snapshot/records.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { ALL_KEYS } from "../../store/key-range.ts";
 import type { KeyVersion } from "../../store/records.ts";
-import type { UserList } from "../../store/users/user-table.ts";
+import type { UserList } from "../../store/etcd-users/user-table.ts";
 import { EtcdConnection, type EtcdCredentials, EtcdFailure } from "./etcd-connection.ts";
 import { changeOf } from "./etcd-methods.ts";
 

@@ -1,7 +1,7 @@
 import type { Registry } from "prom-client";
 import { type CallMeter, Code } from "../../net/grpc/call.ts";
-import { type BucketSeries, BucketTally } from "../../server/metrics/bucket-tally.ts";
-import { Tally, type TallySeries } from "../../server/metrics/tally.ts";
+import { type BucketSeries, BucketTally } from "../../server/metrics/histogram.ts";
+import { Tally, type TallySeries } from "../../server/metrics/counter.ts";
 
 type Method = Readonly<Record<"path" | "kind", string>>;
 

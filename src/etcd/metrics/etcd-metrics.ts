@@ -1,8 +1,8 @@
 import { Counter, Gauge, Registry } from "prom-client";
-import { BucketTally } from "../../server/metrics/bucket-tally.ts";
+import { BucketTally } from "../../server/metrics/histogram.ts";
 import type { TimingListener } from "../../server/metrics/metrics.ts";
 import type { MemberSample, PeerSample } from "../../server/metrics/sample.ts";
-import { Tally } from "../../server/metrics/tally.ts";
+import { Tally } from "../../server/metrics/counter.ts";
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from "../version.ts";
 import { CallMetrics } from "./call-metrics.ts";
 import type { StoreSample } from "../../server/metrics/store-metrics.ts";

@@ -10,7 +10,7 @@ import type { GatewayOptions } from "../port/json-gateway.ts";
 import { type Listener, listenersOf, splitList } from "../port/listeners.ts";
 import { nameOf } from "../../net/listen.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
-import { WAITS } from "../../engine/member/waits.ts";
+import { WAITS } from "../../engine/member/request-timeouts.ts";
 import { DEFAULT_PROGRESS_MS } from "../defaults.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 import type { StoreService } from "../../server/service/store-service.ts";

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { badRequest } from "../../base/input/checks.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
 import { nameOf } from "../../net/listen.ts";
-import type { SecurityFiles } from "../../security/access/security-files.ts";
+import type { SecurityFiles } from "../../security/access/tls-and-access-files.ts";
 import { autoTls } from "../../security/certificates/auto-tls.ts";
 import { tlsPolicy, type TlsPolicyOptions } from "../../security/certificates/tls-policy.ts";
 import { readTlsFiles, type TlsFiles, type TlsMaterial } from "../../security/certificates/tls-settings.ts";

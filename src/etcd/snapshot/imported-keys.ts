@@ -6,7 +6,7 @@ import { DEFAULT_STATE_LIMITS, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../stor
 import { FORGOTTEN, type KeyVersion, NO_LEASE } from "../../store/records.ts";
 import { StoreState } from "../../store/store-state.ts";
 import { createTables } from "../../store/all-tables.ts";
-import type { UserList } from "../../store/users/user-table.ts";
+import type { UserList } from "../../store/etcd-users/user-table.ts";
 import type { EtcdLease } from "./records.ts";
 
 /** How many bytes of a key an error shows. */

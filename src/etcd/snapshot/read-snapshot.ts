@@ -3,7 +3,7 @@ import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { KeyVersion } from "../../store/records.ts";
-import type { UserList } from "../../store/users/user-table.ts";
+import type { UserList } from "../../store/etcd-users/user-table.ts";
 import { BoltReader, type ByteSource } from "./bolt-reader.ts";
 import { ImportedKeys } from "./imported-keys.ts";
 import {

@@ -1,5 +1,5 @@
 import { Code } from "../../net/grpc/call.ts";
-import type { Denial } from "../../store/users/denial.ts";
+import type { Denial } from "../../store/etcd-users/denial.ts";
 import { EtcdError } from "../errors.ts";
 
 export type Reason = Denial | "invalidToken" | "wrongPassword" | "noPermission" | "noRootPassword" | "fixedRoot";

@@ -1,9 +1,9 @@
 import { atLimit } from "../../base/limit-reached.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { byteStringOf } from "../../store/key.ts";
-import { MAX_NAME_BYTES } from "../../store/users/caller.ts";
-import { ACCESS_TYPES, type Permission, type UserChange } from "../../store/users/user-change.ts";
-import { ROOT } from "../../store/users/user-table.ts";
+import { MAX_NAME_BYTES } from "../../store/etcd-users/caller.ts";
+import { ACCESS_TYPES, type Permission, type UserChange } from "../../store/etcd-users/user-change.ts";
+import { ROOT } from "../../store/etcd-users/user-table.ts";
 import { EtcdError } from "../errors.ts";
 import type {
   GrantPermissionRequest,

@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { BCRYPT_COST } from "../../store/users/password-hash.ts";
+import { BCRYPT_COST } from "../../store/etcd-users/password-hash.ts";
 import { DEFAULT_TOKEN_TTL_SECONDS } from "../defaults.ts";
 import { Passwords } from "./passwords.ts";
 import { checkRootPassword, readRootPassword } from "./root-password.ts";

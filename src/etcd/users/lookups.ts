@@ -1,7 +1,7 @@
 import { ALL_KEYS } from "../../store/key-range.ts";
 import { bytesOf } from "../../store/key.ts";
-import { ACCESS_TYPES, type Permission } from "../../store/users/user-change.ts";
-import { ROOT, type User, type Users } from "../../store/users/user-table.ts";
+import { ACCESS_TYPES, type Permission } from "../../store/etcd-users/user-change.ts";
+import { ROOT, type User, type Users } from "../../store/etcd-users/user-table.ts";
 import type { NameRequest, RoleRequest } from "../proto/auth.ts";
 import type { CallContext } from "../call-context.ts";
 import { AuthError } from "./auth-error.ts";

@@ -1,4 +1,4 @@
-import type { UserChange } from "../../store/users/user-change.ts";
+import type { UserChange } from "../../store/etcd-users/user-change.ts";
 import { type Method, unary } from "../method.ts";
 import type { NameRequest, RoleRequest } from "../proto/auth.ts";
 import type { CallContext } from "../call-context.ts";

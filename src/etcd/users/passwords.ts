@@ -1,7 +1,7 @@
 import { createHmac, randomBytes } from "node:crypto";
 import { limitReached } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
-import { BCRYPT_COST, isUsableHash } from "../../store/users/password-hash.ts";
+import { BCRYPT_COST, isUsableHash } from "../../store/etcd-users/password-hash.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { EtcdError } from "../errors.ts";
 import { type Asker, Turns } from "./thread-pool-queue.ts";

@@ -7,8 +7,8 @@ import { Job } from "../../net/scheduler/job.ts";
 import { Lane } from "../../net/scheduler/lane.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
 import { encodeCommand } from "../../store/commands.ts";
-import { withCaller } from "../../store/users/caller.ts";
-import { ROOT } from "../../store/users/user-table.ts";
+import { withCaller } from "../../store/etcd-users/caller.ts";
+import { ROOT } from "../../store/etcd-users/user-table.ts";
 import type { AuthState } from "./identity.ts";
 import { MAX_NEW_PASSWORD_BYTES, type Passwords } from "./passwords.ts";
 

@@ -1,8 +1,8 @@
 import { hash, randomBytes } from "node:crypto";
 import type { Command } from "../../store/commands.ts";
 import type { StoreState } from "../../store/store-state.ts";
-import type { UserCaller } from "../../store/users/caller.ts";
-import type { Token } from "../../store/users/token-table.ts";
+import type { UserCaller } from "../../store/etcd-users/caller.ts";
+import type { Token } from "../../store/etcd-users/token-table.ts";
 import type { Asker } from "./thread-pool-queue.ts";
 
 const TOKEN_BYTES = 24;

@@ -27,7 +27,7 @@ import { COMMANDS, hasIdempotencyKey, traitsOf } from "../../store/command-table
 import { decodeCommand } from "../../store/commands.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { encodeOwner } from "../../store/owners/owner.ts";
-import { withoutCaller } from "../../store/users/caller.ts";
+import { withoutCaller } from "../../store/etcd-users/caller.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "../../security/access/authorize.ts";
 import type { LoadTable } from "./load-table.ts";

@@ -14,7 +14,7 @@ import { LoadTable } from "./load-table.ts";
 import { WatchTable } from "./watch-table.ts";
 import { Policy } from "../../security/access/policy.ts";
 import { nameOf, type Principal } from "../../security/access/principal.ts";
-import type { SecurityFiles } from "../../security/access/security-files.ts";
+import type { SecurityFiles } from "../../security/access/tls-and-access-files.ts";
 import type { SecurityStatus } from "../../api/cluster/security-status.ts";
 
 export interface GateOptions extends AuditOutput {

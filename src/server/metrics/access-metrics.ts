@@ -1,5 +1,5 @@
 import { Gauge, type Registry } from "prom-client";
-import { Tally, type TallySeries } from "./tally.ts";
+import { Tally, type TallySeries } from "./counter.ts";
 
 const REASONS = ["plain", "unauthenticated", "forbidden"] as const;
 

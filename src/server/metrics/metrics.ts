@@ -4,11 +4,11 @@ import type { LimitName } from "../../base/limit-reached.ts";
 import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
 import type { MessageType } from "../../paxos/messages.ts";
 import { AccessMetrics } from "./access-metrics.ts";
-import { type BucketSeries, BucketTally } from "./bucket-tally.ts";
+import { type BucketSeries, BucketTally } from "./histogram.ts";
 import { MemberGauges } from "./gauges.ts";
 import { PeerMetrics } from "./peers.ts";
 import type { MemberSample } from "./sample.ts";
-import { Tally, type TallySeries } from "./tally.ts";
+import { Tally, type TallySeries } from "./counter.ts";
 
 type FolderEvent = "scrubbed" | "damaged" | "repaired";
 

@@ -2,7 +2,7 @@ import { COMMANDS } from "../../store/command-table.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 import type { Result } from "../../store/results.ts";
 import { plainGauges } from "./gauges.ts";
-import { Tally, type TallySeries } from "./tally.ts";
+import { Tally, type TallySeries } from "./counter.ts";
 import { NO_ENTRIES } from "../../store/all-tables.ts";
 import type { MemberMetrics } from "./metrics.ts";
 

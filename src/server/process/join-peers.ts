@@ -12,7 +12,7 @@ import type { MemberService } from "../service/member-service.ts";
 import type { Settings } from "./settings.ts";
 import { waitReporter } from "./wait-reporter.ts";
 import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
-import { Gatherer } from "../../engine/founding/gatherer.ts";
+import { Gatherer } from "../../engine/founding/restore-gatherer.ts";
 import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
 import { requireMachine } from "../../api/calls/attempt.ts";
 

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { MAX_MEMORY_MIB, MIN_MEMORY_MIB } from "../../base/limits.ts";
 import { TLS_FILE } from "../../security/access/access-file.ts";
-import { SecurityFiles } from "../../security/access/security-files.ts";
+import { SecurityFiles } from "../../security/access/tls-and-access-files.ts";
 import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
 import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { type Place, readPlace } from "./place.ts";
+import { type Place, readPlace } from "./listen-and-peers.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import type { MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
 import { planProcessMemory } from "./process-memory.ts";

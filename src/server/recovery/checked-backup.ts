@@ -46,7 +46,7 @@ export async function checkBackup(
   progress: Progress,
 ): Promise<CheckedBackup> {
   if (process.platform === "win32") return loadBackup(location, progress);
-  const { verifyBackup } = await import("../../server/recovery/verify-backup.ts");
+  const { verifyBackup } = await import("./verify-backup.ts");
   return progress("checking the backup", (report) => {
     const read = (): Promise<ReadBackup> => readBackup(location, (parts) => countBytes(parts, report));
     return withScratch(scratch, (folder) =>

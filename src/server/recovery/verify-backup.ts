@@ -1,6 +1,6 @@
 import type { ReadBackup } from "../../store/backup/backup-reader.ts";
 import { drawClusterId } from "../../api/cluster/cluster-id.ts";
-import { retry } from "../../api/calls/retry.ts";
+import { retry } from "../../api/calls/http-retry.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { encodeCommand } from "../../store/commands.ts";

@@ -1,4 +1,4 @@
-import { WAITS } from "../../engine/member/waits.ts";
+import { WAITS } from "../../engine/member/request-timeouts.ts";
 import { type Ballot, compareBallots, maxBallot, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import type { Configuration } from "../../paxos/configuration.ts";
 import type { Slot } from "../../paxos/ids.ts";

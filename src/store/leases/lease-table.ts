@@ -8,7 +8,7 @@ import { type Owner } from "../owners/owner.ts";
 import type { LeaseStatus } from "../queries.ts";
 import type { LeaseId } from "../records.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
-import { EndQueue } from "./end-queue.ts";
+import { EndQueue } from "./expiry-queue.ts";
 
 /** Immutable, so that snapshots can share it. */
 export interface Lease {

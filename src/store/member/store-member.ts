@@ -4,7 +4,7 @@ import { Member } from "../../engine/member/member.ts";
 import { LARGE_MEMORY } from "../../engine/member/memory/memory-plan.ts";
 import { COMMANDS } from "../command-table.ts";
 import type { StoreState } from "../store-state.ts";
-import { commandStart } from "../users/caller.ts";
+import { commandStart } from "../etcd-users/caller.ts";
 import { HistoryKeeper, type Retention } from "./auto-compaction.ts";
 import { MemberWatches, type WatchOptions } from "./watches/member-watches.ts";
 

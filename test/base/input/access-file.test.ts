@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { type AccessFile, parseAccessFile } from "../../../src/security/access/access-file.ts";
-import { SecurityFiles } from "../../../src/security/access/security-files.ts";
+import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import { mistakesIn, wrongJson } from "./mistakes.ts";
 
 const TOKEN = { name: "shop", sha256: "a".repeat(64) };

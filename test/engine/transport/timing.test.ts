@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, type Server, type Socket, createServer } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
-import { Dialer } from "../../../src/engine/transport/dialer.ts";
+import { Dialer } from "../../../src/engine/transport/redial.ts";
 import { CLOSE } from "../../../src/engine/transport/handshake.ts";
 import { DEFAULT_LIMITS } from "../../../src/engine/transport/limits.ts";
 import { WsFactory } from "../../../src/engine/transport/ws-factory.ts";

@@ -9,7 +9,7 @@ import type { CallContext } from "../../../src/etcd/call-context.ts";
 import { NO_USERS } from "../../../src/etcd/users/identity.ts";
 import { type LoginOptions, readLogins } from "../../../src/etcd/users/login-options.ts";
 import { hashToken } from "../../../src/etcd/users/tokens.ts";
-import { TokenTable } from "../../../src/store/users/token-table.ts";
+import { TokenTable } from "../../../src/store/etcd-users/token-table.ts";
 
 const ALICE = { user: "alice", revision: 3 };
 const call = { job: new Job(new Lane("client")), signal: new AbortController().signal } as CallContext;

@@ -4,7 +4,7 @@ import { connect as connectPlain } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { SecurityFiles } from "../../../src/security/access/security-files.ts";
+import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
 import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { SynodClient } from "../../../src/client/client.ts";

@@ -7,7 +7,7 @@ import { parseAccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
 import { authorizeCommand } from "../../../src/security/access/authorize.ts";
 import { Rights } from "../../../src/security/access/rights.ts";
-import { SecurityFiles } from "../../../src/security/access/security-files.ts";
+import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { loadCredentials } from "../../../src/security/credentials/credentials.ts";

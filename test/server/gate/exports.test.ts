@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Gate } from "../../../src/server/gate/gate.ts";
-import { SecurityFiles } from "../../../src/security/access/security-files.ts";
+import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
-import { ANONYMOUS, withCaller } from "../../../src/store/users/caller.ts";
+import { ANONYMOUS, withCaller } from "../../../src/store/etcd-users/caller.ts";
 import { FakeService } from "../http/fake-service.ts";
 
 const ignore = (): void => {};

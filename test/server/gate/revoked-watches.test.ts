@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Gate } from "../../../src/server/gate/gate.ts";
-import { SecurityFiles } from "../../../src/security/access/security-files.ts";
+import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import type { WatchReader, WatchRequest } from "../../../src/api/service.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
 import { keysWithPrefix } from "../../../src/store/key-range.ts";

@@ -1,5 +1,5 @@
 import { Gate } from "../../../src/server/gate/gate.ts";
-import { SecurityFiles } from "../../../src/security/access/security-files.ts";
+import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import type { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { FakeService } from "./fake-service.ts";

@@ -5,7 +5,7 @@ import { restoreState } from "../../../src/engine/member/apply/restore-state.ts"
 import { restoreBackup } from "../../../src/server/recovery/restore-backup.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
 import { STORE } from "../../../src/store/store-state.ts";
-import { withCaller } from "../../../src/store/users/caller.ts";
+import { withCaller } from "../../../src/store/etcd-users/caller.ts";
 import { commitReset } from "../../../src/engine/storage/folder/folder-swap.ts";
 import { writeSealed } from "../../../src/engine/storage/folder/sealed-document.ts";
 import type { FileSystem, Storage } from "../../../src/engine/storage/interface.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { encodeCommand } from "../../../src/store/commands.ts";
-import { withCaller } from "../../../src/store/users/caller.ts";
+import { withCaller } from "../../../src/store/etcd-users/caller.ts";
 import { bytesOfSnapshot, Machine, restore } from "../helpers.ts";
 
 const INHERITED = { type: "refused", code: "SYNOD_ERR_LEASE_INHERITED" };

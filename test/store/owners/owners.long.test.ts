@@ -5,7 +5,7 @@ import { encodeCommand, NO_RETRY, validateCommand } from "../../../src/store/com
 import { growsState } from "../../../src/store/growth.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { encodeOwner, NOBODY, type Owner, OWNER_CODE } from "../../../src/store/owners/owner.ts";
-import { ANONYMOUS, withCaller } from "../../../src/store/users/caller.ts";
+import { ANONYMOUS, withCaller } from "../../../src/store/etcd-users/caller.ts";
 import { command as anyCommand } from "../arbitraries.ts";
 import { bytesOfSnapshot, del, inSession, listKeys, Machine, put, restore, transaction, withKey } from "../helpers.ts";
 

@@ -3,7 +3,7 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import type { Message } from "../../../paxos/messages.ts";
 import { TransferBackOff } from "../../../paxos/transfer-back-off.ts";
 import { bringsGrowth, DiskSpace } from "./disk-space.ts";
-import { WAITS } from "../waits.ts";
+import { WAITS } from "../request-timeouts.ts";
 import type { Context } from "../context.ts";
 import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
 

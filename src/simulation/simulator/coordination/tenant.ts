@@ -6,9 +6,9 @@ import { encodeCommand, NO_RETRY, type RetryToken } from "../../../store/command
 import { ALARM_KINDS } from "../../../store/alarms.ts";
 import { encodeOwner } from "../../../store/owners/owner.ts";
 import type { Result } from "../../../store/results.ts";
-import { withCaller } from "../../../store/users/caller.ts";
-import type { UserChange } from "../../../store/users/user-change.ts";
-import { ROOT } from "../../../store/users/user-table.ts";
+import { withCaller } from "../../../store/etcd-users/caller.ts";
+import type { UserChange } from "../../../store/etcd-users/user-change.ts";
+import { ROOT } from "../../../store/etcd-users/user-table.ts";
 import type { Journal } from "./journal.ts";
 
 export interface TenantDeps {

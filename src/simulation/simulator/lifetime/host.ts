@@ -2,7 +2,7 @@ import { SynodError } from "../../../base/errors/synod-error.ts";
 import { checkNamed } from "../../../engine/member/membership/bootstrap-check.ts";
 import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { Report } from "../../../engine/founding/founding.ts";
-import { Gatherer } from "../../../engine/founding/gatherer.ts";
+import { Gatherer } from "../../../engine/founding/restore-gatherer.ts";
 import { Joiner, type JoinerParts, type PeerCalls } from "../../../engine/founding/joiner.ts";
 import type { Peer } from "../../../engine/founding/peer-list.ts";
 import { type FolderContents, readFolder } from "../../../engine/member/disk/read-folder.ts";

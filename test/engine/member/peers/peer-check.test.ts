@@ -4,7 +4,7 @@ import { slot } from "../../../../src/paxos/ids.ts";
 import type { SnapshotHandle } from "../../../../src/paxos/records.ts";
 import { COMMANDS } from "../../../../src/store/command-table.ts";
 import { encodeOwner, NOBODY } from "../../../../src/store/owners/owner.ts";
-import { ANONYMOUS, withCaller } from "../../../../src/store/users/caller.ts";
+import { ANONYMOUS, withCaller } from "../../../../src/store/etcd-users/caller.ts";
 import { DEFAULT_LIMITS } from "../../../../src/engine/transport/limits.ts";
 import { snapshotHandle } from "../../../paxos/lone-core.ts";
 import { LoneMember } from "../lone-member.ts";

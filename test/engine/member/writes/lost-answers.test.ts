@@ -4,7 +4,7 @@ import { COMMANDS, type CommandType } from "../../../../src/store/command-table.
 import { type Command, encodeCommand, NO_RETRY, type RetryToken } from "../../../../src/store/commands.ts";
 import { keyFromText } from "../../../../src/store/key.ts";
 import type { Result } from "../../../../src/store/results.ts";
-import { ANONYMOUS, withCaller } from "../../../../src/store/users/caller.ts";
+import { ANONYMOUS, withCaller } from "../../../../src/store/etcd-users/caller.ts";
 import { buildTransaction } from "../../../../src/api/transaction-request.ts";
 import { contents, del, Machine, put, TIME_BALLOT } from "../../../store/helpers.ts";
 import { WriteWorld } from "./write-world.ts";

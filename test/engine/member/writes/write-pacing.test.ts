@@ -6,7 +6,7 @@ import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
 import { encodeOwner, NOBODY } from "../../../../src/store/owners/owner.ts";
 import type { Result } from "../../../../src/store/results.ts";
-import { withCaller } from "../../../../src/store/users/caller.ts";
+import { withCaller } from "../../../../src/store/etcd-users/caller.ts";
 import { put, withKey } from "../../../store/helpers.ts";
 import { WriteWorld } from "./write-world.ts";
 import type { WriteDone } from "../../../../src/engine/member/writes/write.ts";

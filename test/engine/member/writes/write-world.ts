@@ -8,7 +8,7 @@ import { decodeCommand } from "../../../../src/store/commands.ts";
 import { keyToText } from "../../../../src/store/key.ts";
 import type { Result } from "../../../../src/store/results.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
-import { withoutCaller } from "../../../../src/store/users/caller.ts";
+import { withoutCaller } from "../../../../src/store/etcd-users/caller.ts";
 import { plain } from "../outcome.ts";
 import { TIME_BALLOT } from "../../../store/helpers.ts";
 import type { WriteEnd } from "../../../../src/engine/member/writes/write.ts";

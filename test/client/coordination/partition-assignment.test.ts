@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { assign, type Candidate } from "../../../src/client/coordination/assignment.ts";
+import { assign, type Candidate } from "../../../src/client/coordination/partition-assignment.ts";
 
 type Owners = ReadonlyMap<string, number>;
 

@@ -3,7 +3,7 @@ import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../src/paxos/interface.ts";
 import { MAX_OPEN_ROUNDS } from "../../src/paxos/read-rounds.ts";
-import { Timeouts } from "../../src/paxos/timeouts.ts";
+import { Timeouts } from "../../src/paxos/measured-timeouts.ts";
 import { memberIdOf, scenarioConfiguration } from "../../src/simulation/scenario/names.ts";
 import { ballot, LoneCore } from "./lone-core.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type Wait, waitMs, WAITS } from "../../../src/engine/member/waits.ts";
+import { type Wait, waitMs, WAITS } from "../../../src/engine/member/request-timeouts.ts";
 
 const at = (wait: Wait, commitMs: number): number => waitMs(wait, { commitMs, slowestVoteMs: commitMs });
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import type { LeaseOptions } from "../../../src/index.ts";
-import type { KeptLease } from "../../../src/client/coordination/kept-lease.ts";
+import type { KeptLease } from "../../../src/client/coordination/lease-keep-alive.ts";
 import { Coordination } from "../../../src/client/coordination/coordination.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { ManualClock } from "../../support/manual-clock.ts";

@@ -1,6 +1,6 @@
 import { Histogram, Registry } from "prom-client";
 import { expect, it } from "vitest";
-import { BucketTally } from "../../../src/server/metrics/bucket-tally.ts";
+import { BucketTally } from "../../../src/server/metrics/histogram.ts";
 
 it("gives the same text as prom-client's own histogram", async () => {
   const [ours, theirs] = [new Registry(), new Registry()];

@@ -9,10 +9,10 @@ import { LeasedKeys } from "../../../src/store/leases/leased-keys.ts";
 import { decodeResult, encodeResult } from "../../../src/store/results.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import type { Compare, Operation } from "../../../src/store/transactions/transaction.ts";
-import { ANONYMOUS, CALLER_CODE, withCaller } from "../../../src/store/users/caller.ts";
-import { KeySpans } from "../../../src/store/users/key-spans.ts";
-import { MAX_TOKENS } from "../../../src/store/users/token-table.ts";
-import type { Permission, UserChange } from "../../../src/store/users/user-change.ts";
+import { ANONYMOUS, CALLER_CODE, withCaller } from "../../../src/store/etcd-users/caller.ts";
+import { KeySpans } from "../../../src/store/etcd-users/key-spans.ts";
+import { MAX_TOKENS } from "../../../src/store/etcd-users/token-table.ts";
+import type { Permission, UserChange } from "../../../src/store/etcd-users/user-change.ts";
 import { bytesOfSnapshot, put, restore, withKey } from "../helpers.ts";
 
 const retry = { kind: "none" } as const;

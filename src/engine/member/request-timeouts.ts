@@ -1,5 +1,5 @@
 import { LIMITS } from "../../base/limits.ts";
-import type { Timeouts } from "../../paxos/timeouts.ts";
+import type { Timeouts } from "../../paxos/measured-timeouts.ts";
 
 /** A slower commit lengthens no wait further. It allows for a round trip of 500 ms and syncs of 1 s. */
 const SLOWEST_COMMIT_MS = 2_500;

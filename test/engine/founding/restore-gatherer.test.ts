@@ -3,7 +3,7 @@ import { beginCluster } from "../../../src/api/cluster/begin-cluster.ts";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
 import type { Report } from "../../../src/engine/founding/founding.ts";
-import { Gatherer } from "../../../src/engine/founding/gatherer.ts";
+import { Gatherer } from "../../../src/engine/founding/restore-gatherer.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
 import type { RestoreNote } from "../../../src/engine/storage/folder/restore-note.ts";

@@ -6,10 +6,10 @@ import { leaseToText } from "../../api/lease-text.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { keyText } from "../values/key-text.ts";
 import type { Consistency, RangeItem } from "../../api/types.ts";
-import type { KeptLease } from "./kept-lease.ts";
+import type { KeptLease } from "./lease-keep-alive.ts";
 import type { CallOptions } from "../options.ts";
 import { ownKey } from "../own-keys.ts";
-import { noOtherSemaphore, otherLimit, queueName } from "./one-limit.ts";
+import { noOtherSemaphore, otherLimit, queueName } from "./semaphore-limit.ts";
 import { contendersIn, queueRange, readQueue } from "./queue.ts";
 
 /** The write that joins a queue also returns up to this many keys of it. That usually saves a read. */

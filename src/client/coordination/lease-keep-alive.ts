@@ -4,7 +4,7 @@ import type { LeaseId } from "../../store/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { LeaseOptions } from "../options.ts";
 import { EitherSignal, onAbort } from "../abort-signals.ts";
-import { ContenderKeys } from "./contender-keys.ts";
+import { ContenderKeys } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";
 
