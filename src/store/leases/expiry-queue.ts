@@ -6,7 +6,7 @@ interface End {
 }
 
 /** Leases by expiry time, earliest first: a binary heap. */
-export class EndQueue {
+export class ExpiryQueue {
   readonly #heap: End[] = [];
 
   get size(): number {

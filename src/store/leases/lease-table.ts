@@ -8,7 +8,7 @@ import { type Owner } from "../owners/owner.ts";
 import type { LeaseStatus } from "../queries.ts";
 import type { LeaseId } from "../records.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
-import { EndQueue } from "./expiry-queue.ts";
+import { ExpiryQueue } from "./expiry-queue.ts";
 
 /** Immutable, so that snapshots can share it. */
 export interface Lease {
@@ -39,7 +39,7 @@ export class LeaseTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
   /** One entry per lease. The entry of a revoked lease stays until its expiry time or the next `#tidy`. */
-  #ends = new EndQueue();
+  #ends = new ExpiryQueue();
   readonly #leasesOf = new OwnerCounts();
 
   get size(): number {
@@ -109,7 +109,7 @@ export class LeaseTable implements StateTable {
 
   /** Drops the queue entries of leases that no longer exist. Otherwise revoked leases with long TTLs would pile up. */
   #tidy(): void {
-    this.#ends = new EndQueue();
+    this.#ends = new ExpiryQueue();
     for (const { id, endsAtMs } of this.#leases.values()) this.#ends.add(id, endsAtMs);
   }
 
