@@ -3,8 +3,9 @@ import { crc32 } from "../base/codec/crc32.ts";
 import { Digest, mix } from "../base/codec/digest.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import type { Refusal, ResultRules, StateMachine, Steps } from "../engine/state-machine.ts";
-import { readSessionToken } from "../engine/state/commands.ts";
-import { ReplicatedState, type StateMemory } from "../engine/state/replicated-state.ts";
+import { encodeEngineCommand, readSessionToken } from "../engine/state/commands.ts";
+import { type Execution, ReplicatedState, type StateMemory } from "../engine/state/replicated-state.ts";
+import { ANYBODY } from "../engine/state/sender.ts";
 import { ACCEPTED, applyCommand, outcomeOf } from "./apply.ts";
 import type { Machine } from "./machine.ts";
 import { type MachineObserver, UserTable } from "./snapshots.ts";
@@ -12,10 +13,10 @@ import { decode } from "./state/encoding.ts";
 import { State } from "./state/state.ts";
 
 /**
- * The first byte of a command. `start` has a version u32 and the initial state. The others have a session's token, a
+ * The first byte of a command. `start` has a version u32 and the initial state. `execute` and `shrink` have a session's token, a
  * time u53, a seed u53 and the user's command.
  */
-export const COMMAND = { start: 1, execute: 2, shrink: 3 };
+export const COMMAND = { start: 1, execute: 2, shrink: 3, openSession: 4 };
 
 export type UserResult = Refusal | { readonly type: "applied"; readonly outcome: Uint8Array };
 
@@ -46,7 +47,7 @@ export function adapt(machine: Machine, observer: MachineObserver = {}): StateMa
     versions: { first: 1, newest: machine.version ?? 1 },
     create: () => new UserState(adapted, machine, observer),
     // `Calls` makes all retries. So it knows whether a command that meets an expired session has run before.
-    commands: { grows: (command) => command[0] !== COMMAND.shrink, isSafeToRetry: () => false },
+    commands: { grows: (command) => command[0] === COMMAND.execute, isSafeToRetry: () => false },
     results: RESULTS,
   };
   return adapted;
@@ -85,10 +86,12 @@ export class UserState extends ReplicatedState<UserResult> {
     return this.#table.compareAtMs > 0;
   }
 
-  protected execute(command: Uint8Array): UserResult {
+  protected execute(command: Uint8Array): Execution<UserResult> {
     const reader = new ByteReader(command);
     const code = reader.u8();
     if (code === COMMAND.start) return this.#start(reader.u32(), decode(reader));
+    // A full cluster refuses the engine's own command. Then nobody could send one that shrinks the state.
+    if (code === COMMAND.openSession) return this.executeEngineCommand(encodeEngineCommand({ type: "openSession" }), ANYBODY);
     if (code !== COMMAND.execute && code !== COMMAND.shrink) throw new DecodeError(`unknown command code ${code}`);
     const token = readSessionToken(reader);
     const digest = this.digest(command, reader.position);

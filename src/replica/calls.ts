@@ -1,7 +1,7 @@
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Clock } from "../base/time/clock.ts";
-import { encodeEngineCommand, writeSessionToken } from "../engine/state/commands.ts";
+import { writeSessionToken } from "../engine/state/commands.ts";
 import type { ResultOf } from "../engine/state/replicated-state.ts";
 import { COMMAND, type UserState } from "./adapter.ts";
 import { resultOf } from "./apply.ts";
@@ -158,7 +158,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
       for (const call of calls) call.retry(errorOf(outcome));
     };
     this.#start((error) =>
-      error ? opened(error) : this.#own().submit(encodeEngineCommand({ type: "openSession" }), opened),
+      error ? opened(error) : this.#own().submit(Uint8Array.of(COMMAND.openSession), opened),
     );
   }
 

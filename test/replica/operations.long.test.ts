@@ -20,7 +20,7 @@ async function fromGuide(folder: string, index: number): Promise<Machine<unknown
 
 async function synod({ folder, addressOf }: Awaited<ReturnType<typeof plan>>, ...words: string[]): Promise<string> {
   writeFileSync(join(folder, "current"), KEY);
-  const env = { SYNOD_KEY_FOLDER: folder, SYNOD_ENDPOINTS: addressOf("a") };
+  const env = { SYNOD_KEY_FOLDER: folder, SYNOD_ENDPOINT: addressOf("a") };
   const program = new Program([process.execPath, join(ROOT, "bin/synod.mjs"), ...words], env);
   return `${await program.ended}\n${program.output}`;
 }

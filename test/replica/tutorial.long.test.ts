@@ -1,6 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFailed } from "vitest";
 import { findPorts } from "../../src/local/ports.ts";
 import { packEngine } from "../../tools/engine-package/build.ts";
 import { Program, Scratch } from "../../tools/harness/program.ts";
@@ -43,6 +43,7 @@ it("three processes keep the total under kills and a lost disk, and their histor
   const [ports, folder, all] = [await freePorts(), scratch.folder(), [0, 1, 2]];
   const PEERS = all.map((index) => `n${index}=127.0.0.1:${ports[index + 3]}`).join();
   const banks: Program[] = [];
+  onTestFailed(() => console.log(banks.map(({ output }) => output).join("\n")));
   const up: Promise<void>[] = [];
   const kill = async (index: number) => (banks[index]?.child.kill("SIGKILL"), banks[index]?.ended);
   const restart = (index: number, losesDisk = false): Promise<void> =>
