@@ -164,6 +164,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
   /** All members hear of the same change. A listener that throws must not end all their processes. */
   #emit(name: keyof ReplicaEvents, event?: unknown): void {
     const report = (cause: unknown): void => {
+      if (this.#isClosed && cause instanceof SynodError && cause.code === "SYNOD_ERR_CLOSED") return;
       const error = failureOf(`A listener for "${name}"`, cause, "The replica goes on.");
       if (name === "warning") process.emitWarning(error);
       else this.#warn(error);

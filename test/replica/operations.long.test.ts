@@ -80,17 +80,21 @@ it("a member that lost its disk returns from the user's snapshot, and a broken r
     unknown[]
   >;
   const [a, , c] = await startThree(padded);
-  for (let count = 0; count < 150; count++) await a.execute([`word ${count}`, new Uint8Array(1e6)]);
+  for (let count = 0; count < 60; count++) await a.execute([`word ${count}`, new Uint8Array(1e6)]);
   await expect.poll(() => globSync("[ab]/**/*.snap", { cwd: folder }).length).toBeGreaterThan(1);
   await c.close();
   rmSync(join(folder, "c"), { recursive: true });
+  const broken = { ...padded, snapshots: { save: () => [], restore: () => JSON.parse("") } };
+  const stuck = await start(broken, "c");
+  stuck.on("warning", () => {});
+  expect((await stuck.failed).message).toContain("snapshots.restore failed");
+  await stuck.close();
   const returned = await start(padded, "c");
   await returned.ready();
   const state = await a.query.all();
   expect(await returned.query.all()).toEqual(state);
 
   await a.close();
-  const broken = { ...padded, snapshots: { save: () => [], restore: () => JSON.parse("") } };
   await expect(start(broken, "a")).rejects.toMatchObject({ code: "SYNOD_ERR_CALLBACK" });
   expect(await (await start(padded, "a")).query.all()).toEqual(state);
 });

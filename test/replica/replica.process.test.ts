@@ -41,5 +41,6 @@ it("survives a throwing command, query and listener, and restarts with another i
   await replica.execute("2");
   expect(await warning).toMatchObject({ code: "SYNOD_ERR_CALLBACK", cause: expect.any(RangeError) });
   await replica.close();
+  await expect(start({ ...machine, name: "other" }, "a")).rejects.toMatchObject({ code: "SYNOD_ERR_OTHER_MACHINE" });
   expect(await (await start({ ...machine, initial: [] }, "a")).query.all()).toEqual([1n, 2n, 3n]);
 });
