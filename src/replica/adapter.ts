@@ -13,8 +13,8 @@ import { decode } from "./state/encoding.ts";
 import { State } from "./state/state.ts";
 
 /**
- * The first byte of a command. `start` has a version u32 and the initial state. `execute` and `shrink` have a session's token, a
- * time u53, a seed u53 and the user's command.
+ * The first byte of a command. `start` has a version u32 and the initial state. `execute` and `shrink` have a session's
+ * token, a time u53, a seed u53 and the user's command.
  */
 export const COMMAND = { start: 1, execute: 2, shrink: 3, openSession: 4 };
 
@@ -91,7 +91,8 @@ export class UserState extends ReplicatedState<UserResult> {
     const code = reader.u8();
     if (code === COMMAND.start) return this.#start(reader.u32(), decode(reader));
     // A full cluster refuses the engine's own command. Then nobody could send one that shrinks the state.
-    if (code === COMMAND.openSession) return this.executeEngineCommand(encodeEngineCommand({ type: "openSession" }), ANYBODY);
+    if (code === COMMAND.openSession)
+      return this.executeEngineCommand(encodeEngineCommand({ type: "openSession" }), ANYBODY);
     if (code !== COMMAND.execute && code !== COMMAND.shrink) throw new DecodeError(`unknown command code ${code}`);
     const token = readSessionToken(reader);
     const digest = this.digest(command, reader.position);

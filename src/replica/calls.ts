@@ -157,9 +157,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
       this.#waiting.clear();
       for (const call of calls) call.retry(errorOf(outcome));
     };
-    this.#start((error) =>
-      error ? opened(error) : this.#own().submit(Uint8Array.of(COMMAND.openSession), opened),
-    );
+    this.#start((error) => (error ? opened(error) : this.#own().submit(Uint8Array.of(COMMAND.openSession), opened)));
   }
 
   /** Proposes the initial state, unless the log has one. The first proposal wins. */

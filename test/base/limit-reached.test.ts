@@ -9,6 +9,13 @@ const UNREPORTED = {
   "ends what nobody uses": ["idempotencyWindowMs", "sessionIdleMs"],
   "bounds an option": ["highestRequestBytes", "highestTxnOps", "bcryptCost"],
   "is the syntax of a parameter": ["idempotencyKeyBytes", "rangeLimit"],
+  "throws in the program that runs the member": [
+    "dataBytes",
+    "dataDepth",
+    "arrayGap",
+    "replicaCalls",
+    "replicaCallBytes",
+  ],
 };
 
 it("every limit is reported somewhere in the source, or has a reason why not", () => {
