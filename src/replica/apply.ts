@@ -35,7 +35,7 @@ export function resultOf(outcome: Uint8Array): unknown {
   throw new SynodError("SYNOD_ERR_REJECTED", message, details);
 }
 
-/** What callers learn about a thrown value. It takes less than 2 KiB. */
+/** Describes a thrown value for callers, in less than 2 KiB. */
 export function describe(thrown: unknown): { message: string; name?: string; code?: string } {
   const cut = (text: unknown, length: number): string => String(text).slice(0, length).toWellFormed();
   try {

@@ -15,7 +15,7 @@ import { isContainer, kindOf } from "./state/plain-data.ts";
 export interface ApplyContext {
   /** What `Date.now()` returned when the command was sent. Clocks differ, so a later command can have less. */
   readonly timeMs: number;
-  /** For how long the cluster has had a leader. It never decreases, and can lag by a second. Use it for expiry. */
+  /** The total time with a leader. It never decreases, and can lag by a second. Use it for expiry. */
   readonly logTimeMs: number;
   /** A number from [0, 1), in place of `Math.random()`. It is not fit for secrets. */
   readonly random: () => number;
@@ -23,7 +23,7 @@ export interface ApplyContext {
   readonly version: number;
 }
 
-/** Named functions that read the state. Whatever they change in it is discarded. */
+/** Named functions that read the state. Their changes are discarded. */
 export type Queries<State> = Readonly<Record<string, (state: State, ...parameters: never[]) => unknown>>;
 
 /** A machine's queries as its callers see them: without the state, and asynchronous. */
