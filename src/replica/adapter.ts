@@ -48,6 +48,7 @@ export function adapt(machine: Machine, observer: MachineObserver = {}): StateMa
     create: () => new UserState(adapted, machine, observer),
     // `Calls` makes all retries. So it knows whether a command that meets an expired session has run before.
     commands: { grows: (command) => command[0] === COMMAND.execute, isSafeToRetry: () => false },
+    mayBeSlow: true,
     results: RESULTS,
   };
   return adapted;
@@ -100,7 +101,9 @@ export class UserState extends ReplicatedState<UserResult> {
     const context = { timeMs: reader.u53(), random: randomFrom(reader.raw(8)), logTimeMs, version };
     const decoded = decode(reader);
     const earlier = this.earlierResult(token, digest);
-    return earlier ?? this.remember(this.#ended(applyCommand(this.#module, this.#table.state, decoded, context)));
+    if (earlier !== null) return earlier;
+    const outcome = applyCommand(this.#module, this.#table.state, decoded, context, this.#observer.changed);
+    return this.remember(this.#ended(outcome));
   }
 
   /** The initial state comes from the log, because a later release may replay that log with another `initial`. */
@@ -109,15 +112,14 @@ export class UserState extends ReplicatedState<UserResult> {
       if (version > this.version) return RESULTS.refusal("SYNOD_ERR_UPDATING");
       this.#table.state = new State(initial);
       this.#table.started = true;
+      this.#observer.changed?.();
     }
     return this.#ended(outcomeOf(ACCEPTED, undefined));
   }
 
   #ended(outcome: Uint8Array): UserResult {
-    if (outcome[0] === ACCEPTED) {
+    if (outcome[0] === ACCEPTED)
       this.#table.compareAtMs ||= this.logTimeMs + COMPARE_MS * Math.ceil(this.#table.state.weight / 1e6);
-      this.#observer.changed?.();
-    }
     return { type: "applied", outcome };
   }
 

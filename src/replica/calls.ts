@@ -16,6 +16,7 @@ import {
 } from "./options.ts";
 import { type Call, Retrier } from "./retrier.ts";
 import { encode } from "./state/encoding.ts";
+import { copy } from "./state/plain-data.ts";
 
 type Outcome = ResultOf<UserState> | SynodError;
 
@@ -36,6 +37,8 @@ interface Session {
 
 /** So many commands are under way at once. Even if all are rejected, their session has room for that. */
 const WINDOW = 256;
+/** Queries pause after so long, or a burst would keep the member from its peers (rule 26, bounded work). */
+const QUERY_BUDGET_MS = 5;
 
 /** Exactly-once commands and queries on one member. It knows no sockets, so `simulate` runs it too. */
 export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Retrier {
@@ -47,6 +50,9 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
   readonly #writer = new ByteWriter(16 * 1024);
   /** The commands that wait for a session or for room in its window, and the functions that send them. */
   readonly #waiting = new Map<Call, (session: Session) => void>();
+  /** The queries that have passed their barrier, and wait for the end of a pause. */
+  readonly #due = new Map<Call, () => unknown>();
+  #queriedMs = 0;
   #session: Session | null = null;
   #isOpening = false;
   #isSending = false;
@@ -69,7 +75,10 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
     const queries = (this.#machine.queries ?? {}) as Queries<unknown>;
     const calls = Object.entries(queries).map(([name, query]) => [
       name,
-      (...parameters: never[]) => this.#read(checked, (state) => query.call(queries, state, ...parameters)),
+      async (...given: never[]) => {
+        const parameters = copy(given, ["parameters"]);
+        return await this.#read(checked, (state) => query.call(queries, state, ...parameters));
+      },
     ]);
     return Object.fromEntries(calls) as QueryCalls<Q>;
   }
@@ -79,10 +88,23 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
       this.#own().barrier(options.consistency ?? "linearizable", (error) => {
         const state = this.#own().member?.state;
         if (error !== null) call.retry(error);
-        else if (state?.started && isReady()) call.settle(() => state.read(look));
-        else this.#start((error) => call.retry(error ?? new SynodError("SYNOD_ERR_STARTING")));
+        else if (state?.started && isReady()) {
+          this.#due.set(call, () => state.read(look));
+          this.#answerDue();
+        } else this.#start((error) => call.retry(error ?? new SynodError("SYNOD_ERR_STARTING")));
       }),
     );
+  }
+
+  #answerDue(): void {
+    for (const [call, answer] of this.#due) {
+      if (this.#queriedMs >= QUERY_BUDGET_MS) return;
+      const startMs = this.#clock.nowMs();
+      this.#due.delete(call);
+      call.settle(answer);
+      this.#queriedMs += this.#clock.nowMs() - startMs;
+      if (this.#queriedMs >= QUERY_BUDGET_MS) this.#clock.schedule(0, () => ((this.#queriedMs = 0), this.#answerDue()));
+    }
   }
 
   async execute(command: Command, given?: ExecuteOptions): Promise<Result> {

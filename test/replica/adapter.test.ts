@@ -26,6 +26,8 @@ describe("a mistake", () => {
     ["null", throwing(null)],
     ["cannot be printed", throwing(Object.create(null))],
     ["xxx", throwing("x".repeat(2e6))],
+    ['{"reason":"full"}', throwing({ reason: "full" })],
+    ["type Generator", function* () {}],
     ["call stack", overflow],
     ["synchronous", () => Promise.reject(new Error("late"))],
     ["contains itself", (state) => void (state["self"] = state)],
@@ -61,6 +63,16 @@ describe("a mistake", () => {
     expect(await calls.execute(0)).toEqual({ count: 0 });
   });
 
+  it.each([{ owner: null }, { owner: "ada", since: new Date(0) }])("is a reducer's copy of %o", async (initial) => {
+    const { calls } = new OneLog({ initial, apply: (state: Fields, owner) => ({ ...state, owner }) });
+    await expect(calls.execute("bob")).rejects.toThrow("returned a new state");
+  });
+
+  it("is not the answer of a queue that has nothing to give", async () => {
+    const { calls } = new OneLog({ initial: { jobs: ["taken"] }, apply: () => ({ jobs: [] }) });
+    expect(await calls.execute("claim")).toEqual({ jobs: [] });
+  });
+
   it.each<object>([
     { initial: 0 },
     { initial: [cycle] },
@@ -73,6 +85,24 @@ describe("a mistake", () => {
   ])("in a definition is refused: %o", (fields) => {
     expect(() => defineMachine({ ...counter, ...fields })).toThrow(SynodError);
   });
+});
+
+it("announces only real changes, so that a listener can ask for work without waking itself", async () => {
+  const initial = { jobs: [], isIdle: true, at: new Date(0), bytes: new Uint8Array(1) };
+  const edits: [changes: number, edit: (state: typeof initial) => unknown][] = [
+    [0, (state) => state.jobs.shift()],
+    [0, (state) => (state.isIdle = true)],
+    [0, (state) => [state.at, state.bytes]],
+    [1, (state) => (state.isIdle = false)],
+    [1, (state) => state.at.setTime(1)],
+    [1, (state) => state.bytes.fill(1)],
+  ];
+  for (const [changes, apply] of edits) {
+    const log = new OneLog({ initial, apply });
+    await log.calls.execute(0);
+    // The initial state is a change too.
+    expect(log.changes, String(apply)).toBe(1 + changes);
+  }
 });
 
 describe("the checksum", () => {

@@ -21,12 +21,16 @@ export class OneLog implements OwnMember {
   readonly state: UserState;
   readonly calls: Calls;
   readonly #machine: Machine;
+  changes = 0;
   submit: OwnMember["submit"] = (command, done) => done(this.append(command));
   barrier: OwnMember["barrier"] = (_, done) => done(null);
 
   constructor(machine: Machine) {
     this.#machine = machine;
-    this.state = adapt(machine, { warning: ({ code }) => this.warnings.push(code) }).create();
+    this.state = adapt(machine, {
+      changed: () => this.changes++,
+      warning: ({ code }) => this.warnings.push(code),
+    }).create();
     this.calls = new Calls<unknown>(machine, () => this, this.clock);
   }
 

@@ -44,3 +44,21 @@ it("survives a throwing command, query and listener, and restarts with another i
   await expect(start({ ...machine, name: "other" }, "a")).rejects.toMatchObject({ code: "SYNOD_ERR_OTHER_MACHINE" });
   expect(await (await start({ ...machine, initial: [] }, "a")).query.all()).toEqual([1n, 2n, 3n]);
 });
+
+it("lets the event loop turn between slow commands and between slow queries, and keeps their parameters", async () => {
+  let [inThisTurn, most] = [0, 0];
+  function slow(_: object, { id }: { id: number }): number {
+    most = Math.max(most, ++inThisTurn);
+    setImmediate(() => (inThisTurn = 0));
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6);
+    return id;
+  }
+  const replica = await (await plan("a")).start(defineMachine({ initial: {}, apply: slow, queries: { slow } }), "a");
+  const [ids, reused] = [[...Array(20).keys()], { id: 0 }];
+  const local = replica.queryWith({ consistency: "local" });
+  for (const call of [replica.execute.bind(replica), replica.query.slow, local.slow]) {
+    most = 0;
+    expect.soft(await Promise.all(ids.map((id) => call(Object.assign(reused, { id }))))).toEqual(ids);
+    expect.soft(most).toBeLessThan(6);
+  }
+});

@@ -137,7 +137,7 @@ export class Clients implements Workload {
     const queries: Evaluation[] = [];
     const call = (send: (computer: UserComputer) => Promise<unknown>): Promise<unknown> =>
       track(new Promise((resolve) => this.#whenDue((computer) => resolve(send(computer)))));
-    const ask = (query: string, ...parameters: unknown[]): Promise<unknown> =>
+    const ask = (query: string, parameters: unknown[]): Promise<unknown> =>
       call(async (computer) => {
         const evaluation = await replicas.query(computer, name, query, parameters);
         queries.push(evaluation);
@@ -158,7 +158,10 @@ export class Clients implements Workload {
         );
       },
       query: Object.fromEntries(
-        Object.keys(replicas.machine.queries ?? {}).map((query) => [query, ask.bind(null, query)]),
+        Object.keys(replicas.machine.queries ?? {}).map((query) => [
+          query,
+          (...given: unknown[]) => ask(query, copy(given, ["parameters"])),
+        ]),
       ),
     };
   }

@@ -11,6 +11,10 @@ import type { SimulateOptions } from "./options.ts";
 import { type Line, Mistake, type Story } from "./story.ts";
 import { type Surroundings, within } from "./surroundings.ts";
 
+/** The words of JavaScript's own errors. Their class says too little, because `apply` may throw a TypeError on purpose. */
+const CRASH =
+  /^(ReferenceError|DataCloneError|TypeError: (Cannot (read|set|destructure) propert|.*(is not (a function|iterable)|on proxy)))/;
+
 /** A command that a client has sent. */
 export interface Sent {
   readonly command: unknown;
@@ -75,9 +79,17 @@ export class Model {
     const state = this.stateAt(this.steps.length);
     const step = this.evaluate({ name: "apply", title, state, run, surroundings: this.surroundings(context.timeMs) });
     this.steps.push(step);
-    if (!step.effect.threw) this.#checkAccepted(step, context);
+    if (step.effect.threw) this.#checkRejected(step);
+    else this.#checkAccepted(step, context);
     this.checkState(context.timeMs, queries);
     return this.steps.length;
+  }
+
+  #checkRejected({ effect: { value: cause }, line }: Evaluation): void {
+    const { name, message } = describe(cause);
+    if (!CRASH.test(`${name}: ${message}`)) return;
+    const advice = "a bug in apply. See this error's cause. To reject a command, throw an error of your own.";
+    throw new Mistake(`apply crashed with a ${name}: ${message}`, advice, [line], { cause });
   }
 
   /** A replica also rejects some commands for which `apply` returns, such as a reducer's. */

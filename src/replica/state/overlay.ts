@@ -1,4 +1,4 @@
-import { ACCESS, type Access, type Container, copyEntry, weigh } from "./plain-data.ts";
+import { ACCESS, type Access, type Container, copyEntry, isSameLeaf, weigh } from "./plain-data.ts";
 
 /** The changes that one command makes to one container. Only `commit` touches the container itself. */
 export abstract class Overlay {
@@ -75,7 +75,11 @@ export abstract class Overlay {
   prepare(path: unknown[], changed: Overlay[]): number {
     let gain = 0;
     this.#children?.forEach((child, key) => (gain += child.prepare([...path, key], changed)));
-    if (!this.#replaced && !this.#removed && !this.#added) return gain;
+    // Even reading a date or bytes replaces them with a copy.
+    this.#replaced?.forEach(
+      (value, key, all) => isSameLeaf(this.#access.get(this.base, key), value) && all.delete(key),
+    );
+    if (!this.#replaced?.size && !this.#removed && !this.#added) return gain;
     changed.push(this);
     const drop = (_: unknown, key: unknown): void => void (gain -= this.#weigh(key, this.#access.get(this.base, key)));
     const put = (value: unknown, key: unknown): void => {

@@ -84,6 +84,13 @@ export function isContainer(kind: Kind | undefined): kind is Container {
   return kind !== undefined && kind !== "primitive" && kind !== "bytes" && kind !== "date";
 }
 
+/** Like `Object.is`, but it compares dates and bytes by their contents. */
+export function isSameLeaf(a: unknown, b: unknown): boolean {
+  const kind = kindOf(a);
+  if (kind === "bytes" && kindOf(b) === kind) return Buffer.compare(a as Uint8Array, b as Uint8Array) === 0;
+  return kind === "date" && kindOf(b) === kind ? Object.is(Number(a), Number(b)) : Object.is(a, b);
+}
+
 /**
  * Copies plain data into the form that a snapshot restores: a tree, in which nothing is shared. `path` names the value.
  * Throws `SYNOD_ERR_BAD_DATA`.
@@ -93,7 +100,10 @@ export function copy<T>(value: T, path: unknown[]): T {
   if (kind === "primitive") return value;
   if (kind === "bytes") return new Uint8Array(value as Uint8Array) as T;
   if (kind === "date") return new Date(Date.prototype.getTime.call(value)) as T;
-  if (kind === undefined) throw badData(path, `is not plain data, but of the type ${value?.constructor?.name}`);
+  if (kind === undefined) {
+    const type = value?.constructor?.name || Object(value)[Symbol.toStringTag];
+    throw badData(path, `is not plain data, but of the type ${type}`);
+  }
   const maxDepth = LIMITS.dataDepth.value;
   if (path.length > maxDepth) throw badData(path, `contains itself, or has more than ${maxDepth} levels`);
   return build(kind, ACCESS[kind].contents(value), path) as T;

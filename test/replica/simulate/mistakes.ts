@@ -19,6 +19,10 @@ const outside = (field: string, load: Mistake["load"]): Mistake => ({
   load,
   says: new RegExp(`First ${field} was .*\nLikely mistake: .* outside the state`),
 });
+const crashing = (says: RegExp, crash: (state: Bank) => unknown): Mistake => ({
+  load: () => noting((state, { amount }) => amount % 2 === 0 && crash(state)),
+  says,
+});
 const restoring = (says: RegExp, restore: (saved: Bank) => Bank): Mistake => ({
   load: () => ({ ...bank, snapshots: { save: (state) => [state], restore: ([saved]) => restore(saved as Bank) } }),
   says,
@@ -89,6 +93,10 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     says: /from 40 to -20.*a read followed by a write\. query\.balance answered 100, but that had become 40/s,
   },
   "an overdraft without any check": { load: () => ({ ...bank, apply: move }), says: /apply must reject/ },
+
+  "a misspelt field in some commands": crashing(/reading 'size'/, (state) => Reflect.get(state, "acounts").size),
+  "a clone of a draft in some commands": crashing(/not be cloned/, (state) => structuredClone(state.accounts)),
+  "a Map that is used as an object": crashing(/on proxy/, (state) => Object.assign(state.accounts, { ada: 1 })),
 
   "a class in the state": { load: () => noting(() => new URL("http://a")), says: /state\.note is not plain data/ },
   "a promise from apply": { load: () => ({ ...bank, apply: () => Promise.reject(new Error()) }), says: /synchronous/ },

@@ -187,7 +187,8 @@ export class Applier {
       const result = this.#applyCommand(slot, command, untilMs);
       if (result === null) return false;
       results.push(result);
-      const isDue = results.length % COMMANDS_PER_TIME_CHECK.value === 0 || command.length > SMALL_COMMAND_BYTES;
+      const mayBeSlow = command.length > SMALL_COMMAND_BYTES || this.#state.machine.mayBeSlow;
+      const isDue = results.length % COMMANDS_PER_TIME_CHECK.value === 0 || mayBeSlow;
       if (isDue && results.length < commands.length && this.#clock.nowMs() >= untilMs) return false;
     }
     return true;
