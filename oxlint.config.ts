@@ -55,7 +55,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos engine store/member store engine/storage ${KEYS} ${RULES} ${API} api/calls engine/member
     engine/transport server/gate server/http server/metrics engine/founding engine/membership
     server/service net`,
-  "server/recovery": `${BASICS} base/input base/system paxos store/member store engine/storage store/backup ${API} api/calls engine/member
+  "server/recovery": `${BASICS} base/input base/system paxos engine store/member store engine/storage store/backup ${API} api/calls engine/member
     engine/founding server/process base/text security/access security/credentials`,
   // etcd comes after the server, which therefore cannot import it.
   "etcd/snapshot": `${BASICS} store`,
@@ -95,7 +95,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
     local`,
   cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
-    server/http etcd/snapshot engine/founding server/process server/recovery client controller
+    server/http etcd/snapshot engine/founding server/process server/recovery client controller replica
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
     export-file node etcd/process net etcd`,
 };

@@ -12,7 +12,9 @@ Such a member stops serving and keeps its folder, which may hold the last copy o
 1. Save its keys: synod fork export --data FOLDER > kept.jsonl
 2. Compare them with the output of synod kv export, and write back what is missing.
 3. Empty its folder: synod member reset ID --discard-fork --endpoint ITS_URL
-4. Clear the alarm: synod fork clear`;
+4. Clear the alarm: synod fork clear
+
+For a replica of synod-engine, add --machine FILE in step 1, and compare the output with your queries.`;
 
 export function forkCommand(): Command {
   return new Command("fork")
@@ -22,6 +24,7 @@ export function forkCommand(): Command {
       new Command("export")
         .description("print the keys in a data folder, as `synod kv export` does; changes nothing")
         .requiredOption("--data <folder>", "data folder of a member that is fenced or stopped")
+        .option("--machine <file>", "for a replica of synod-engine: a module that exports its machine")
         .option("--leased", "also print the keys with a lease or a TTL; an import makes them permanent")
         .action(async (flags) => (await import("./kv/export-folder.ts")).exportFolder(flags)),
     )

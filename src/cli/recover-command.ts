@@ -7,6 +7,7 @@ import { inSocketFolder } from "../etcd/process/socket-folder.ts";
 import { risksOf } from "../server/recovery/risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
+import { loadMachine } from "./load-machine.ts";
 import { withProgress } from "./progress.ts";
 import { parseMemberAddress } from "./value-parsers.ts";
 import { growth, peersOption } from "./new-member.ts";
@@ -19,6 +20,7 @@ const ANSWER = "recover";
 interface RecoverFlags extends Pick<NewMember, "peers"> {
   readonly data: string;
   readonly address?: string;
+  readonly machine?: string;
   readonly yes?: true;
 }
 
@@ -36,17 +38,19 @@ export function recoverCommand(): Command {
       parseMemberAddress,
     )
     .addOption(peersOption())
+    .option("--machine <file>", "for a replica of synod-engine: a module that exports its machine")
     .option("--yes", "do not ask for confirmation")
     .action(recover);
 }
 
-async function recover({ data, address, peers, yes }: RecoverFlags): Promise<void> {
+async function recover({ data, address, peers, machine, yes }: RecoverFlags): Promise<void> {
   requireDurableFolders();
-  const recovered = await withProgress("recovering", (report) =>
+  const recovered = await withProgress("recovering", async (report) =>
     recoverFolder({
       fileSystem: new NodeFileSystem(),
       folder: data,
       peers,
+      ...(machine !== undefined && { machine: await loadMachine(machine) }),
       drawClusterId,
       confirm: (plan) => {
         report(null);
@@ -84,7 +88,9 @@ function describe(plan: RecoveryPlan): string {
   const names = others.map(({ name }) => name).join(", ");
   const lines = [
     `This creates a new cluster with ${member} as its first member. It was a member of cluster ${cluster}.`,
-    `Its folder holds ${keys} keys at revision ${revision}, from the log up to slot ${slot}. Each lease runs for one more TTL. New revisions start far above the old ones.`,
+    keys === null
+      ? `Its folder holds the log up to slot ${slot}.`
+      : `Its folder holds ${keys} keys at revision ${revision}, from the log up to slot ${slot}. Each lease runs for one more TTL. New revisions start far above the old ones.`,
     "",
     "At risk:",
     ...risksOf(plan).map((risk) => `- ${risk}`),

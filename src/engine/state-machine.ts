@@ -21,8 +21,8 @@ export interface MachineIdentity {
 export interface StateMachine<S = unknown, R extends Result = Result> extends MachineIdentity {
   /** Returns a new state, to which nothing was applied. */
   create(): S;
-  /** Whether even a small command can take long in one step. A member then looks at the clock after each. */
-  readonly mayBeSlow?: boolean;
+  /** Such code may be slow, or change between two starts. So the engine times each command, and checks each replay. */
+  readonly runsUserCode?: boolean;
   readonly commands: CommandRules;
   readonly results: ResultRules<R>;
 }

@@ -45,10 +45,10 @@ export function adapt(machine: Machine, observer: MachineObserver = {}): StateMa
     // The prefix keeps it apart from the store, whatever its name is.
     name: `user:${machine.name ?? "machine"}`,
     versions: { first: 1, newest: machine.version ?? 1 },
+    runsUserCode: true,
     create: () => new UserState(adapted, machine, observer),
     // `Calls` makes all retries. So it knows whether a command that meets an expired session has run before.
     commands: { grows: (command) => command[0] === COMMAND.execute, isSafeToRetry: () => false },
-    mayBeSlow: true,
     results: RESULTS,
   };
   return adapted;

@@ -140,3 +140,48 @@ it("TLS, metrics, synod status and synod member work", async () => {
   expect(await c.failed).toMatchObject({ code: "SYNOD_ERR_LEFT" });
   expect(await a.execute(1)).toBe(1);
 });
+
+it.for([1, 2])("code of version %i that rewrites the past serves nothing, and a rollback works", async (version) => {
+  const { start, startThree } = await plan("a", "b", "c");
+  const doubling = defineMachine({ ...counter, version, apply: (state, by: number) => (state.count += 2 * by) });
+  const all = await startThree(counter);
+  for (const replica of all) await replica.execute(1);
+  for (const index of [0, 1, 2] as const) {
+    await all[index].close();
+    const changed = await start(doubling, "abc".charAt(index));
+    changed.on("warning", () => {});
+    await expect(changed.query.count()).rejects.toThrow("Start the earlier code again");
+    await changed.close();
+    expect(await (await start(counter, "abc".charAt(index))).query.count()).toBe(3);
+  }
+});
+
+it("synod recover and synod fork export read the last folder with the user's module", async () => {
+  const cluster = await plan("a", "b", "c");
+  const board = await fromGuide(cluster.folder, 2);
+  const old = await cluster.startThree(board);
+  await old[0].execute({ player: "ada", points: 3 });
+  await Promise.all(old.map((replica) => replica.close()));
+  for (const name of "bc") rmSync(join(cluster.folder, name), { recursive: true });
+  const data = ["--data", join(cluster.folder, "a")];
+  expect(await synod(cluster, "recover", ...data)).toContain("--machine");
+  expect(await synod(cluster, "recover", ...data, "--machine", "missing.ts")).toContain("SYNOD_ERR_BAD_REQUEST");
+  data.push("--machine", join(cluster.folder, "2.mts"));
+  expect(await synod(cluster, "fork", "export", ...data)).toContain("'ada' => 3");
+  expect(await synod(cluster, "recover", ...data, "--peers", cluster.peers, "--yes")).toMatch(/^0\n/);
+  const [, , c] = await cluster.startThree(board);
+  expect(await c.execute({ player: "ada", points: 100 })).toBe(13);
+});
+
+it("a slow apply causes a snapshot although the log is small, so that a restart stays short", async () => {
+  const slow = defineMachine({
+    ...counter,
+    apply() {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 40);
+    },
+  });
+  const { folder, start } = await plan("a");
+  const replica = await start(slow, "a", { memoryMib: 192 });
+  await Promise.all(Array.from({ length: 100 }, () => replica.execute(1, { timeoutMs: 60_000 })));
+  await expect.poll(() => globSync("**/*.snap", { cwd: folder })).not.toEqual([]);
+});

@@ -34,5 +34,5 @@ export async function plan(...names: string[]) {
     await Promise.all(all.map((replica) => replica.ready()));
     return all;
   }
-  return { folder, addressOf, start, startThree };
+  return { folder, peers, addressOf, start, startThree };
 }

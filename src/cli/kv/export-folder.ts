@@ -1,21 +1,34 @@
+import { inspect } from "node:util";
+import { loadMachine } from "../load-machine.ts";
 import { readFolder } from "../../engine/member/disk/read-folder.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import { STORE } from "../../store/store-state.ts";
+import { STORE, StoreState } from "../../store/store-state.ts";
 import { finishExport, writeExport } from "./export.ts";
 import { pairLine } from "../../export-file/format.ts";
 import { allKeys } from "../../server/recovery/all-keys.ts";
 import { count } from "../../base/text/printable.ts";
 
+const whole = (state: unknown): unknown => state;
+const UNCUT = { depth: null, maxArrayLength: null, maxStringLength: null };
+
 /** Includes the writes that the member has only accepted, because they may have been acknowledged. */
-export async function exportFolder({ data, leased }: { readonly data: string; readonly leased?: true }): Promise<void> {
-  const { state, damage, missing } = await readFolder(new NodeFileSystem(), data, STORE);
+export async function exportFolder(flags: { data: string; machine?: string; leased?: true }): Promise<void> {
+  const { state, damage, missing } =
+    flags.machine === undefined
+      ? await readFolder(new NodeFileSystem(), flags.data, STORE)
+      : await readFolder(new NodeFileSystem(), flags.data, await loadMachine(flags.machine));
+  if (state instanceof StoreState) await exportKeys(state, flags.leased === true);
+  else await writeExport(`${inspect(state.read(whole), UNCUT)}\n`);
+  for (const found of damage) process.stderr.write(`Writes may be missing: ${found}\n`);
+  if (missing.length > 0)
+    process.stderr.write(`Writes may be missing: the log lacks ${count(missing.length, "slot")}.\n`);
+}
+
+async function exportKeys(state: StoreState, leased: boolean): Promise<void> {
   let exportedKeys = 0;
-  for (const item of allKeys(state, leased === true)) {
+  for (const item of allKeys(state, leased)) {
     await writeExport(pairLine(item));
     exportedKeys += 1;
   }
   await finishExport(exportedKeys, state.counts.keys, state.revision);
-  for (const found of damage) process.stderr.write(`Writes may be missing: ${found}\n`);
-  if (missing.length > 0)
-    process.stderr.write(`Writes may be missing: the log lacks ${count(missing.length, "slot")}.\n`);
 }

@@ -49,6 +49,8 @@ export class Context {
   fence: Fence | null = null;
   /** A peer has another history, and this member has no quorum on its side. Only `ForkGuard` sets it. */
   disputed = false;
+  /** The replay has not yet led to the state that this member had before. Only `ForkGuard` sets it. */
+  unverified = false;
   /** Only `MemberHealth` sets it. */
   diskStalled = false;
   /** Whether a turn is about to run. Only `schedule` sets it. */

@@ -11,7 +11,7 @@ import {
   SNAPSHOT_FOLDER,
 } from "./folder/folder-layout.ts";
 import { type FolderOwner, writeIdentity } from "./folder/identity-file.ts";
-import { ProgressFile } from "./folder/progress-file.ts";
+import { ProgressFile, type SavedProgress } from "./folder/progress-file.ts";
 import {
   type BootstrapRecord,
   type FileSystem,
@@ -36,8 +36,7 @@ export interface FolderStorageParts {
   readonly segments: SegmentList;
   readonly snapshots: SnapshotStore;
   readonly bytesAboveSnapshot: number;
-  /** The progress of the peers, as it was last saved. */
-  readonly peers: unknown;
+  readonly progress: SavedProgress | null;
   readonly unlock: () => Promise<void>;
 }
 
@@ -64,7 +63,7 @@ export class FolderStorage implements Storage {
     this.#recovered = state;
     this.#bootstrap = parts.bootstrap;
     this.#bytesAtSnapshot = parts.log.stats.recordBytes - parts.bytesAboveSnapshot;
-    this.progress = new ProgressFile(parts.fileSystem, parts.folder, parts.peers, () => ({
+    this.progress = new ProgressFile(parts.fileSystem, parts.folder, parts.progress, () => ({
       ...this.identity,
       cluster: this.#bootstrap?.cluster ?? null,
       batch: this.#parts.log.syncedBatch,

@@ -111,7 +111,9 @@ export interface Storage extends MemberFolder {
 export interface Progress {
   /** Any JSON. At first it is what was last saved, or null if that is lost. */
   peers: unknown;
-  /** Saves both, if either has changed. It never fails: the earlier bounds then stay. Closing the storage saves too. */
+  /** Any JSON, about the newest state that this member has reached. */
+  applied?: unknown;
+  /** Saves all, if any has changed. It never fails: the earlier bounds then stay. Closing the storage saves too. */
   save(): Promise<void>;
 }
 

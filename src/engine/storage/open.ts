@@ -144,7 +144,7 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
       segments,
       snapshots,
       bytesAboveSnapshot,
-      peers: progress?.peers ?? null,
+      progress,
       unlock,
     });
   } catch (error) {

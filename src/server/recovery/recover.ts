@@ -8,13 +8,14 @@ import { requireKnownFormat } from "../../engine/storage/folder/identity-file.ts
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { StorageOptions } from "../../engine/storage/open.ts";
 import { type FolderContents, readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
-import { STORE, type StoreState } from "../../store/store-state.ts";
+import type { ReplicatedState } from "../../engine/state/replicated-state.ts";
+import { STORE, StoreState } from "../../store/store-state.ts";
 import { openIdle, writeSoleMember } from "./sole-member.ts";
 import type { Inheritance } from "../../api/cluster/begin-cluster.ts";
 import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */
-export interface RecoveryPlan extends Pick<FolderContents<StoreState>, "missing" | "fence" | "damage" | "logDamaged"> {
+export interface RecoveryPlan extends Pick<FolderContents, "missing" | "fence" | "damage" | "logDamaged"> {
   readonly member: string;
   readonly cluster: string;
   /** The members of the old configuration that will not be part of the new cluster. */
@@ -22,7 +23,8 @@ export interface RecoveryPlan extends Pick<FolderContents<StoreState>, "missing"
   /** The last slot in the folder, and the slot of the recovered state. */
   readonly slot: Slot;
   readonly revision: number;
-  readonly keys: number;
+  /** Null for a user's machine. */
+  readonly keys: number | null;
   /**
    * Every slot up to here is known to be chosen. Later entries were accepted, and are kept although they may never have
    * been chosen.
@@ -32,6 +34,8 @@ export interface RecoveryPlan extends Pick<FolderContents<StoreState>, "missing"
 
 export interface RecoverOptions {
   readonly fileSystem: FileSystem;
+  /** Default: the store. */
+  readonly machine?: ReplicatedState["machine"];
   /** The data folder of a stopped member. */
   readonly folder: string;
   /** The address of the member in the new cluster, as host:port. Default: the one in the old configuration. */
@@ -63,22 +67,22 @@ export interface Recovered {
  * ones. Throws `SYNOD_ERR_FOLDER_LOCKED`, `SYNOD_ERR_NOT_BOOTSTRAPPED`, and any error of `readFolder`.
  */
 export async function recoverFolder(options: RecoverOptions): Promise<Recovered | null> {
-  const { fileSystem, folder } = options;
+  const { fileSystem, folder, machine = STORE } = options;
   await requireMemberData(fileSystem, folder);
   const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
-  let old: FolderContents<StoreState>;
+  let old: FolderContents;
   let recovered: Recovered | null;
   try {
-    await requireKnownFormat(fileSystem, folder);
+    await requireKnownFormat(fileSystem, folder, machine);
     await finishSwap(fileSystem, folder);
-    old = await readFolder(fileSystem, folder, STORE);
+    old = await readFolder<ReplicatedState>(fileSystem, folder, machine);
     recovered = await prepare(options, old);
   } finally {
     await unlock();
   }
   if (recovered === null) return null;
   // Opening the folder moves the new contents into place and verifies them.
-  const made = await openIdle(options, old.identity.name);
+  const made = await openIdle({ ...options, state: old.state }, old.identity.name);
   await made.close();
   assert(made.bootstrap?.cluster === recovered.cluster, "the recovered folder belongs to the new cluster");
   return recovered;
@@ -87,7 +91,7 @@ export async function recoverFolder(options: RecoverOptions): Promise<Recovered 
 /**
  * Asks for confirmation, builds the new contents and commits the switch. The files move when the folder is next opened.
  */
-async function prepare(options: RecoverOptions, old: FolderContents<StoreState>): Promise<Recovered | null> {
+async function prepare(options: RecoverOptions, old: FolderContents): Promise<Recovered | null> {
   const { bootstrap, identity, state, knownChosen, missing, fence, damage, logDamaged } = old;
   const { configuration, slot } = old.handle;
   const self = allMembers(configuration).find(({ id: memberId }) => memberId === identity.id);
@@ -104,7 +108,7 @@ async function prepare(options: RecoverOptions, old: FolderContents<StoreState>)
     others: allMembers(configuration).filter((member) => member !== self),
     slot,
     revision: state.revision,
-    keys: state.counts.keys,
+    keys: state instanceof StoreState ? state.counts.keys : null,
     knownChosen,
     missing,
     fence,
@@ -125,7 +129,7 @@ async function prepare(options: RecoverOptions, old: FolderContents<StoreState>)
  */
 async function buildSuccessor(
   options: RecoverOptions,
-  old: FolderContents<StoreState>,
+  old: FolderContents,
   address: string,
   from: Inheritance,
 ): Promise<{ cluster: string; memberId: string }> {

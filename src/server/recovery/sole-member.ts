@@ -1,7 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
-import type { StoreState } from "../../store/store-state.ts";
+import type { ReplicatedState } from "../../engine/state/replicated-state.ts";
 import type { FileSystem, Storage, StorageListener } from "../../engine/storage/interface.ts";
 import {
   isMemberFile,
@@ -23,7 +23,7 @@ export interface SoleMember {
   /** The member's address as host:port. */
   readonly address: string;
   /** The state of an earlier cluster, which this function changes. */
-  readonly state: StoreState;
+  readonly state: ReplicatedState;
   /** An import continues with the revisions and leases of `state`. */
   readonly from: Inheritance;
   /** If it lists other members, this one adds them when it runs. */
@@ -44,7 +44,12 @@ export interface SoleMember {
  * and verifies the contents.
  */
 export function openIdle(
-  { fileSystem, folder, storage }: Pick<SoleMember, "fileSystem" | "folder" | "storage">,
+  {
+    fileSystem,
+    folder,
+    storage,
+    state,
+  }: Pick<SoleMember, "fileSystem" | "folder" | "storage"> & Partial<Pick<SoleMember, "state">>,
   memberName: string,
   listener: StorageListener = new FirstRecord(),
 ): Promise<Storage> {
@@ -53,6 +58,7 @@ export function openIdle(
     folder,
     memberName,
     listener,
+    ...(state && { machine: state.machine }),
     ...(storage === undefined ? {} : { options: storage }),
   });
 }
@@ -108,7 +114,7 @@ async function removeRemains(fileSystem: FileSystem, folder: string): Promise<vo
   }
 }
 
-async function* asyncChunks(state: StoreState): AsyncGenerator<Uint8Array> {
+async function* asyncChunks(state: ReplicatedState): AsyncGenerator<Uint8Array> {
   yield* state.snapshot().chunks();
 }
 

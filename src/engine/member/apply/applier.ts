@@ -31,6 +31,8 @@ const RECLAIM_STEPS = bound("reclaimSteps", 1_024);
 /** How many small commands to apply between clock checks. A larger one can have a thousand steps. */
 const COMMANDS_PER_TIME_CHECK = bound("commandsPerTimeCheck", 64);
 const SMALL_COMMAND_BYTES = 1_024;
+/** Time in a user's code counts as this much log, so that snapshots keep a replay within seconds. */
+const LOG_BYTES_PER_MS = 8_192;
 
 type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
 
@@ -131,7 +133,9 @@ export class Applier {
 
   /** Applies entries for a few milliseconds, then frees memory. Returns true if more is left to do. */
   run(listener: ApplyListener = {}): boolean {
+    const startedMs = this.#state.machine.runsUserCode && this.waiting > 0 ? this.#clock.nowMs() : null;
     const more = this.#applyQueue(listener);
+    if (startedMs !== null) this.#state.workSinceSnapshot += (this.#clock.nowMs() - startedMs) * LOG_BYTES_PER_MS;
     this.#freeing = this.#state.reclaim(RECLAIM_STEPS.value);
     return this.#freeing || more;
   }
@@ -187,8 +191,8 @@ export class Applier {
       const result = this.#applyCommand(slot, command, untilMs);
       if (result === null) return false;
       results.push(result);
-      const mayBeSlow = command.length > SMALL_COMMAND_BYTES || this.#state.machine.mayBeSlow;
-      const isDue = results.length % COMMANDS_PER_TIME_CHECK.value === 0 || mayBeSlow;
+      const mayBeSlow = command.length > SMALL_COMMAND_BYTES || this.#state.machine.runsUserCode;
+      const isDue = mayBeSlow || results.length % COMMANDS_PER_TIME_CHECK.value === 0;
       if (isDue && results.length < commands.length && this.#clock.nowMs() >= untilMs) return false;
     }
     return true;

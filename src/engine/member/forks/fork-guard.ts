@@ -15,6 +15,14 @@ import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } f
 /** A member that has just started gets this many ticks to find its own side, before it gives way to the other. */
 const PATIENCE_TICKS = 2;
 
+/** Only this kind of fence ends with a restart. */
+const OTHER_REPLAY: Fence = {
+  kind: "disk",
+  reason:
+    "its log now leads to another state than before the restart. The machine has changed, or is not deterministic. " +
+    "The folder is intact. Start the earlier code again, and change apply only for a higher version.",
+};
+
 export interface ForkGuardDeps {
   /** The rest of the member may use the link to this peer, until `close`. */
   open(peer: MemberId): void;
@@ -67,7 +75,8 @@ export class ForkGuard {
     const { storage } = context.parts;
     this.#recordsAtStart = storage.stats().records;
     this.#boots = (storage.progress.peers as readonly Boot[] | null) ?? [];
-    this.applied();
+    this.#checksums.add(context.applier.slot, context.state.checksum);
+    context.unverified = context.applier.slot < (this.#reached?.slot ?? 0);
   }
 
   /** The members with another history: those in the alarms of the state, and those that only this member has met. */
@@ -128,7 +137,20 @@ export class ForkGuard {
 
   /** The state has reached another slot. */
   applied(): void {
-    this.#checksums.add(this.#context.applier.slot, this.#context.state.checksum);
+    const { applier, state, machine, parts, unverified, fence } = this.#context;
+    if (unverified) {
+      // Peers hear nothing of these states. They would raise an alarm that outlasts a rollback of the code.
+      const { slot, checksum } = this.#reached as Checkpoint;
+      if (applier.slot < slot || fence !== null) return;
+      if (applier.slot === slot && state.checksum !== checksum) return this.#deps.fence(OTHER_REPLAY);
+      this.#context.unverified = false;
+    }
+    this.#checksums.add(applier.slot, state.checksum);
+    if (machine.runsUserCode) parts.storage.progress.applied = this.#checksums.newest;
+  }
+
+  get #reached(): Checkpoint | undefined {
+    return this.#context.parts.storage.progress.applied as Checkpoint | undefined;
   }
 
   /** Call this about once a second. */

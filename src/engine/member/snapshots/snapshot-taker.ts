@@ -43,12 +43,14 @@ export class SnapshotTaker {
   }
 
   tick(): void {
-    const { clock, applier, core, disputed, replaying } = this.#context;
+    const { clock, applier, core, disputed, replaying, unverified, fence, parts } = this.#context;
     if (this.#running !== null || clock.nowMs() < this.#notBeforeMs || !this.busy) return;
     const { slot, canSnapshot } = applier;
     if (disputed || !canSnapshot || slot <= core.status().snapshotSlot) return;
     // After a restart, replay the log on disk first. A snapshot taken halfway would barely shorten it.
     if (replaying) return;
+    // A snapshot would make a wrong replay permanent. But a full disk may need one before the replay can end.
+    if (unverified && (fence !== null || !parts.storage.stats().full)) return;
     this.#requested = false;
     this.#running = this.take()
       .catch((error: unknown) => {

@@ -110,7 +110,7 @@ export async function readIdentity(
   if (reader !== undefined && machine !== reader.name)
     throw new SynodError(
       "SYNOD_ERR_OTHER_MACHINE",
-      `The data in ${folder} belongs to the state machine "${machine}", not "${reader.name}". Nothing was changed. Use the program that wrote it, or an empty folder.`,
+      `The data in ${folder} belongs to the state machine "${machine}", not "${reader.name}". Nothing was changed. Use the program that wrote it, or an empty folder. To recover or export it, give its module in --machine.`,
     );
   if (reader !== undefined && stateVersion > reader.versions.newest)
     throw new SynodError(
