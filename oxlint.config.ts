@@ -74,20 +74,20 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     engine/founding engine/membership server/recovery server/service simulation/scenario simulation/linearizability`,
   page: "base/codec paxos simulation/scenario",
   console: "",
-  "console/server": `base/errors base/input store ${API} api/calls server/http client console`,
-  dev: `base/errors net/ledger security/credentials ${API} api/calls server/http client local page console
+  "console/server": `base/errors base/time base/input store ${API} api/calls server/http client console`,
+  dev: `base/errors base/time net/ledger security/credentials ${API} api/calls server/http client local page console
     console/server`,
   pods: `base/errors ${TIME} security/credentials local controller`,
   chaos: `base/errors ${TIME} base/input base/text ${API} api/calls client local controller simulation/linearizability
     dev pods`,
-  "child-command": "net net/ledger security/credentials client",
+  "child-command": "base/time net net/ledger security/credentials client",
   "export-file": `base/input base/text store/backup ${API} server/http client`,
   "etcd/import": `${BASICS} base/input base/system base/text store engine/storage store/backup net/grpc etcd
     etcd/snapshot server/recovery`,
   "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
     api/calls net/grpc server/process server/recovery etcd/import etcd/process node api/cluster net`,
-  embedded:
-    "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client",
+  embedded: `base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client
+    etcd/process`,
   "replica/state": `${BASICS} base/input`,
   replica: `${BASICS} ${TIME} base/input engine engine/member server/service server/process embedded replica/state`,
   "replica/simulate": `${BASICS} base/input base/time engine engine/member replica replica/state simulation/scenario

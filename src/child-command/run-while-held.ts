@@ -1,5 +1,5 @@
 import type { Lock } from "../client/coordination/lock.ts";
-import { untilAborted } from "../client/abort-signals.ts";
+import { untilAborted } from "../base/time/abort-signals.ts";
 import { ProcessGroup } from "./process-group.ts";
 import { LEFT_BEHIND_MS } from "./run-command.ts";
 import { exitCodeOf, onStopSignal, type StopSignal } from "./signals.ts";

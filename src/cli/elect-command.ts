@@ -5,7 +5,7 @@ import { processName, whileLeading } from "../client/coordination/with-lock.ts";
 import type { Leader } from "../client/coordination/leader.ts";
 import type { Lock } from "../client/coordination/lock.ts";
 import type { Work } from "../client/coordination/term.ts";
-import { EitherSignal, untilAborted } from "../client/abort-signals.ts";
+import { EitherSignal, untilAborted } from "../base/time/abort-signals.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { type Contest, ELECT_EXIT_HELP, refuseOwnLock, runContest } from "./holding-commands.ts";
 import { healthCheck } from "../child-command/health-check.ts";

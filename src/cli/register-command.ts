@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 import { writable } from "../client/own-keys.ts";
-import { untilAborted } from "../client/abort-signals.ts";
+import { untilAborted } from "../base/time/abort-signals.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { type Contest, runContest } from "./holding-commands.ts";
 import { healthCheck } from "../child-command/health-check.ts";

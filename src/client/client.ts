@@ -9,7 +9,7 @@ import { isOwnKey } from "./own-keys.ts";
 import { RawClient } from "./raw-client.ts";
 import { closeScope, rootScope, type Scope } from "./scope.ts";
 import { Client } from "./scoped-client.ts";
-import { onAbort } from "./abort-signals.ts";
+import { onAbort } from "../base/time/abort-signals.ts";
 import { traceCall } from "./error-context.ts";
 import { keyText } from "./values/key-text.ts";
 

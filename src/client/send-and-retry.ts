@@ -13,7 +13,7 @@ import { MAX_OUTSTANDING, MAX_WATCHES } from "../api/client-protocol.ts";
 import { Events } from "./events.ts";
 import { LinkedQueue } from "./linked-queue.ts";
 import type { CallOptions, ClientOptions } from "./options.ts";
-import { onAbort } from "./abort-signals.ts";
+import { onAbort } from "../base/time/abort-signals.ts";
 import { Session } from "./session.ts";
 import type { Subscription, WatchHost } from "./watches/subscription.ts";
 import type { Clock } from "../base/time/clock.ts";

@@ -1,5 +1,5 @@
 import { SynodError } from "../base/errors/synod-error.ts";
-import { onAbort } from "./abort-signals.ts";
+import { onAbort } from "../base/time/abort-signals.ts";
 
 /** Runs tasks with the same name one after the other, in the order of their arrival. */
 export class Turns {

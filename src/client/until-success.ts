@@ -1,7 +1,7 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { type Clock, pause } from "../base/time/clock.ts";
 import { backOffMs } from "../base/time/back-off.ts";
-import { orAborted } from "./abort-signals.ts";
+import { orAborted } from "../base/time/abort-signals.ts";
 
 /** The pause after a call has failed. */
 const BACK_OFF = { firstMs: 50, mostMs: 1_000 };

@@ -14,7 +14,7 @@ import {
 import { LocalCluster, type LocalClusterOptions } from "../local/local-cluster.ts";
 import { serveManager } from "./manager-api.ts";
 import { Screen, type Terminal } from "./screen.ts";
-import { untilAborted } from "../client/abort-signals.ts";
+import { untilAborted } from "../base/time/abort-signals.ts";
 
 export interface DevSessionOptions extends Omit<LocalClusterOptions, "report"> {
   readonly terminal: Terminal;

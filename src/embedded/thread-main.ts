@@ -2,6 +2,7 @@
 // only that worker.
 import { parentPort, workerData } from "node:worker_threads";
 import { toErrorBody } from "../base/errors/error-body.ts";
+import { refuseEtcdData, refuseFolderAboveData } from "../etcd/process/etcd-data.ts";
 import { startStore, type StoreOptions } from "../server/process/start-store.ts";
 import type { Report } from "./messages.ts";
 
@@ -15,12 +16,11 @@ void run()
 
 /** A reset deletes the member's data at its next start. No process manager does that here. */
 async function run(): Promise<void> {
+  const options = workerData as StoreOptions;
+  refuseEtcdData(options);
+  refuseFolderAboveData(options.data, "data:");
   for (;;) {
-    const node = await startStore({
-      ...(workerData as StoreOptions),
-      logOutput: { fd: STANDARD_ERROR },
-      onVoteLost: fail,
-    });
+    const node = await startStore({ ...options, logOutput: { fd: STANDARD_ERROR }, onVoteLost: fail });
     report({ type: "listening", url: node.url });
     const why = await Promise.race([closing, node.reset]);
     await stop(node);

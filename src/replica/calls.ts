@@ -138,6 +138,8 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
         return session === this.#session ? send(call, session) : call.fail(new SynodError("SYNOD_ERR_SESSION_EXPIRED"));
       call.onEnd = () => this.#waiting.delete(call) || release();
       this.#waiting.set(call, (current) => {
+        // A shared signal ends the older calls first, which makes room for this one.
+        if (options.signal?.aborted) return call.fail(options.signal.reason);
         session = current;
         session.open.add((sequence = ++session.last));
         send(call, session);

@@ -1,6 +1,7 @@
 import { DEFAULT_REPLICA_TIMEOUT_MS } from "../base/defaults.ts";
 import { LIMITS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { onAbort } from "../base/time/abort-signals.ts";
 import { backOffMs } from "../base/time/back-off.ts";
 import type { Cancel, Clock } from "../base/time/clock.ts";
 import type { WaitOptions } from "./options.ts";
@@ -49,7 +50,7 @@ export class Retrier {
       let stopPause: Cancel | undefined;
       const expire = (): void => call.fail(last ?? new SynodError("SYNOD_ERR_TIMEOUT"));
       const stopTimer = timeoutMs === Infinity ? null : this.#clock.schedule(timeoutMs, expire);
-      const abort = (): void => call.fail(signal?.reason);
+      const stopListening = signal && onAbort(signal, () => call.fail(signal.reason));
       const call: Call & { isOpen: boolean } = {
         isOpen: true,
         mayHaveRun: false,
@@ -59,7 +60,7 @@ export class Retrier {
           this.#bytes -= bytes;
           stopTimer?.();
           stopPause?.();
-          signal?.removeEventListener("abort", abort);
+          stopListening?.();
           try {
             resolve(produce() as T);
           } catch (error) {
@@ -78,7 +79,6 @@ export class Retrier {
             throw call.mayHaveRun ? Object.assign(new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"), { cause }) : cause;
           }),
       };
-      signal?.addEventListener("abort", abort);
       this.#open.add(call);
       this.#bytes += bytes;
       attempt(call);

@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from "vitest";
-import { untilAborted } from "../../src/client/abort-signals.ts";
+import { untilAborted } from "../../src/base/time/abort-signals.ts";
 import type { Client } from "../../src/index.ts";
 
 /** Holds two locks at once, a semaphore with a waiter, and partitions until the test ends. All lie under `work/`. */

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { orAborted } from "../../src/client/abort-signals.ts";
+import { orAborted } from "../../src/base/time/abort-signals.ts";
 import { findEtcd } from "../etcd/etcd-process.ts";
 import { Site } from "./beginnings/site.ts";
 import { ETCD_THINGS, OWN_THINGS } from "./beginnings/things.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { defineMachine, type Machine } from "../../src/replica/machine.ts";
+import { encode } from "../../src/replica/state/encoding.ts";
 import { counter, OneLog } from "./one-log.ts";
 
 type Fields = Record<string, unknown>;
@@ -155,4 +156,26 @@ describe("a snapshot", () => {
     expect(restored.read((state) => (state as string[]).map(({ length }) => length))).toEqual([3e6, 1]);
     expect([restored.memory, restored.started, log.warnings]).toEqual([memory, true, warnings]);
   });
+});
+
+it("keeps the state when another member's initial state comes late", async () => {
+  const log = new OneLog(counter);
+  await log.calls.execute(5);
+  log.append(log.commands[0] as Uint8Array);
+  expect(await log.calls.execute(0)).toBe(5);
+});
+
+it("compares the whole state although commands keep coming", async () => {
+  const log = new OneLog(counter);
+  for (const ms of [500, 500]) {
+    await log.calls.execute(1);
+    log.passTime(ms);
+  }
+  expect(log.state.hasDeadlines).toBe(false);
+});
+
+it("restores a state that ends at the edge of a snapshot's record, and announces it", () => {
+  const initial = ["x".repeat(256 * 1024 - encode([""], "state").length)];
+  const log = new OneLog({ initial, apply() {} });
+  expect([log.restored().read((state) => state), log.changes]).toEqual([initial, 1]);
 });

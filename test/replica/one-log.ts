@@ -51,7 +51,7 @@ export class OneLog implements OwnMember {
   }
 
   restored(snapshot = this.state.snapshot()): UserState {
-    const restorer = new StateRestorer(adapt(this.#machine));
+    const restorer = new StateRestorer(adapt(this.#machine, { changed: () => this.changes++ }));
     for (const chunk of snapshot.chunks()) restorer.push(chunk);
     return restorer.finish();
   }

@@ -2,7 +2,7 @@ import { leaseToText } from "../../api/lease-text.ts";
 import { refuseSurplus, text } from "../../base/input/checks.ts";
 import * as check from "../option-checks.ts";
 import type { CallOptions, SignalOption } from "../options.ts";
-import { orAborted } from "../abort-signals.ts";
+import { orAborted } from "../../base/time/abort-signals.ts";
 import { trace } from "../error-context.ts";
 import type { Format } from "../values/format.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";

@@ -1,6 +1,6 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Cancel, type Clock, pause } from "../../base/time/clock.ts";
-import { onAbort, untilAborted } from "../abort-signals.ts";
+import { onAbort, untilAborted } from "../../base/time/abort-signals.ts";
 import { type Caller, callers } from "./callers.ts";
 
 /** A drain that takes this long gets a warning. Kubernetes kills a pod after 30 s by default. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { keyText } from "../values/key-text.ts";
 import type { CallOptions } from "../options.ts";
-import { EitherSignal } from "../abort-signals.ts";
+import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { LeaseContext } from "./lease-keep-alive.ts";

@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { LeaseOptions } from "../options.ts";
-import { EitherSignal, onAbort } from "../abort-signals.ts";
+import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { ContenderKeys } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";

@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { EitherSignal } from "../abort-signals.ts";
+import { EitherSignal } from "../../base/time/abort-signals.ts";
 import type { Holdings } from "./holdings.ts";
 
 /**

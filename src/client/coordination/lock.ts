@@ -2,7 +2,7 @@ import { keyOf } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { CallOptions } from "../options.ts";
-import { EitherSignal, onAbort } from "../abort-signals.ts";
+import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { giveUp, type Place } from "./acquire.ts";
 import { type KeptLease, type LeaseContext, RELEASED } from "./lease-keep-alive.ts";

@@ -1,7 +1,7 @@
 import { atMost } from "../../base/time/clock.ts";
 import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
-import { EitherSignal, orAborted } from "../abort-signals.ts";
+import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { whileLeading } from "./with-lock.ts";
 import { type Attempt, isLater, LastTick, skippedTick, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";

@@ -5,7 +5,7 @@ import { pause } from "../../base/time/clock.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { ElectionOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
-import { EitherSignal } from "../abort-signals.ts";
+import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { Group } from "./group.ts";
 import { processName, whileLeading } from "./with-lock.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";

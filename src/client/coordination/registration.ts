@@ -4,7 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { pause } from "../../base/time/clock.ts";
 import { type LeaseId, NO_LEASE } from "../../store/records.ts";
 import type { LeaseOptions, WriteOptions } from "../options.ts";
-import { EitherSignal, onAbort } from "../abort-signals.ts";
+import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { keyText } from "../values/key-text.ts";
 import { grantLease } from "./acquire.ts";

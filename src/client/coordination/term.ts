@@ -1,6 +1,6 @@
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Scope } from "../scope.ts";
-import { EitherSignal, onAbort } from "../abort-signals.ts";
+import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import type { AcquireOptions } from "./acquire.ts";
 import { type Caller, callers, runAsCaller } from "./callers.ts";
 import { RELEASED } from "./lease-keep-alive.ts";

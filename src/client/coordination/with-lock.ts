@@ -3,7 +3,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { pause } from "../../base/time/clock.ts";
 import type { WithLeaseId } from "../option-checks.ts";
 import type { Scope } from "../scope.ts";
-import { EitherSignal } from "../abort-signals.ts";
+import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { Term, type TermOptions, type Work } from "./term.ts";
 import { lockNameOf } from "./lock-keys.ts";
 

@@ -7,7 +7,7 @@ import { NO_LEASE, type RangeItem } from "../../store/records.ts";
 import { MAX_CALLS } from "../send-and-retry.ts";
 import type { UpdateOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
-import { EitherSignal, orAborted } from "../abort-signals.ts";
+import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { entryOf } from "./entry.ts";
 import { keyText } from "./key-text.ts";
 import { putWithTtl } from "./put-with-ttl.ts";

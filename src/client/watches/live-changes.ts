@@ -2,7 +2,7 @@ import type { WatchOptions } from "../../api/watch-messages.ts";
 import { type ChangeBatch, type RevisionChanges, revisionsOf } from "../../api/watch-types.ts";
 import { type DataRange, keptBy } from "../../store/own-keys.ts";
 import type { Change } from "../../store/records.ts";
-import { onAbort } from "../abort-signals.ts";
+import { onAbort } from "../../base/time/abort-signals.ts";
 import { Subscription, type SubscriptionEvents, type WatchHost } from "./subscription.ts";
 
 /** A whole revision, or one part of a revision that arrives in several parts. */

@@ -2,7 +2,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { WatchOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
-import { EitherSignal, onAbort } from "../abort-signals.ts";
+import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { origin, trace } from "../error-context.ts";
 import { type Change, changeOf } from "./change.ts";
 import { currentAndLater } from "./current-and-later.ts";

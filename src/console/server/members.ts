@@ -4,7 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Cluster, Coverage, Member } from "../answers.ts";
 import { describeHealth } from "../../client/admin/describe-health.ts";
 import { patience, SLOWEST_CONNECTION_MS } from "../../client/connect-timeouts.ts";
-import { orAborted } from "../../client/abort-signals.ts";
+import { orAborted } from "../../base/time/abort-signals.ts";
 
 /** On a fast link, a slower member is shown without numbers, so that a paused one does not stall the view. */
 const CALL_MS = 3_000;

@@ -23,8 +23,8 @@ export interface EtcdPlugin extends Plugin<StoreService> {
 }
 
 /**
- * Every member of a store gets this plugin, because any leader must keep the roster. Only a member that serves the etcd
- * port loads the code of that port. Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
+ * `startNode` always adds this plugin, because any leader must keep the roster. Only a member that serves the etcd port
+ * loads the code of that port. Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
  */
 export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
   const { asEtcd = false, unixPeers = false, name, data, forceNewCluster, clusterToken, ignoredPeers } = options;

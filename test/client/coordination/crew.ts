@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from "vitest";
-import { untilAborted } from "../../../src/client/abort-signals.ts";
+import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import type { Client, ElectionOptions, HeldPartition } from "../../../src/index.ts";
 
 export const namesUpTo = (length: number): string[] => Array.from({ length }, (_, index) => `p${index}`);

@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { describe, expect, it, vi } from "vitest";
 import { systemClock } from "../../../src/base/system/system-clock.ts";
-import { untilAborted } from "../../../src/client/abort-signals.ts";
+import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import { type HeldLock, type SynodClient, SynodError } from "../../../src/index.ts";
 import { startApi } from "../../server/http/fixture.ts";
 import { holdLock } from "../../../tools/harness/hold-lock.ts";

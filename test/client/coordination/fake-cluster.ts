@@ -1,7 +1,7 @@
 import { type Bytes, keyOf, type RangeName, rangeOf, valueOf } from "../../../src/api/bytes.ts";
 import { commandOf, type KeyWrite, type LockGuard, resultOfWrite } from "../../../src/api/conditional-write.ts";
 import type { CoordinationClient } from "../../../src/client/coordination/coordination-client.ts";
-import { orAborted } from "../../../src/client/abort-signals.ts";
+import { orAborted } from "../../../src/base/time/abort-signals.ts";
 import { refusalError } from "../../../src/api/refusal.ts";
 import { buildTransaction, type RawRequest } from "../../../src/api/transaction-request.ts";
 import type { RangeQuery } from "../../../src/api/types.ts";

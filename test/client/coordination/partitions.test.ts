@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { systemClock } from "../../../src/base/system/system-clock.ts";
-import { untilAborted } from "../../../src/client/abort-signals.ts";
+import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import { SynodError } from "../../../src/index.ts";
 import { FakeService } from "../../server/http/fake-service.ts";
 import { eventually, startApi } from "../../server/http/fixture.ts";

@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { RawClient } from "../../../src/client/raw-client.ts";
-import { untilAborted } from "../../../src/client/abort-signals.ts";
+import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import type { HeldLock, SemaphoreOptions } from "../../../src/index.ts";
 import { eventually, startApi } from "../../server/http/fixture.ts";
 import { start } from "../start.ts";

@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { commandsBelow } from "../../../tools/reference/cli.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
+import { startMember } from "../../../src/embedded/index.ts";
 import { hasEtcdData } from "../../../src/etcd/process/etcd-data.ts";
 import { startNode } from "../../../src/node/start.ts";
 import { temporaryFolder } from "./machine.ts";
@@ -51,4 +52,14 @@ test.for(["synod", "member"])("a member does not start empty above the data fold
   const started = startNode({ name: "a", data, listen: "127.0.0.1:0" }).then((node) => node.stop());
   await expect(started).rejects.toThrow(`--data ${join(data, name)}`);
   expect(readdirSync(data)).toEqual([name]);
+});
+
+test.for([
+  ["member/snap/db", "has etcd's data"],
+  ["synod/identity.json", "synod's data is in"],
+] as const)("an embedded member does not start empty beside %s", async ([file, message]) => {
+  const data = folderWith(file);
+  const options = { name: "a", data, peers: "a=127.0.0.1:7400", listen: "127.0.0.1:0", key: "5e".repeat(32) };
+  await expect(startMember(options).then((member) => member.close())).rejects.toThrow(message);
+  expect(readdirSync(data)).toHaveLength(1);
 });

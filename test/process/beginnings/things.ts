@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { untilAborted } from "../../../src/client/abort-signals.ts";
+import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import type { HeldLock, SynodClient, SynodError } from "../../../src/index.ts";
 import type { Site } from "./site.ts";
 import type { Start } from "./ways.ts";

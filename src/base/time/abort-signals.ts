@@ -1,4 +1,4 @@
-import type { Cancel } from "../base/time/clock.ts";
+import type { Cancel } from "./clock.ts";
 
 const listeners = new WeakMap<AbortSignal, Set<() => void>>();
 /** The signal of an `EitherSignal` carries its listeners. A lock has several such signals, and events are slow. */
