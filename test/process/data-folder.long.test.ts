@@ -1,4 +1,4 @@
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
@@ -23,7 +23,10 @@ it("a member whose data folder is deleted while it runs acknowledges nothing mor
   onRealDisks(1, async (cluster) => {
     const [url = ""] = cluster.urls;
     expect((await put(url, "k", "v")).status).toBe(200);
-    await rm(cluster.dataFolder("n1"), { recursive: true });
+    // The member saves its progress now and then. A new file in the middle of `rm` would make that fail.
+    const doomed = `${cluster.dataFolder("n1")}-doomed`;
+    await rename(cluster.dataFolder("n1"), doomed);
+    await rm(doomed, { recursive: true });
     await until("n1 is fenced", async () => ((await cluster.status("n1")).fence === null ? "it still votes" : null));
     expect(await put(url, "k", "w")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
     expect((await cluster.status("n1")).fenced).toContain("the data folder was deleted, moved or unmounted");

@@ -45,7 +45,7 @@ export interface ComputerOwner {
   fenced(fence: Fence): void;
 }
 
-/** What a process runs: the store, or a user's machine. */
+/** A process runs the store, or a user's machine. */
 export interface Program<M extends Member> {
   /** Each process calls it once. */
   loadMachine(): StateMachine<M["state"]>;
