@@ -1,6 +1,4 @@
-import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
-import { SynodError } from "../base/errors/synod-error.ts";
 import { drawClusterId } from "../api/cluster/cluster-id.ts";
 import { type RecoveryPlan, recoverFolder } from "../server/recovery/recover.ts";
 import { inSocketFolder } from "../etcd/process/socket-folder.ts";
@@ -9,13 +7,12 @@ import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
 import { loadMachine } from "./load-machine.ts";
 import { withProgress } from "./progress.ts";
+import { confirm, yesOption } from "./question.ts";
 import { parseMemberAddress } from "./value-parsers.ts";
 import { growth, peersOption } from "./new-member.ts";
 import { refuseIfServing } from "../server/recovery/old-cluster.ts";
 import type { NewMember } from "../server/recovery/restore-member.ts";
 import { SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
-
-const ANSWER = "recover";
 
 interface RecoverFlags extends Pick<NewMember, "peers"> {
   readonly data: string;
@@ -39,11 +36,11 @@ export function recoverCommand(): Command {
     )
     .addOption(peersOption())
     .option("--machine <file>", "for a replica of synod-engine: a module that exports its machine")
-    .option("--yes", "do not ask for confirmation")
+    .addOption(yesOption())
     .action(recover);
 }
 
-async function recover({ data, address, peers, machine, yes }: RecoverFlags): Promise<void> {
+async function recover({ data, address, peers, machine, ...flags }: RecoverFlags): Promise<void> {
   requireDurableFolders();
   const recovered = await withProgress("recovering", async (report) =>
     recoverFolder({
@@ -52,9 +49,13 @@ async function recover({ data, address, peers, machine, yes }: RecoverFlags): Pr
       peers,
       ...(machine !== undefined && { machine: await loadMachine(machine) }),
       drawClusterId,
-      confirm: (plan) => {
+      confirm: async (plan) => {
         report(null);
-        return confirm(plan, data, yes === true).finally(() => report("writing the data folder"));
+        process.stdout.write(describe(plan));
+        await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS));
+        await confirm("Create the new cluster?", flags);
+        report("writing the data folder");
+        return true;
       },
       ...(address === undefined ? {} : { address }),
     }),
@@ -65,21 +66,6 @@ async function recover({ data, address, peers, machine, yes }: RecoverFlags): Pr
       `Start this member as before. ${growth(peers)}` +
       `A backup of the old data is in ${data}/${recovered.kept}. Delete it when you no longer need it.\n`,
   );
-}
-
-async function confirm(plan: RecoveryPlan, data: string, yes: boolean): Promise<boolean> {
-  process.stdout.write(describe(plan));
-  await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS));
-  if (yes) return true;
-  if (!process.stdin.isTTY)
-    throw new SynodError(
-      "SYNOD_ERR_BAD_REQUEST",
-      "Standard input is not a terminal, so you cannot confirm. Read the text above, then run the command again with --yes.",
-    );
-  const lines = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await lines.question(`Type "${ANSWER}" to continue: `);
-  lines.close();
-  return answer.trim() === ANSWER;
 }
 
 /** Explains what is kept and what may be lost. */
