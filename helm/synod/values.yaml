@@ -200,11 +200,11 @@ cluster:
   # Serve etcd's API on port 2379. Each client gets a certificate in the Secret NAME-etcd-CLIENT: {clients: [patroni]}
   # Or clients log in as root: {rootPasswordSecret: {name: etcd-root, key: password}}. Add tls: false for a plain port.
   etcd: {}
-  # Save backups on a schedule to a PersistentVolumeClaim that you have created, and keep the newest:
-  # {schedule: "0 * * * *", timeZone: Europe/Berlin, claimName: backups, keep: 24}
-  # For a bucket, replace claimName here and in restoreFrom: {s3: {bucket: backups, region: eu-west-1, credentialsSecret: s3}}
+  # Archive each write to a bucket: {s3: {bucket: backups, region: eu-west-1, credentialsSecret: s3}, retention: 7d}
+  # For a PersistentVolumeClaim that you have created, replace s3 here and in restoreFrom: {claimName: backups}
   backup: {}
-  # Start a new cluster from the newest backup on that volume: {claimName: backups}. Another one: {path: other/NAME.backup}
+  # Start a new cluster from the end of an archive, or from its revision or time. With allowEmpty, the same values serve
+  # for the first start and for recovery: {s3: {bucket: backups, region: eu-west-1, credentialsSecret: s3}, allowEmpty: true}
   restoreFrom: {}
   podLabels: {}
   podAnnotations: {}

@@ -34,6 +34,7 @@ rules:
       - apps
     resources:
       - statefulsets
+      - deployments
     verbs:
       - get
       - list
@@ -73,17 +74,6 @@ rules:
       - get
       - create
       - patch
-  - apiGroups:
-      - batch
-    resources:
-      - cronjobs
-    verbs:
-      - get
-      - list
-      - watch
-      - create
-      - patch
-      - delete
   - apiGroups:
       - batch
     resources:

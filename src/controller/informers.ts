@@ -21,7 +21,7 @@ const TRIGGERING_KINDS: readonly Kind[] = [
   "PodDisruptionBudget",
   "NetworkPolicy",
   "ServiceAccount",
-  "CronJob",
+  "Deployment",
 ];
 
 export interface InformersOptions {

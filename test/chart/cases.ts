@@ -98,14 +98,14 @@ export const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a backup to a bucket every day",
-    values: { cluster: { backup: { schedule: "0 3 * * *", s3: { bucket: "backups", credentialsSecret: "s3" } } } },
-    gives: { cluster: { backup: { schedule: "0 3 * * *", s3: { bucket: "backups", credentialsSecret: "s3" } } } },
+    name: "a backup to a bucket",
+    values: { cluster: { backup: { s3: { bucket: "backups", credentialsSecret: "s3" } } } },
+    gives: { cluster: { backup: { s3: { bucket: "backups", credentialsSecret: "s3" } } } },
   },
   {
-    name: "a backup every hour",
-    values: { cluster: { backup: { schedule: "0 * * * *", claimName: "backups" } } },
-    gives: { cluster: { backup: { schedule: "0 * * * *", claimName: "backups" } } },
+    name: "a backup to a volume",
+    values: { cluster: { backup: { claimName: "backups" } } },
+    gives: { cluster: { backup: { claimName: "backups" } } },
   },
   {
     name: "a label for the costs on everything, as a policy may demand",

@@ -20,7 +20,7 @@ describe.skipIf(!HAS_HELM)("the chart refuses invalid values before it installs 
     [{ cluster: { storage: { whenDeleted: "Keep" } } }, "/cluster/storage/whenDeleted"],
     [{ cluster: { timings: { heartbeatMs: 0 } } }, "/cluster/timings/heartbeatMs"],
     [{ cluster: { security: { access: [{ namespace: "a", may: "read", prefx: "a/" }] } } }, "prefx"],
-    [{ cluster: { backup: { schedule: "@daily", s3: { bucket: "s3://a" } } } }, "/cluster/backup/s3/bucket"],
+    [{ cluster: { backup: { s3: { bucket: "s3://a" } } } }, "/cluster/backup/s3/bucket"],
     [{ cluster: { logLevel: "loud" } }, "/cluster/logLevel"],
     [{ cluster: { podLabels: { a: 1 } } }, "/cluster/podLabels/a"],
     [{ cluster: { podLabels: { "synod.dev/role": "leader" } } }, "/cluster/podLabels"],

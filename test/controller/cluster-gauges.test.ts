@@ -10,27 +10,6 @@ function cluster(name: string, replicas: number, readyReplicas?: number): Counte
   };
 }
 
-it("exports the backups of clusters that have a schedule", async () => {
-  const registry = new Registry();
-  const backup = { schedule: "0 * * * *", claimName: "backups" };
-  const failed = {
-    type: "BackedUp",
-    status: "False",
-    reason: "BackupFailed",
-    message: "",
-    observedGeneration: 1,
-    lastTransitionTime: "",
-  } as const;
-  const status = { lastBackupAt: "2026-01-01T00:00:00Z", conditions: [failed] };
-  const [one, two] = [cluster("one", 3), cluster("two", 3)];
-  registerClusterGauges(registry, () => [{ ...one, spec: { ...one.spec, backup }, status }, two]);
-  const lines = (await registry.metrics()).split("\n").filter((line) => /^synod_.*backup/.test(line));
-  expect(lines).toEqual([
-    'synod_controller_last_backup_timestamp_seconds{paxos_namespace="apps",paxos_cluster="one"} 1767225600',
-    'synod_controller_backup_deadline_timestamp_seconds{paxos_namespace="apps",paxos_cluster="one"} 1767315600',
-  ]);
-});
-
 it("exports the desired and ready members of each cluster, and drops deleted clusters", async () => {
   const registry = new Registry();
   let clusters = [cluster("one", 3, 2), cluster("new", 5)];

@@ -56,8 +56,8 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
 
   beforeAll(async () => {
     const { place } = here();
-    // The dashboard has the time of the last backup, if there is a schedule.
-    const backup = { schedule: "0 0 1 1 *", claimName: "backups" };
+    // The dashboard shows the archive, if there is one.
+    const backup = { claimName: "backups" };
     await apply({
       apiVersion: "v1",
       kind: "PersistentVolumeClaim",

@@ -117,34 +117,18 @@ tests:
             },
           ]
 
-  - name: a backup is overdue after ten minutes, and succeeds after twenty
-    interval: 30s
-    input_series:
-      - series: 'synod_controller_backup_deadline_timestamp_seconds{pod="a", paxos_namespace="n", paxos_cluster="c"}'
-        values: "600x40 4800x10"
-    alert_rule_test:
-      - { eval_time: 14m, alertname: SynodBackupTooOld }
-      - eval_time: 18m
-        alertname: SynodBackupTooOld
-        exp_alerts:
-          - exp_labels: { severity: warning, paxos_namespace: n, paxos_cluster: c }
-            exp_annotations:
-              summary: The last good backup of cluster n/c is too old
-              description: No backup has succeeded within spec.backup.maxAgeHours.
-      - { eval_time: 24m, alertname: SynodBackupTooOld }
-
   - name: one of two clusters has a failed backup
     interval: 30s
     input_series:
       - {
           series:
-            'synod_controller_condition{type="BackedUp", status="False", reason="BackupFailed", namespace="s", pod="a",
-            paxos_namespace="n", paxos_cluster="c"}',
+            'synod_controller_condition{type="BackedUp", status="False", reason="ArchiverFailing", namespace="s",
+            pod="a", paxos_namespace="n", paxos_cluster="c"}',
           values: "_x11 1x30 stale",
         }
       - {
           series:
-            'synod_controller_condition{type="BackedUp", status="True", reason="BackupSaved", namespace="s", pod="a",
+            'synod_controller_condition{type="BackedUp", status="True", reason="Archived", namespace="s", pod="a",
             paxos_namespace="n", paxos_cluster="d"}',
           values: "1x50",
         }
@@ -158,9 +142,8 @@ tests:
               exp_labels: { severity: warning, paxos_namespace: n, paxos_cluster: c },
               exp_annotations:
                 {
-                  summary: "The last backup of cluster n/c failed",
-                  description:
-                    "The last scheduled backup failed. Older backups are still there, but they lack the latest changes.",
+                  summary: "The backup of cluster n/c fails",
+                  description: "New writes do not reach the archive. The condition BackedUp says why.",
                 },
             },
           ]
@@ -189,21 +172,6 @@ tests:
               description:
                 For five minutes, no controller has reported that it holds the Lease. Clusters keep serving requests,
                 but nothing is scaled, replaced, updated or repaired, and the leader ConfigMaps are not updated.
-
-  - name: a stopped cluster saves no backups
-    interval: 30s
-    input_series:
-      - {
-          series: 'synod_controller_members_desired{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
-          values: "0x45",
-        }
-      - {
-          series:
-            'synod_controller_backup_deadline_timestamp_seconds{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
-          values: "60x45",
-        }
-    alert_rule_test:
-      - { eval_time: 20m, alertname: SynodBackupTooOld }
 
   - name: a bad condition causes an alert, even if its reason changes
     interval: 1m

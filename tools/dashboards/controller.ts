@@ -167,7 +167,7 @@ const work = {
 const clusters = {
   title: "Each cluster",
   height: 8,
-  width: [8, 16, 24],
+  width: [8, 16],
   panels: [
     table(
       "Members",
@@ -180,16 +180,6 @@ const clusters = {
       `group by (${CLUSTER}, type, status, reason) (synod_controller_condition{${OF}})`,
       { ...CLUSTER_COLUMNS, type: "Condition", status: "Status", reason: "Reason" },
       { description: "The current conditions of each PaxosCluster." },
-    ),
-    table(
-      "Last backup",
-      `max by (paxos_namespace, paxos_cluster) (synod_controller_last_backup_timestamp_seconds{${OF}}) * 1000 or -group by (${CLUSTER}) (synod_controller_members_desired{${OF}})`,
-      { ...CLUSTER_COLUMNS, Value: "Time" },
-      { description: "When the last scheduled backup of each cluster succeeded.", unit: "dateTimeAsIso" },
-      [
-        { value: 0, text: "never", means: "warning" },
-        { value: -1, text: "no schedule", means: "passive" },
-      ],
     ),
   ],
 };

@@ -34,10 +34,8 @@ export async function exposedFamilies(): Promise<MetricFamily[]> {
       replicas: 3,
       image: "synod:1",
       storage: { size: "1Gi" },
-      backup: { schedule: "0 * * * *", claimName: "b" },
     },
     status: {
-      lastBackupAt: "2026-01-01T00:00:00Z",
       conditions: [{ type: "Degraded", status: "True", reason: "NoLeader", message: "", lastTransitionTime: "" }],
     },
   } as const;

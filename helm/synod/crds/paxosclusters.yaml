@@ -57,9 +57,6 @@ spec:
             - rule: '!self.metadata.name.endsWith(''-members'') && !self.metadata.name.endsWith(''-leader'')'
               message: the name must not end with -members or -leader, because it could collide with the Service of another cluster
               reason: FieldValueInvalid
-            - rule: '!has(self.spec.backup) || self.metadata.name.size() <= 45'
-              message: with spec.backup, the name must have at most 45 characters, because the name of the CronJob contains it
-              reason: FieldValueInvalid
             - rule: '!isQuantity(self.spec.storage.size) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(one, one.reason == ''VolumesCannotGrow''))'
               message: storage.size can only be increased, because volumes cannot shrink
               fieldPath: .spec.storage.size
@@ -1690,13 +1687,11 @@ spec:
                         maxLength: 253
                         pattern: ^(\*|[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*)$
                 backup:
-                  description: Backups on a schedule. A CronJob saves them, and the condition BackedUp says whether the last one succeeded.
+                  description: Continuous backup. The Deployment NAME-backup copies each write to an archive, and the condition BackedUp says whether it keeps up.
                   type: object
                   x-kubernetes-validations:
                     - rule: has(self.claimName) != has(self.s3)
                       message: backup needs either claimName or s3
-                  required:
-                    - schedule
                   properties:
                     s3:
                       description: An S3 bucket for backups. Create it first. Each cluster uses the folder PREFIX/NAMESPACE/NAME.
@@ -1736,40 +1731,23 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 253
-                    schedule:
-                      description: When to save backups, in the format of a CronJob, such as "0 * * * *" for every hour.
-                      type: string
-                      minLength: 1
-                      maxLength: 128
-                    timeZone:
-                      description: The time zone of the schedule, such as Europe/Berlin. By default, that of the control plane, usually UTC.
-                      type: string
-                      minLength: 1
-                      maxLength: 64
                     claimName:
-                      description: A PersistentVolumeClaim in this namespace for the backups. Create it first. It is never deleted. Clusters can share it.
+                      description: A PersistentVolumeClaim in this namespace for the archive. Create it first. Clusters can share it. synod never deletes it, but it is deleted with the namespace.
                       type: string
                       minLength: 1
                       maxLength: 253
-                    keep:
-                      description: How many backups to keep. The volume needs room for one more.
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 10000
-                      default: 24
-                    maxAgeHours:
-                      description: The alert SynodBackupTooOld fires when the last good backup is older than this. By default, 25.
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 10000
+                    retention:
+                      description: How far back a restore can go, in minutes, hours or days, such as 36h. The default is 7d.
+                      type: string
+                      pattern: ^[1-9][0-9]{0,3}[mhd]$
                 restoreFrom:
-                  description: The backup that a new cluster starts from. It has no effect once the cluster has started, and it never changes volumes that have data.
+                  description: The archive or backup that a new cluster starts from. It never replaces a cluster that has started. The condition Restored says what was restored, or why nothing was.
                   type: object
                   x-kubernetes-validations:
                     - rule: has(self.claimName) != has(self.s3)
                       message: restoreFrom needs either claimName or s3
+                    - rule: '!has(self.revision) || !has(self.time)'
+                      message: restoreFrom can have a revision or a time, not both
                   properties:
                     s3:
                       description: An S3 bucket for backups. Create it first. Each cluster uses the folder PREFIX/NAMESPACE/NAME.
@@ -1810,18 +1788,35 @@ spec:
                           minLength: 1
                           maxLength: 253
                     claimName:
-                      description: The PersistentVolumeClaim with the backup.
+                      description: The PersistentVolumeClaim with the archive or backup.
                       type: string
                       minLength: 1
                       maxLength: 253
                     path:
-                      description: A backup, a folder to restore its newest backup, or an etcd snapshot whose name ends with .db. The path starts at the root of the volume, or at s3.prefix. By default, the folder where spec.backup saves this cluster's backups.
+                      description: An archive, a backup, or an etcd snapshot whose name ends with .db. The path starts at the root of the volume, or at s3.prefix. By default, the folder in which spec.backup keeps this cluster's archive.
                       type: string
                       minLength: 1
                       maxLength: 1024
                       x-kubernetes-validations:
                         - rule: '!self.startsWith(''/'') && !self.split(''/'').exists(part, part == ''..'')'
                           message: restoreFrom.path must be relative to the volume, without .. in it
+                    revision:
+                      description: The revision to restore. By default, the last one in the archive.
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      maximum: 9007199254740991
+                    time:
+                      description: Restores the state at this time by the archiver's clock, such as 2030-01-31T12:00:00Z.
+                      type: string
+                      format: date-time
+                    cluster:
+                      description: The id of the cluster to restore, if the archive has several. synod backup list shows them.
+                      type: string
+                      pattern: ^[0-9a-f]{32}([.][1-9][0-9]{0,5})?$
+                    allowEmpty:
+                      description: Starts an empty cluster if the archive is empty, so that one manifest serves for the first start and for recovery. An archive that cannot be read never counts as empty. By default, false.
+                      type: boolean
             status:
               description: The state of the cluster, as last seen by the controller.
               type: object
@@ -1930,8 +1925,34 @@ spec:
                         nullable: true
                         minimum: 0
                         maximum: 2147483647
-                lastBackupAt:
-                  description: When the last scheduled backup succeeded.
+                origin:
+                  description: How the cluster began.
+                  type: object
+                  required:
+                    - how
+                    - at
+                    - revision
+                  properties:
+                    how:
+                      description: The way in which it began.
+                      type: string
+                      enum:
+                        - founded
+                        - restored
+                        - imported
+                        - recovered
+                    at:
+                      description: When it began.
+                      type: string
+                    revision:
+                      description: The revision that the restore, import or recovery chose. 0 for a founded cluster.
+                      type: integer
+                      format: int64
+                    cluster:
+                      description: The id of the cluster that had this revision.
+                      type: string
+                restoredFrom:
+                  description: The place and the point that spec.restoreFrom named at the last restore.
                   type: string
                 keyRotatedAt:
                   description: The last value of spec.security.keyRotatedAt for which the key was rotated.
@@ -1972,7 +1993,7 @@ spec:
                         description: Since when the leader has missed the member. Absent while the member works.
                         type: string
                 conditions:
-                  description: Ready, Quorate, Progressing, Degraded, Secure and Spread, and BackedUp if there is a schedule for backups.
+                  description: Ready, Quorate, Progressing, Degraded, Secure and Spread. spec.backup adds BackedUp, and spec.restoreFrom adds Restored.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -1987,7 +2008,7 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: Ready, Quorate, Progressing, Degraded, Secure, Spread or BackedUp.
+                        description: Ready, Quorate, Progressing, Degraded, Secure, Spread, BackedUp or Restored.
                         type: string
                       status:
                         description: Whether the condition holds.

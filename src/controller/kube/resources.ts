@@ -15,7 +15,7 @@ const RESOURCES = {
   PodDisruptionBudget: { apiVersion: "policy/v1", plural: "poddisruptionbudgets" },
   NetworkPolicy: { apiVersion: "networking.k8s.io/v1", plural: "networkpolicies" },
   Event: { apiVersion: "events.k8s.io/v1", plural: "events" },
-  CronJob: { apiVersion: "batch/v1", plural: "cronjobs" },
+  Deployment: { apiVersion: "apps/v1", plural: "deployments" },
   Job: { apiVersion: "batch/v1", plural: "jobs" },
   StorageClass: { apiVersion: "storage.k8s.io/v1", plural: "storageclasses" },
   PriorityClass: { apiVersion: "scheduling.k8s.io/v1", plural: "priorityclasses" },

@@ -1,4 +1,4 @@
-import type { V1Container, V1PodTemplateSpec, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
+import type { V1Affinity, V1Container, V1PodTemplateSpec, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
 import { namesOf } from "../resource/names.ts";
 import type { BackupPlace, PaxosCluster } from "../resource/paxos-cluster.ts";
 import { accessTo } from "./backup-place.ts";
@@ -7,10 +7,14 @@ import { OUTSIDE_MESHES } from "./outside-meshes.ts";
 import { containerSecurity, imageOf, podSecurity, whereImageRuns, resourcesOf } from "./pod-parts.ts";
 
 export interface BackupPod {
-  readonly command: "rotate" | "restore";
-  /** The arguments of `synod backup rotate` or `synod backup restore`. */
+  readonly command: "run" | "restore";
+  /** The arguments of `synod backup run` or `synod backup restore`. */
   readonly args: readonly string[];
   readonly env?: V1Container["env"];
+  /** By default, a failed pod stays, so that its log can be read. */
+  readonly restartPolicy?: "Always" | "OnFailure";
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly lifecycle?: V1Container["lifecycle"];
   readonly place: BackupPlace;
   /** Additional volumes, and where to mount them. */
   readonly volumes: readonly V1Volume[];
@@ -18,20 +22,26 @@ export interface BackupPod {
   readonly assignsUsers: boolean;
 }
 
-/** The template of a pod that saves or restores a backup. */
+/** The template of a pod that archives or restores a cluster. */
 export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateSpec {
   const { metadata, spec } = cluster;
-  const { command, args, env = [], volumes, mounts, assignsUsers } = pod;
+  const { command, args, env = [], lifecycle, volumes, mounts, assignsUsers } = pod;
   const { nodeAffinity } = spec.affinity ?? {};
   const place = accessTo(pod.place);
+  const sharing = sharingOf(pod.place);
   return {
     metadata: {
-      labels: { ...OUTSIDE_MESHES.labels, ...spec.commonLabels, ...backupLabels(metadata.name) },
+      labels: {
+        ...OUTSIDE_MESHES.labels,
+        ...spec.commonLabels,
+        ...backupLabels(metadata.name),
+        ...pod.labels,
+        ...sharing?.labels,
+      },
       annotations: { ...OUTSIDE_MESHES.annotations, ...spec.commonAnnotations },
     },
     spec: {
-      // Keep a failed pod, so that its log can be read.
-      restartPolicy: "Never",
+      restartPolicy: pod.restartPolicy ?? "Never",
       serviceAccountName: namesOf(metadata.name).backupServiceAccount,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
@@ -42,6 +52,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
           ...imageOf(cluster),
           args: ["backup", command, ...args],
           env: [...env, ...place.env],
+          ...(lifecycle && { lifecycle }),
           // Like a member, this container holds the whole state in memory.
           resources: resourcesOf(cluster),
           terminationMessagePolicy: "FallbackToLogsOnError",
@@ -51,8 +62,26 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
       ],
       volumes: [...volumes, ...place.volumes],
       ...whereImageRuns(cluster),
-      // This pod decides where the first member's volume is created, so that member must be able to run there.
-      ...(command === "restore" && nodeAffinity !== undefined ? { affinity: { nodeAffinity } } : {}),
+      affinity: {
+        ...sharing?.affinity,
+        // A restore decides where the first member's volume is created, so that member must be able to run there.
+        ...(nodeAffinity && { nodeAffinity }),
+      },
     },
+  };
+}
+
+/**
+ * An archiver never releases its claim, and ReadWriteOnce allows only one node. So all pods that use a claim prefer the
+ * same node. They do not require it, because other volumes allow any node.
+ */
+function sharingOf({ claimName }: BackupPlace): { labels: Record<string, string>; affinity: V1Affinity } | null {
+  if (claimName === undefined) return null;
+  // The value of a label is shorter than a name, and must end with a letter or digit.
+  const labels = { "synod.dev/archive-claim": claimName.slice(0, 63).replace(/[-.]+$/, "") };
+  const podAffinityTerm = { labelSelector: { matchLabels: labels }, topologyKey: "kubernetes.io/hostname" };
+  return {
+    labels,
+    affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] } },
   };
 }

@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { backupCronJob } from "./backup-cron-job.ts";
+import { archiver } from "./archiver.ts";
 import { withFingerprint } from "./fingerprint.ts";
 import { backupNetworkPolicy, networkPolicy } from "./network-policy.ts";
 import { podDisruptionBudget } from "./pod-disruption-budget.ts";
@@ -29,7 +29,7 @@ export function desiredObjects(
     networkPolicy(cluster, given.installation),
     backupNetworkPolicy(cluster),
     podDisruptionBudget(cluster, replicas),
-    backupCronJob(cluster, given.assignsUsers),
+    archiver(cluster, given),
     statefulSet(cluster, replicas, given),
   ]
     .filter((object) => object !== null)

@@ -1,4 +1,4 @@
-import { COMPONENT_LABEL, INSTANCE_LABEL, MANAGED_BY_LABEL, NAME_LABEL } from "../resource/names.ts";
+import { COMPONENT_LABEL, INSTANCE_LABEL, MANAGED_BY_LABEL, NAME_LABEL, ROLE_LABEL } from "../resource/names.ts";
 
 /** The controller's field manager, and the managed-by label of its objects. */
 export const MANAGER = "synod-controller";
@@ -31,9 +31,14 @@ export function demoLabels(): Labels {
   return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: DEMO };
 }
 
-/** The labels of the pods that save backups of a cluster. */
+/** The labels of the pods that archive or restore a cluster. */
 export function backupLabels(cluster: string): Labels {
   return { [NAME_LABEL]: APPLICATION, [INSTANCE_LABEL]: cluster, [COMPONENT_LABEL]: BACKUP };
+}
+
+/** The labels that tell the archiver from the other backup pods. */
+export function archiverLabels(cluster: string): Labels {
+  return { ...backupLabels(cluster), [ROLE_LABEL]: "archiver" };
 }
 
 /** The labels of every object that is deleted together with its PaxosCluster. */

@@ -10,6 +10,22 @@ import { dataClaim } from "./stateful-set.ts";
 
 /** The job stays for a day, so that its log can be read. */
 const KEEP_SECONDS = 86_400;
+/** The kubelet waits up to five minutes between two attempts, so these last for days. */
+const ATTEMPTS = 1_000;
+/** The job's annotation with its `sourceText`. */
+export const SOURCE_ANNOTATION = "synod.dev/restores";
+
+/** The flags that choose a point in an archive. Without any, a restore goes to the end. */
+export function pointFlags(source: RestoreSpec): string[] {
+  return (["revision", "time", "cluster"] as const).flatMap((field) =>
+    source[field] === undefined ? [] : [`--${field}`, String(source[field])],
+  );
+}
+
+/** The place and the point of a restore, in one line. */
+export function sourceText(cluster: PaxosCluster, source: RestoreSpec): string {
+  return [locationIn(source, cluster, source.path), ...pointFlags(source)].join(" ");
+}
 
 /** The first member's volume claim. The StatefulSet is created later and picks it up by name. */
 export function firstClaim(cluster: PaxosCluster): V1PersistentVolumeClaim {
@@ -24,16 +40,19 @@ export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUs
   const member = ["--data", DATA_FOLDER, "--name", podName(name, 0), "--address", memberAddress(cluster, 0)];
   const rules = cluster.spec.security?.access === undefined ? ["--rules-to", "/dev/termination-log"] : [];
   const format = source.path?.endsWith(".db") === true ? ["--from-etcd"] : [];
+  const point = [...pointFlags(source), ...(source.allowEmpty === true ? ["--allow-empty"] : [])];
+  const owned = ownedMetadata(cluster, namesOf(name).restoreJob);
   return withFingerprint({
     apiVersion: "batch/v1",
     kind: "Job",
-    metadata: ownedMetadata(cluster, namesOf(name).restoreJob),
+    metadata: { ...owned, annotations: { ...owned.annotations, [SOURCE_ANNOTATION]: sourceText(cluster, source) } },
     spec: {
-      backoffLimit: 2,
+      backoffLimit: ATTEMPTS,
       ttlSecondsAfterFinished: KEEP_SECONDS,
       template: backupPod(cluster, {
         command: "restore",
-        args: [locationIn(source, cluster, source.path), ...member, ...rules, ...format],
+        args: [locationIn(source, cluster, source.path), ...member, ...rules, ...format, ...point],
+        restartPolicy: "OnFailure",
         place: source,
         volumes: [{ name: DATA_CLAIM, persistentVolumeClaim: { claimName: claimName(name, 0) } }],
         mounts: [DATA_MOUNT],

@@ -18,6 +18,8 @@ const GRACE_SECONDS = 30;
 
 /** Inputs other than the spec that the objects depend on. */
 export interface Given {
+  /** Whether the archiver has members to read from. By default, true. */
+  readonly archives?: boolean;
   /** Overrides the volume claim templates. */
   readonly claims?: V1PersistentVolumeClaim[] | undefined;
   /** The platform chooses the user and the group of the pods. */

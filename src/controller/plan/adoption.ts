@@ -24,7 +24,9 @@ export function adoptedCluster({ observed, clusterId, name }: Situation): readon
   if (restored || bootstrapped) return [];
   const message = [
     `The volumes hold the data of the earlier cluster ${clusterId}. This PaxosCluster continues it, with its keys.`,
-    ...(cluster.spec.restoreFrom === undefined ? [] : ["So spec.restoreFrom has no effect."]),
+    ...(cluster.spec.restoreFrom === undefined
+      ? []
+      : ["So spec.restoreFrom has no effect. See the condition Restored."]),
     ...(bootstrap === null ? [KEPT_FOLDERS] : []),
   ].join(" ");
   const surprising = bootstrap === null || cluster.spec.restoreFrom !== undefined;

@@ -1,85 +1,57 @@
-import type { V1CronJob } from "@kubernetes/client-node";
-import { DEFAULT_BACKUPS } from "../../base/defaults.ts";
-import { backupLabels, textOf } from "../manifests/labels.ts";
+import type { V1Deployment } from "@kubernetes/client-node";
+import { asSentence } from "../../base/errors/synod-error.ts";
 import { namesOf } from "../resource/names.ts";
-import type { Condition } from "../resource/paxos-cluster.ts";
 import type { Situation } from "./situation.ts";
 import type { Verdict } from "./step.ts";
-import { parseRfc3339 } from "./time.ts";
 
-/** The reasons of BackedUp while no backup fails, but none is saved either. */
-export const STALLED_BACKUPS = ["Suspended", "Overdue"];
+/** Each new message is a write to the API server. So the condition gives an age only in these steps, in seconds. */
+const AGES = [
+  [30, "30 seconds"],
+  [120, "2 minutes"],
+  [600, "10 minutes"],
+  [3_600, "an hour"],
+  [21_600, "6 hours"],
+  [86_400, "a day"],
+  [604_800, "a week"],
+] as const;
+const MAX_ERROR_CHARS = 500;
 
-/** When the last scheduled backup succeeded, in Kubernetes' timestamp format; undefined if there was none. */
-export function lastBackupAt(situation: Situation): string | undefined {
-  const { cluster } = situation.observed;
-  if (cluster.spec.backup === undefined) return undefined;
-  // A recreated CronJob has no record of the previous CronJob's jobs.
-  return textOrNothing(cronJobOf(situation)?.status?.lastSuccessfulTime) ?? cluster.status?.lastBackupAt;
-}
-
-/** Whether the last scheduled backup succeeded. Null if the spec has no schedule. */
-export function backedUp(situation: Situation, previous: Condition | undefined): Verdict | null {
-  const { cluster, missing = [] } = situation.observed;
+/** Whether the archive keeps up with the writes. Null without `spec.backup`. */
+export function backedUp(situation: Situation): Verdict | null {
+  const { observed, desired, name } = situation;
+  const { cluster, objects, missing = [], backupFaults } = observed;
   if (cluster.spec.backup === undefined) return null;
-  const lacking = missing.find(({ field }) => field?.startsWith("backup."));
-  if (lacking !== undefined)
-    return { status: "False", reason: "ObjectMissing", message: `No backup can be saved. ${lacking.message}` };
-  const last = lastOutcome(situation, previous);
-  return last.status === "False" || situation.desired === 0 ? last : (stalled(situation) ?? last);
-}
-
-/** The status is not False, because a change of it would restart the time until the alert about old backups. */
-function stalled(situation: Situation): Verdict | null {
-  const { cluster, nowMs } = situation.observed;
-  const { metadata, spec } = cronJobOf(situation) ?? {};
-  if (spec?.suspend === true)
-    return { status: "Unknown", reason: "Suspended", message: `The CronJob ${metadata?.name} is suspended.` };
-  const since = lastBackupAt(situation) ?? textOrNothing(metadata?.creationTimestamp);
-  const hours = cluster.spec.backup?.maxAgeHours ?? DEFAULT_BACKUPS.maxAgeHours;
-  if (since === undefined || nowMs - timeOf(since) <= hours * 3_600_000) return null;
-  const message = `No backup was saved since ${since}. Check spec.backup.schedule and spec.backup.maxAgeHours.`;
-  return { status: "Unknown", reason: "Overdue", message };
-}
-
-function lastOutcome(situation: Situation, previous: Condition | undefined): Verdict {
-  const {
-    observed: { cluster },
-    name,
-  } = situation;
-  const cronJob = cronJobOf(situation);
-  const due = textOrNothing(cronJob?.status?.lastScheduleTime);
-  const saved = lastBackupAt(situation);
-  if (saved !== undefined && timeOf(saved) >= timeOf(due))
-    return { status: "True", reason: "BackupSaved", message: `The last backup is from ${saved}.` };
-  if (due === undefined)
-    return {
-      status: "Unknown",
-      reason: "NoneYet",
-      message: "The first backup is not due yet. See spec.backup.schedule.",
-    };
-  if ((cronJob?.status?.active ?? []).length > 0)
-    return previous?.reason === "BackupSaved" || previous?.reason === "BackupFailed"
-      ? previous
-      : { status: "Unknown", reason: "Running", message: "A backup has begun." };
-  const last = saved === undefined ? "There is no backup yet." : `The last backup is from ${saved}.`;
-  const logs = `kubectl logs -n ${cluster.metadata.namespace} -l ${textOf(backupLabels(name))}`;
-  return {
+  const archive = archiveOf(situation);
+  const [, age] = AGES.findLast(([seconds]) => (archive?.unarchivedMs ?? 0) > seconds * 1_000) ?? [];
+  const failing = (reason: string, cause: string): Verdict => ({
     status: "False",
-    reason: "BackupFailed",
-    message: `The backup that was due at ${due} failed. \`${logs}\` says why. ${last}`,
-  };
+    reason,
+    message: age === undefined ? cause : `The oldest write that is not archived is older than ${age}. ${cause}`,
+  });
+  const lacking = missing.find(({ field }) => field?.startsWith("backup."));
+  if (lacking !== undefined) return failing("ObjectMissing", `No backup can be saved. ${lacking.message}`);
+  if (desired === 0) return unknown("Stopped", "The archiver is stopped with the members.");
+  if (archive === undefined) return unknown("NoMembers", "No member says how far the archive reaches.");
+
+  const { archiver } = namesOf(name);
+  const { status }: V1Deployment = objects.get(`Deployment/${archiver}`) ?? {};
+  const runs = (status?.readyReplicas ?? 0) > 0;
+  const see = `See "kubectl ${runs ? "logs" : "describe"} -n ${cluster.metadata.namespace} deployment/${archiver}".`;
+  const refusal = status?.conditions?.find(({ type }) => type === "ReplicaFailure")?.message;
+  const error = (backupFaults?.archiver ?? refusal ?? archive.error)?.slice(0, MAX_ERROR_CHARS);
+  if (error !== undefined) return failing("ArchiverFailing", `The archiver fails. ${asSentence(error)} ${see}`);
+  if (age !== undefined) return failing("Behind", see);
+  if (!runs) return unknown("Starting", `The archiver does not run yet. ${see}`);
+  if (archive.revision === null) return unknown("Starting", "The archiver takes the first full backup.");
+  return { status: "True", reason: "Archived", message: `The archive has every write older than ${AGES[0][1]}.` };
 }
 
-function cronJobOf({ observed, name }: Situation): V1CronJob | undefined {
-  return observed.objects.get(`CronJob/${namesOf(name).backupCronJob}`) as V1CronJob | undefined;
+/** What the member with the newest state says. */
+function archiveOf({ members, clusterId }: Situation) {
+  const own = [...members.values()].filter(({ cluster, fence }) => cluster !== null && cluster === clusterId && !fence);
+  return (own.find(({ role }) => role === "leader") ?? own.toSorted((a, b) => b.chosen - a.chosen)[0])?.archive;
 }
 
-/** The client library's type is a `Date`, but the API server's response has a string. */
-function textOrNothing(time: unknown): string | undefined {
-  return time === undefined || time === null ? undefined : String(time);
-}
-
-function timeOf(text = ""): number {
-  return parseRfc3339(text) ?? 0;
+function unknown(reason: string, message: string): Verdict {
+  return { status: "Unknown", reason, message };
 }

@@ -1,7 +1,9 @@
 import { MAX_MEMBERS } from "../../base/limits.ts";
-import { memberAddress, namesOf, podName } from "../resource/names.ts";
+import { memberAddress, podName } from "../resource/names.ts";
+import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Action } from "./actions.ts";
 import { votersOf } from "./configured-members.ts";
+import { restoreCommand } from "./disaster-commands.ts";
 import type { ObservedMember } from "./observed.ts";
 import { claimedOrdinals } from "./replicas.ts";
 import { isInitialMember, ordinalsBelow, type Situation } from "./situation.ts";
@@ -39,7 +41,7 @@ export function planBootstrap(situation: Situation): Step | null {
         "See the condition Degraded.",
     );
   }
-  if (cluster.spec.restoreFrom !== undefined) return restoreLost(name);
+  if (cluster.spec.restoreFrom !== undefined) return restoreLost(cluster);
   const initialMembers = answered
     .slice(0, desired)
     .map(({ id, name, ordinal }) => ({ id, name, address: memberAddress(cluster, ordinal) }));
@@ -50,12 +52,11 @@ export function planBootstrap(situation: Situation): Step | null {
   );
 }
 
-/** The restored volume was lost before the status had its cluster id, or the pods existed before `spec.restoreFrom`. */
-function restoreLost(name: string): Step {
-  const { statefulSet, restoreJob } = namesOf(name);
+/** The restored volume was lost before the status had its cluster id, or the claims existed before the restore. */
+function restoreLost(cluster: PaxosCluster): Step {
   const message =
-    "All volumes are empty, although spec.restoreFrom asks for a backup. To restore it, set spec.pause, delete the job " +
-    `${restoreJob}, the StatefulSet ${statefulSet} and its claims, and resume. To start empty, remove spec.restoreFrom.`;
+    "All volumes are empty, although spec.restoreFrom asks for a backup. The controller restores only before members " +
+    `start. Run ${restoreCommand(cluster, "restoreFrom")}. To start empty, remove spec.restoreFrom.`;
   return {
     ...wait("Restoring", "The restored data is missing. See the condition Degraded."),
     problem: { reason: "RestoreFailed", message },

@@ -1,10 +1,12 @@
 import { majorityOf } from "../../paxos/configuration.ts";
 import { podName } from "../resource/names.ts";
 import type { Condition, ConditionType } from "../resource/paxos-cluster.ts";
-import { backedUp, STALLED_BACKUPS } from "./backups.ts";
+import { backedUp } from "./backups.ts";
 import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
+import { recoverCommand, restoreCommand } from "./disaster-commands.ts";
 import { strandedMembers } from "./nodes.ts";
 import type { ObservedMember } from "./observed.ts";
+import { restoredOf } from "./restore-outcome.ts";
 import { secureOf } from "./security.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
 import { spreadOf } from "./spread.ts";
@@ -21,7 +23,7 @@ export interface Findings {
   readonly problems: readonly Reason[];
 }
 
-/** The conditions, with `BackedUp` if there is a schedule. Each keeps its transition time until its status changes. */
+/** The conditions that apply. Each keeps its transition time until its status changes. */
 export function conditionsOf(situation: Situation, findings: Findings): readonly Condition[] {
   const {
     cluster: { metadata, status },
@@ -35,7 +37,7 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   const aspects = {
     Secure: secureOf(situation),
     Spread: spreadOf(situation.observed),
-    BackedUp: backedUp(situation, previousOf("BackedUp")),
+    BackedUp: backedUp(situation),
   };
   const verdicts: Readonly<Record<ConditionType, Verdict | null>> = {
     Ready: ready,
@@ -43,6 +45,7 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
     Progressing: progressingOf(findings),
     Degraded: degradedOf(situation, findings, { Ready: ready, ...aspects }),
     ...aspects,
+    Restored: restoredOf(situation),
   };
   return (Object.keys(verdicts) as ConditionType[]).flatMap((type) => {
     const previous = previousOf(type);
@@ -63,7 +66,8 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   });
 }
 
-function quorateOf({ clusterId, configuration, members, desired }: Situation): Verdict {
+function quorateOf(situation: Situation): Verdict {
+  const { clusterId, configuration, members, desired } = situation;
   if (desired === 0 && members.size === 0) return STOPPED;
   if (clusterId === null)
     return { status: "False", reason: "NotBootstrapped", message: "The cluster is not bootstrapped yet." };
@@ -72,7 +76,8 @@ function quorateOf({ clusterId, configuration, members, desired }: Situation): V
       status: "Unknown",
       reason: "MembersUnreachable",
       message:
-        "No member answers the controller. Check that the pods run, and that no NetworkPolicy blocks the controller.",
+        "No member answers the controller. Check that the pods run, and that no NetworkPolicy blocks the controller." +
+        lastResort(situation),
     };
   }
   const voters = configuration === null ? [] : votersOf(configuration);
@@ -92,9 +97,16 @@ function quorateOf({ clusterId, configuration, members, desired }: Situation): V
     reason: "NoQuorum",
     message:
       `No leader has a majority, so reads and writes fail.${needed} Get the missing pods running again; ` +
-      "their members then rejoin on their own. If the volumes of a majority are lost for good, " +
-      'see "A lost quorum" in docs/how-to/operations.md.',
+      `their members then rejoin on their own.${lastResort(situation)}`,
   };
+}
+
+/** The command for members that never return. While a majority has data, only Degraded can tell what they need. */
+function lastResort({ configuration, members, desired, observed: { cluster } }: Situation): string {
+  if ([...members.values()].filter((member) => member.cluster !== null).length >= majorityOf(desired)) return "";
+  return configuration === null
+    ? ` If all volumes are lost for good, run ${restoreCommand(cluster)}.`
+    : ` If the volumes of a majority are lost for good, run ${recoverCommand(cluster)}.`;
 }
 
 function readyOf(situation: Situation, quorate: Verdict): Verdict {
@@ -166,7 +178,7 @@ function degradedOf({ observed }: Situation, { problems }: Findings, others: Rec
   if (first !== undefined)
     return { status: "True", reason: first.reason, message: problems.map(({ message }) => message).join(" ") };
   const pointers = Object.entries(others)
-    .filter(([, verdict]) => verdict?.status === "False" || STALLED_BACKUPS.includes(verdict?.reason ?? ""))
+    .filter(([, verdict]) => verdict?.status === "False")
     .map(([type]) => `See the condition ${type}.`);
   const message = [...remarksOn(observed), ...pointers].join(" ") || "No problems found.";
   return { status: "False", reason: "AsExpected", message };

@@ -1,5 +1,6 @@
 import { explainOldCopies } from "../../api/cluster/old-copies.ts";
 import { votersOf } from "./configured-members.ts";
+import { recoverCommand } from "./disaster-commands.ts";
 import { podName } from "../resource/names.ts";
 import { isForeign, type Situation } from "./situation.ts";
 import type { Reason } from "./step.ts";
@@ -34,6 +35,6 @@ export function restoredVolumes(situation: Situation): Reason | null {
   if (copies === null) return null;
   return {
     reason: "VolumesRestored",
-    message: `${copies.message} Run "synod recover" on the volume of ${copies.newest}, as "A lost quorum" in docs/how-to/operations.md shows.`,
+    message: `${copies.message} Run ${recoverCommand(situation.observed.cluster)}.`,
   };
 }

@@ -6,7 +6,7 @@ import type { Difference } from "../manifests/subset.ts";
 import { namesOf } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
 import { type Drift, driftOf, problemsOfDrift, stampOf } from "./drift.ts";
-import { planRestore } from "./restore.ts";
+import { finishedRestore, planRestore } from "./restore.ts";
 import { retryPodCreation } from "./retry-pod-creation.ts";
 import { retryScheduling } from "./retry-scheduling.ts";
 import { statefulSetReplicas } from "./replicas.ts";
@@ -34,7 +34,7 @@ export interface ObjectsPlan {
 type ObjectState = "absent" | "terminating" | "taken" | "ours";
 
 const IMMUTABLE = ["serviceName", "podManagementPolicy", "selector", "volumeClaimTemplates"] as const;
-const WORKLOADS = ["StatefulSet", "CronJob", "Job"];
+const WORKLOADS = ["StatefulSet", "Deployment", "Job"];
 
 /** Plans the changes that make the live objects match the desired ones. A `refused` spec reaches no workload. */
 export function planObjects(situation: Situation, refused: boolean): ObjectsPlan {
@@ -44,7 +44,9 @@ export function planObjects(situation: Situation, refused: boolean): ObjectsPlan
   } = situation;
   const claims = currentClaims(situation);
   const restore = planRestore(situation);
-  const all = desiredObjects(cluster, statefulSetReplicas(situation), { claims, assignsUsers, installation });
+  const replicas = statefulSetReplicas(situation);
+  const archives = replicas > 0 && situation.clusterId !== null;
+  const all = desiredObjects(cluster, replicas, { archives, claims, assignsUsers, installation });
   const desired = restore === null ? all : [...all.filter(({ kind }) => kind !== "StatefulSet"), restore.job];
   const comparisons = desired
     .filter(({ kind = "" }) => !refused || !WORKLOADS.includes(kind))
@@ -157,17 +159,19 @@ function recreate(desired: V1StatefulSet, live: V1StatefulSet | null): Action[] 
 }
 
 /**
- * Deletes the cluster's disruption budget, network policies and scheduled backups when they are no longer wanted.
- * Objects with the same names but other owners are left alone.
+ * Deletes the cluster's disruption budget, network policies and archiver when they are no longer wanted. Objects with
+ * the same names but other owners are left alone.
  */
 function deleteUnwanted(situation: Situation, desired: readonly KubernetesObject[]): Action[] {
-  const { podDisruptionBudget, networkPolicy, backupNetworkPolicy, backupCronJob } = namesOf(situation.name);
+  const { podDisruptionBudget, networkPolicy, backupNetworkPolicy, archiver, restoreJob } = namesOf(situation.name);
   const wanted = new Set(desired.map(objectKey));
   return [
     `PodDisruptionBudget/${podDisruptionBudget}`,
     `NetworkPolicy/${networkPolicy}`,
     `NetworkPolicy/${backupNetworkPolicy}`,
-    `CronJob/${backupCronJob}`,
+    `Deployment/${archiver}`,
+    // A job that keeps trying must not reach a volume that is now in other use.
+    ...(finishedRestore(situation.observed) === undefined ? [`Job/${restoreJob}`] : []),
   ]
     .filter((key) => !wanted.has(key))
     .flatMap((key) => {

@@ -93,6 +93,8 @@ export interface ObservedMember {
   /** The fraction of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
   readonly cpuThrottled: number;
   readonly security: SecurityStatus;
+  readonly origin?: Status["origin"];
+  readonly archive?: { unarchivedMs: number; revision: number | null; error: string | null } | undefined;
   /** The URL of its etcd port, if it has one. */
   readonly etcd?: string | undefined;
 }
@@ -221,6 +223,8 @@ export interface Observed {
   readonly assignsUsers: boolean;
   /** Set only between the end of a restore and the first start, and only if the spec has no access rules. */
   readonly backupRules?: BackupRules | undefined;
+  /** Why the pod of the archiver or of the restore job fails, if it does. */
+  readonly backupFaults?: Partial<Record<"archiver" | "restore", string | undefined>>;
   /** The API server's message for the last action that it rejected permanently; null once a pass has succeeded. */
   readonly rejection: string | null;
 }

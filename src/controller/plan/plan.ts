@@ -102,7 +102,7 @@ function startOver(situation: Situation): Plan | null {
   if (bootstrap === null || !isRecordLeftOver(situation.observed)) return null;
   const isGone = claims.length === 0 && pods.length === 0;
   const message = isGone
-    ? "No volume of the previous cluster is left. Creating a new, empty cluster."
+    ? "No volume of the previous cluster is left. Creating a new cluster."
     : "Waiting for Kubernetes to delete the pods and claims of the previous cluster.";
   return {
     actions: isGone ? [{ type: "deleteBootstrap", uid: bootstrap.uid }] : [],

@@ -3,11 +3,13 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { faultOf } from "../resource/access.ts";
 import { claimName, namesOf, podName } from "../resource/names.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
+import { recoverCommand, restoreCommand } from "./disaster-commands.ts";
 import { doomedVolumes } from "./doomed-volumes.ts";
 import { nodeProblems } from "./lost-nodes.ts";
 import { strandedMembers } from "./nodes.ts";
 import type { ObservedPod } from "./observed.ts";
 import { claimedOrdinals } from "./replicas.ts";
+import { skippedRestore } from "./restore-outcome.ts";
 import {
   byOrdinal,
   configuredAt,
@@ -62,6 +64,7 @@ export function problemsOf(situation: Situation): readonly Reason[] {
     ...failingPods(situation),
     rejectedObject(situation),
     invalidRules(situation),
+    skippedRestore(situation),
     ...unmetFields(situation.observed),
     heldBackVolumes(situation),
     throttledMembers(situation),
@@ -96,7 +99,7 @@ function lostCluster(situation: Situation): Reason | null {
  */
 function allVolumesLost(situation: Situation): Reason | null {
   const {
-    observed: { statefulSet },
+    observed: { statefulSet, cluster },
     clusterId,
     desired,
     members,
@@ -110,12 +113,15 @@ function allVolumesLost(situation: Situation): Reason | null {
       member !== undefined && member.cluster === null && member.fence === null && !isInitialMember(situation, member.id)
     );
   });
+  const first =
+    (cluster.spec.backup ?? cluster.spec.restoreFrom) === undefined ? "name it in spec.restoreFrom, and " : "";
   return !lost
     ? null
     : {
         reason: "AllVolumesLost",
         message:
-          `All volumes of cluster ${clusterId} are empty: its data is gone. Restore the volumes. To start over with an ` +
+          `All volumes of cluster ${clusterId} are empty: its data is gone. To restore a backup, ${first}` +
+          `run ${restoreCommand(cluster)}. To start over with an ` +
           `empty cluster instead, delete the PaxosCluster, its claims (data-${name}-0, …) and the ConfigMap ` +
           `${namesOf(name).bootstrapConfigMap}, then create the PaxosCluster again.`,
       };
@@ -125,7 +131,7 @@ function allVolumesLost(situation: Situation): Reason | null {
  * The pods of a majority of the voters run on new, empty volumes, so the remaining voters can never form a quorum
  * again.
  */
-function majorityLost({ configuration, members, name }: Situation): Reason | null {
+function majorityLost({ configuration, members, name, observed }: Situation): Reason | null {
   if (configuration === null || configuration.fromLeader) return null;
   const voters = votersOf(configuration);
   const lost = voters.filter((voter) => {
@@ -139,8 +145,8 @@ function majorityLost({ configuration, members, name }: Situation): Reason | nul
         reason: "MajorityLost",
         message:
           `The volumes of ${lost.map((voter) => voter.name).join(", ")} are lost. The other members are too few to serve, ` +
-          "and the cluster cannot recover by itself. Restore the volumes if you can. Otherwise follow " +
-          '"A lost quorum" in docs/how-to/operations.md; writes may be lost.',
+          "and the cluster cannot recover by itself. Restore the volumes if you can. Otherwise run " +
+          `${recoverCommand(observed.cluster)}. Writes may be lost.`,
       };
 }
 

@@ -1,9 +1,10 @@
 import type { V1Job, V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { backupLabels, textOf } from "../manifests/labels.ts";
+import { asSentence } from "../../base/errors/synod-error.ts";
 import { belonging } from "../manifests/owner.ts";
 import { firstClaim, restoreJob } from "../manifests/restore-job.ts";
 import { namesOf } from "../resource/names.ts";
 import type { AccessRuleSpec } from "../resource/paxos-cluster.ts";
+import { restoreCommand } from "./disaster-commands.ts";
 import { equalJson } from "./equal-json.ts";
 import type { Observed } from "./observed.ts";
 import type { Situation } from "./situation.ts";
@@ -30,20 +31,31 @@ export interface RestorePlan {
  * member then forms a single-member cluster, and the others join it. Null if the cluster has started before, or the
  * backup has already been restored.
  */
-export function planRestore({ observed, clusterId, name }: Situation): RestorePlan | null {
-  const { cluster, objects, statefulSet, assignsUsers } = observed;
+export function planRestore({ observed, clusterId }: Situation): RestorePlan | null {
+  const { cluster, claims, statefulSet, assignsUsers } = observed;
   const { restoreFrom } = cluster.spec;
   if (restoreFrom === undefined || clusterId !== null || statefulSet !== null) return null;
-  const live = objects.get(`Job/${namesOf(name).restoreJob}`) as V1Job | undefined;
-  const status = live !== undefined && belonging(cluster, live) === "ours" ? live.status : undefined;
-  if ((status?.succeeded ?? 0) > 0 && rulesInPlace(observed)) return null;
-  const failed = status?.conditions?.some((condition) => condition.type === "Failed" && condition.status === "True");
+  if (finishedRestore(observed) !== undefined && rulesInPlace(observed)) return null;
+  // The job sees only the first volume. The others may hold a quorum, which would serve beside the restored member.
+  if (finishedRestore(observed) === undefined && claims.some(({ ordinal, terminating }) => ordinal > 0 && !terminating))
+    return null;
   return {
     job: restoreJob(cluster, restoreFrom, assignsUsers),
     claim: firstClaim(cluster),
     progress: { reason: "Restoring", message: "Restoring the backup to the volume of the first member." },
-    problems: failed === true ? [failure(cluster.metadata.namespace, name)] : rulesLost(observed) ? [RULES_LOST] : [],
+    problems: rulesLost(observed) ? [RULES_LOST] : failures(observed),
   };
+}
+
+function jobOf({ cluster, objects }: Observed): V1Job | undefined {
+  const live = objects.get(`Job/${namesOf(cluster.metadata.name).restoreJob}`);
+  return live !== undefined && belonging(cluster, live) === "ours" ? live : undefined;
+}
+
+/** The restore job, if it has succeeded. */
+export function finishedRestore(observed: Observed): V1Job | undefined {
+  const job = jobOf(observed);
+  return (job?.status?.succeeded ?? 0) > 0 ? job : undefined;
 }
 
 /** The value for `status.restoredAccess`. The status keeps the rules after the job is gone. */
@@ -67,12 +79,16 @@ function rulesLost({ backupRules, cluster }: Observed): boolean {
   return backupRules === "unreadable" && cluster.status?.restoredAccess === undefined;
 }
 
-function failure(namespace: string, name: string): Reason {
-  return {
-    reason: "RestoreFailed",
-    message:
-      `The backup in spec.restoreFrom could not be restored, so the cluster does not start. ` +
-      `\`kubectl logs -n ${namespace} -l ${textOf(backupLabels(name))}\` says why. Correct spec.restoreFrom, or delete ` +
-      `the job ${namesOf(name).restoreJob} to try again.`,
-  };
+function failures(observed: Observed): readonly Reason[] {
+  const { cluster, backupFaults } = observed;
+  const { status, metadata } = jobOf(observed) ?? {};
+  const gaveUp = status?.conditions?.some((condition) => condition.type === "Failed" && condition.status === "True");
+  const fault = gaveUp === true ? "The job has given up." : backupFaults?.restore;
+  if (fault === undefined) return [];
+  const retry = `"kubectl delete job -n ${cluster.metadata.namespace} ${metadata?.name}" tries again at once.`;
+  const next = fault.startsWith("SYNOD_ERR_ALREADY_BOOTSTRAPPED")
+    ? `To restore it anyway, run ${restoreCommand(cluster, "restoreFrom")}.`
+    : `The restore is repeated until it works. ${retry}`;
+  const message = `spec.restoreFrom is not restored, so the cluster does not start. ${asSentence(fault)} ${next}`;
+  return [{ reason: "RestoreFailed", message }];
 }

@@ -1,11 +1,11 @@
 import { selectorText } from "../manifests/labels.ts";
 import type { MemberStatusEntry, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
-import { lastBackupAt } from "./backups.ts";
 import { conditionsOf, type Findings, readyVoters } from "./conditions.ts";
 import { isLive, podOrdinalOf } from "./configured-members.ts";
 import { equalJson } from "./equal-json.ts";
 import { nodeOf } from "./nodes.ts";
 import type { ObservedConfiguration } from "./observed.ts";
+import { originOf, restoredFrom } from "./restore-outcome.ts";
 import { restoredAccess } from "./restore.ts";
 import type { Situation } from "./situation.ts";
 import { rfc3339 } from "./time.ts";
@@ -28,7 +28,8 @@ function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus 
   } = situation;
   const ready = readyVoters(situation);
   const members = membersOf(situation);
-  const backupAt = lastBackupAt(situation);
+  const origin = originOf(situation);
+  const source = restoredFrom(situation);
   const restored = restoredAccess(situation.observed);
   const rotatedAt =
     secret === null
@@ -47,8 +48,9 @@ function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus 
     ready: `${ready}/${desired}`,
     ...(members === undefined ? {} : { members }),
     conditions: conditionsOf(situation, findings),
+    ...(origin === undefined ? {} : { origin }),
+    ...(source === undefined ? {} : { restoredFrom: source }),
     ...(restored === undefined ? {} : { restoredAccess: restored }),
-    ...(backupAt === undefined ? {} : { lastBackupAt: backupAt }),
     ...(rotatedAt === null || rotatedAt === undefined ? {} : { keyRotatedAt: rotatedAt }),
   };
 }

@@ -125,7 +125,7 @@ function managedObjects({ metadata, spec }: PaxosCluster): readonly (readonly [K
       ? []
       : [["ServiceAccount", names.backupServiceAccount] as const]),
     ["ConfigMap", names.leaderConfigMap],
-    ["CronJob", names.backupCronJob],
+    ["Deployment", names.archiver],
     ["Job", names.restoreJob],
   ];
 }
@@ -188,7 +188,7 @@ function explain(status: V1Pod["status"]): string | null {
 }
 
 /** More people may read a condition than a log. So only synod's own errors are quoted, which contain no secrets. */
-function lastError(log: string): string | undefined {
+export function lastError(log: string): string | undefined {
   const isError = (line: string): boolean => Object.hasOwn(ERRORS, line.split(":", 1)[0] ?? "");
   return log.split("\n").findLast(isError)?.slice(0, MAX_CHARS);
 }
@@ -197,7 +197,7 @@ function describeExit({ exitCode, reason = "Error" }: V1ContainerStateTerminated
   return `The member ended with exit code ${exitCode} (${reason}). "kubectl describe pod" shows its last lines.`;
 }
 
-function unscheduled(status: V1Pod["status"]): V1PodCondition | undefined {
+export function unscheduled(status: V1Pod["status"]): V1PodCondition | undefined {
   return status?.conditions?.find(({ type, status: value }) => type === "PodScheduled" && value === "False");
 }
 

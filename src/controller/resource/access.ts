@@ -41,11 +41,16 @@ export function clientNamespacesOf(cluster: PaxosCluster): readonly string[] {
   return [...new Set(clientRules(cluster).flatMap((rule) => ("namespace" in rule ? [rule.namespace] : [])))];
 }
 
-/** The rules that members enforce: those for clients, and one for the scheduled backups. */
+/** The rules that members enforce: those for clients, and one for the archiver. */
 export function accessRules(cluster: PaxosCluster): readonly AccessRule[] {
   const { name, namespace } = cluster.metadata;
   const backups = { namespace, serviceAccount: namesOf(name).backupServiceAccount, may: "backup" } as const;
-  return [...clientRules(cluster), ...(cluster.spec.backup === undefined ? [] : [backups])];
+  const rules = clientRules(cluster);
+  // Restored rules have it already. Otherwise each restore would add another copy.
+  const has = rules.some((rule) =>
+    Object.entries(backups).every(([field, value]) => Reflect.get(rule, field) === value),
+  );
+  return cluster.spec.backup === undefined || has ? rules : [...rules, backups];
 }
 
 /** The audience of a cluster's tokens. Neither the API server nor another cluster accepts such a token. */

@@ -67,8 +67,8 @@ export interface ClusterNames {
   /** The CA, URL and token audience for clients. */
   readonly connectConfigMap: string;
   readonly serviceAccount: string;
-  /** The CronJob that saves backups. */
-  readonly backupCronJob: string;
+  /** The Deployment that writes the archive. */
+  readonly archiver: string;
   /** The identity of the pods that save and restore backups. */
   readonly backupServiceAccount: string;
   /** The NetworkPolicy of those pods. Its name has a dot, so it cannot be the name of another cluster's policy. */
@@ -92,7 +92,7 @@ export function namesOf(cluster: string): ClusterNames {
     connectConfigMap: `${cluster}-connect`,
     serviceAccount: `${cluster}-member`,
     backupServiceAccount: `${cluster}-backup`,
-    backupCronJob: `${cluster}-backup`,
+    archiver: `${cluster}-backup`,
     backupNetworkPolicy: `${cluster}.backup`,
     restoreJob: `${cluster}-restore`,
   };

@@ -1,6 +1,6 @@
 // The fields of a PaxosCluster's spec. After a change, run `npm run k8s` to renew the CRD and its reference page.
 import type * as k8s from "@kubernetes/client-node";
-import { DEFAULT_MEMBERS, DEFAULT_BACKUPS } from "../../base/defaults.ts";
+import { DEFAULT_MEMBERS } from "../../base/defaults.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import { boolean, int32, int64, kubernetes, list, map, object, oneOf, required, string } from "./schema.ts";
@@ -303,47 +303,31 @@ const s3 = object("An S3 bucket for backups. Create it first. Each cluster uses 
 });
 
 const backup = object(
-  "Backups on a schedule. A CronJob saves them, and the condition BackedUp says whether the last one succeeded.",
+  `Continuous backup. The Deployment NAME-backup copies each write to an archive, and the condition BackedUp says whether
+  it keeps up.`,
   {
     s3,
-    schedule: required(
-      string('When to save backups, in the format of a CronJob, such as "0 * * * *" for every hour.', {
-        minLength: 1,
-        maxLength: 128,
-      }),
-    ),
-    timeZone: string(
-      "The time zone of the schedule, such as Europe/Berlin. By default, that of the control plane, usually UTC.",
-      { minLength: 1, maxLength: 64 },
-    ),
     claimName: string(
-      `A PersistentVolumeClaim in this namespace for the backups. Create it first. It is never deleted. Clusters can
-      share it.`,
+      `A PersistentVolumeClaim in this namespace for the archive. Create it first. Clusters can share it. synod never
+      deletes it, but it is deleted with the namespace.`,
       OBJECT_NAME,
     ),
-    keep: int32("How many backups to keep. The volume needs room for one more.", {
-      minimum: 1,
-      maximum: 10_000,
-      default: DEFAULT_BACKUPS.keep,
+    retention: string("How far back a restore can go, in minutes, hours or days, such as 36h. The default is 7d.", {
+      pattern: "^[1-9][0-9]{0,3}[mhd]$",
     }),
-    maxAgeHours: int32(
-      `The alert SynodBackupTooOld fires when the last good backup is older than this.
-      By default, ${DEFAULT_BACKUPS.maxAgeHours}.`,
-      { minimum: 1, maximum: 10_000 },
-    ),
   },
   { rules: [{ rule: "has(self.claimName) != has(self.s3)", message: "backup needs either claimName or s3" }] },
 );
 
 const restoreFrom = object(
-  `The backup that a new cluster starts from. It has no effect once the cluster has started, and it never changes
-  volumes that have data.`,
+  `The archive or backup that a new cluster starts from. It never replaces a cluster that has started. The condition
+  Restored says what was restored, or why nothing was.`,
   {
     s3,
-    claimName: string("The PersistentVolumeClaim with the backup.", OBJECT_NAME),
+    claimName: string("The PersistentVolumeClaim with the archive or backup.", OBJECT_NAME),
     path: string(
-      `A backup, a folder to restore its newest backup, or an etcd snapshot whose name ends with .db. The path starts at
-      the root of the volume, or at s3.prefix. By default, the folder where spec.backup saves this cluster's backups.`,
+      `An archive, a backup, or an etcd snapshot whose name ends with .db. The path starts at the root of the volume, or
+      at s3.prefix. By default, the folder in which spec.backup keeps this cluster's archive.`,
       {
         minLength: 1,
         maxLength: 1024,
@@ -355,8 +339,30 @@ const restoreFrom = object(
         ],
       },
     ),
+    revision: int64("The revision to restore. By default, the last one in the archive.", {
+      minimum: 1,
+      maximum: Number.MAX_SAFE_INTEGER,
+    }),
+    time: string("Restores the state at this time by the archiver's clock, such as 2030-01-31T12:00:00Z.", {
+      format: "date-time",
+    }),
+    cluster: string("The id of the cluster to restore, if the archive has several. synod backup list shows them.", {
+      pattern: "^[0-9a-f]{32}([.][1-9][0-9]{0,5})?$",
+    }),
+    allowEmpty: boolean(
+      `Starts an empty cluster if the archive is empty, so that one manifest serves for the first start and for recovery.
+      An archive that cannot be read never counts as empty. By default, false.`,
+    ),
   },
-  { rules: [{ rule: "has(self.claimName) != has(self.s3)", message: "restoreFrom needs either claimName or s3" }] },
+  {
+    rules: [
+      { rule: "has(self.claimName) != has(self.s3)", message: "restoreFrom needs either claimName or s3" },
+      {
+        rule: "!has(self.revision) || !has(self.time)",
+        message: "restoreFrom can have a revision or a time, not both",
+      },
+    ],
+  },
 );
 
 export const spec = object(

@@ -2,7 +2,7 @@
 import { boolean, int32, int64, list, object, oneOf, required, type Schema, string } from "./schema.ts";
 import { accessRule } from "./spec.ts";
 
-type ConditionType = "Ready" | "Quorate" | "Progressing" | "Degraded" | "Secure" | "Spread" | "BackedUp";
+type ConditionType = "Ready" | "Quorate" | "Progressing" | "Degraded" | "Secure" | "Spread" | "BackedUp" | "Restored";
 
 export const member = object("", {
   name: required(string("The member's pod.")),
@@ -19,12 +19,21 @@ export const member = object("", {
 });
 
 export const condition = object("", {
-  type: required(string("Ready, Quorate, Progressing, Degraded, Secure, Spread or BackedUp.") as Schema<ConditionType>),
+  type: required(
+    string("Ready, Quorate, Progressing, Degraded, Secure, Spread, BackedUp or Restored.") as Schema<ConditionType>,
+  ),
   status: required(oneOf("Whether the condition holds.", ["True", "False", "Unknown"])),
   reason: required(string("The reason for the status, in CamelCase.")),
   message: required(string("What is happening or wrong, and the next step.")),
   observedGeneration: int64("The generation of the spec that the condition describes."),
   lastTransitionTime: required(string("When the status last changed.", { format: "date-time" })),
+});
+
+const origin = object("How the cluster began.", {
+  how: required(oneOf("The way in which it began.", ["founded", "restored", "imported", "recovered"])),
+  at: required(string("When it began.")),
+  revision: required(int64("The revision that the restore, import or recovery chose. 0 for a founded cluster.")),
+  cluster: string("The id of the cluster that had this revision."),
 });
 
 /** The API server shows this at first. Without a controller, nobody else would say why nothing happens. */
@@ -57,12 +66,13 @@ export const status = object(
       accessRule,
       { maxItems: 1024 },
     ),
-    lastBackupAt: string("When the last scheduled backup succeeded."),
+    origin,
+    restoredFrom: string("The place and the point that spec.restoreFrom named at the last restore."),
     keyRotatedAt: string("The last value of spec.security.keyRotatedAt for which the key was rotated."),
     // While the controller replaces a member, two members have the same name.
     members: list("The members in the current Paxos configuration.", member, { key: "id" }),
     conditions: list(
-      "Ready, Quorate, Progressing, Degraded, Secure and Spread, and BackedUp if there is a schedule for backups.",
+      "Ready, Quorate, Progressing, Degraded, Secure and Spread. spec.backup adds BackedUp, and spec.restoreFrom adds Restored.",
       condition,
       { key: "type" },
     ),

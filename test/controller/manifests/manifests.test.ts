@@ -1,6 +1,7 @@
 import type { V1PodDisruptionBudget, V1Service, V1StatefulSet } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
-import { backupCronJob } from "../../../src/controller/manifests/backup-cron-job.ts";
+import { archiver } from "../../../src/controller/manifests/archiver.ts";
+import { restoreJob } from "../../../src/controller/manifests/restore-job.ts";
 import { desiredObjects, objectKey } from "../../../src/controller/manifests/desired-objects.ts";
 import { memberLabels, selectorText } from "../../../src/controller/manifests/labels.ts";
 import { podDisruptionBudget } from "../../../src/controller/manifests/pod-disruption-budget.ts";
@@ -138,8 +139,8 @@ describe("the StatefulSet", () => {
   });
 
   it("keeps members and backups off Windows nodes", () => {
-    const spec = { nodeSelector: { disk: "ssd" }, backup: { schedule: "@daily", claimName: "backups" } };
-    for (const pod of [podOf(spec).pod, backupCronJob(resource(spec))?.spec?.jobTemplate.spec?.template.spec])
+    const spec = { nodeSelector: { disk: "ssd" }, backup: { claimName: "backups" } };
+    for (const pod of [podOf(spec).pod, archiver(resource(spec))?.spec?.template.spec])
       expect(pod?.nodeSelector).toEqual({ disk: "ssd", "kubernetes.io/os": "linux" });
   });
 
@@ -289,31 +290,38 @@ describe("the disruption budget", () => {
   });
 });
 
-describe("the job that saves backups", () => {
-  const backup = { schedule: "0 * * * *", claimName: "backups" };
-  const podOfJob = (spec: Partial<PaxosClusterSpec> = {}) =>
-    backupCronJob(resource({ backup, ...spec }))?.spec?.jobTemplate.spec?.template;
+describe("the archiver", () => {
+  const backup = { claimName: "backups" };
+  const archiverPod = (spec: Partial<PaxosClusterSpec> = {}) => archiver(resource({ backup, ...spec }))?.spec?.template;
 
-  it("exists only with a schedule, and never runs twice at a time", () => {
-    expect(backupCronJob(resource())).toBeNull();
-    expect(backupCronJob(resource({ backup }))?.spec).toMatchObject({
-      schedule: "0 * * * *",
-      concurrencyPolicy: "Forbid",
-    });
+  it("exists only with spec.backup, and gets its retention", () => {
+    expect(archiver(resource())).toBeNull();
+    const [container] = archiverPod({ backup: { ...backup, retention: "36h" } })?.spec?.containers ?? [];
+    expect(container?.args?.slice(-2)).toEqual(["--retention", "36h"]);
+  });
+
+  it("draws the restore of another cluster to the node that has its claim", () => {
+    const other = { ...resource(), metadata: { ...resource().metadata, name: "copy" } };
+    const { podAffinity } = restoreJob(other, backup, false).spec?.template.spec?.affinity ?? {};
+    const [{ podAffinityTerm } = {}] = podAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
+    expect(podAffinityTerm?.topologyKey).toBe("kubernetes.io/hostname");
+    const wanted = podAffinityTerm?.labelSelector?.matchLabels ?? {};
+    expect(archiverPod()?.metadata?.labels).toMatchObject(wanted);
+    expect(archiverPod({ backup: { claimName: "other" } })?.metadata?.labels).not.toMatchObject(wanted);
   });
 
   it("writes to the cluster's folder on the volume, as a pod that no Service or StatefulSet selects", () => {
-    const pod = podOfJob({ resources: { limits: { memory: "512Mi" } } });
+    const pod = archiverPod({ resources: { limits: { memory: "512Mi" } } });
     expect(pod?.metadata?.labels).not.toMatchObject(memberLabels("demo"));
     expect(pod?.spec?.volumes).toContainEqual({ name: "backups", persistentVolumeClaim: { claimName: "backups" } });
     expect(pod?.spec?.containers[0]).toMatchObject({
-      args: ["backup", "rotate", "/var/lib/synod-backups/demo", "--keep", "24"],
+      args: ["backup", "run", "/var/lib/synod-backups/demo"],
       resources: { limits: { memory: "512Mi" } },
     });
   });
 
   it.each(["Accept", "Require"] as const)("has a token instead of the cluster key with %s", (clients) => {
-    const pod = podOfJob({ security: { clients } })?.spec;
+    const pod = archiverPod({ security: { clients } })?.spec;
     expect(pod?.serviceAccountName).toBe("demo-backup");
     expect(pod?.volumes?.map(({ name }) => name)).toEqual(["synod", "scratch", "backups"]);
     expect(pod?.containers[0]?.args).not.toContain("--key-folder");
@@ -327,7 +335,7 @@ describe("the job that saves backups", () => {
       credentialsSecret: "s3",
       caConfigMap: "ca",
     };
-    const pod = podOfJob({ backup: { schedule: "0 * * * *", s3 } })?.spec;
+    const pod = archiverPod({ backup: { s3 } })?.spec;
     expect(pod?.containers[0]?.args).toContain(`s3://all/eu/${resource().metadata.namespace}/demo`);
     expect(pod?.containers[0]?.env).toEqual(
       expect.arrayContaining([
@@ -340,7 +348,7 @@ describe("the job that saves backups", () => {
   });
 
   it("complies with the restricted Pod Security Standard, like the members", () => {
-    const [job, member] = [podOfJob()?.spec, podOf().pod];
+    const [job, member] = [archiverPod()?.spec, podOf().pod];
     expect(job?.securityContext).toEqual(member.securityContext);
     expect(job?.containers[0]?.securityContext).toEqual(member.containers[0]?.securityContext);
   });
@@ -363,8 +371,8 @@ describe("the selector", () => {
   });
 });
 
-describe("members and scheduled backups", () => {
-  const backup = { schedule: "0 3 * * *", timeZone: "Asia/Tokyo", claimName: "backups" };
+describe("members and the archiver", () => {
+  const backup = { claimName: "backups" };
 
   it.each([
     [{}, { cpu: "100m", memory: "256Mi" }],
@@ -372,11 +380,7 @@ describe("members and scheduled backups", () => {
     [{ resources: { requests: { cpu: "0" } } }, { cpu: "0", memory: "256Mi" }],
   ])("with %j request %j", (spec, requests) => {
     const cluster = resource({ ...spec, backup });
-    for (const owner of [statefulSet(cluster, 3), backupCronJob(cluster)?.spec?.jobTemplate])
+    for (const owner of [statefulSet(cluster, 3), archiver(cluster)])
       expect(owner?.spec?.template.spec?.containers[0]?.resources?.requests).toEqual(requests);
-  });
-
-  it("follow the time zone of the schedule", () => {
-    expect(backupCronJob(resource({ backup }))?.spec?.timeZone).toBe("Asia/Tokyo");
   });
 });

@@ -72,7 +72,7 @@ function isAllowed(rules: readonly Rule[], place: Place, protocol: string, port:
   );
 }
 
-const BACKUP = { schedule: "0 * * * *", claimName: "backups" };
+const BACKUP = { claimName: "backups" };
 
 function policy(networkPolicySpec: PaxosClusterSpec["networkPolicy"] = {}): NetworkPolicyObject["spec"] {
   const made = networkPolicy(
@@ -195,7 +195,7 @@ describe("the policy of the backup pods", () => {
 
   it("lets them reach the members and DNS, and other hosts only for a bucket", () => {
     expect(backupNetworkPolicy(resource())).toBeNull();
-    expect(backupNetworkPolicy(resource({ backup: { schedule: "@daily", claimName: "b" } }))?.spec).toMatchObject({
+    expect(backupNetworkPolicy(resource({ backup: { claimName: "b" } }))?.spec).toMatchObject({
       podSelector: { matchLabels: backupLabels("demo") },
       egress: toMembersAndDns,
     });

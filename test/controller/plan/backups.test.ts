@@ -1,69 +1,64 @@
-import type { V1CronJob } from "@kubernetes/client-node";
+import type { V1Deployment } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
-import type { Observed } from "../../../src/controller/plan/observed.ts";
+import type { Observed, ObservedMember } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import type { PaxosClusterStatus } from "../../../src/controller/resource/paxos-cluster.ts";
-import { condition, observe } from "./observation.ts";
+import { condition, later, member, message, observe, planned, UNSTARTED } from "./observation.ts";
+import { resource } from "./resource.ts";
 
-const BACKUP = { schedule: "0 * * * *", claimName: "backups" };
-const [TEN, ELEVEN] = ["2026-01-01T10:00:00Z", "2026-01-01T11:00:00Z"];
-const ONE_ACTIVE = [{ name: "demo-backup-1" }];
+const backup = { claimName: "backups" };
+const KEY = "Deployment/demo-backup";
 
-/** A cluster whose CronJob has this status, as the API server writes it. */
-function scheduled(
-  status: { lastScheduleTime?: string; lastSuccessfulTime?: string; active?: object[] },
-  before?: PaxosClusterStatus,
-): Observed {
-  const observed = observe({ spec: { backup: BACKUP }, ...(before === undefined ? {} : { status: before }) });
-  const cronJob = observed.objects.get("CronJob/demo-backup") as V1CronJob;
-  const objects = new Map(observed.objects).set("CronJob/demo-backup", { ...cronJob, status } as never);
-  return { ...observed, objects, nowMs: Date.parse(ELEVEN) };
+/** A cluster whose members report this about the archive, and whose Deployment has this status. */
+function archiving(report: Partial<ObservedMember["archive"]>, status: object = { readyReplicas: 1 }): Observed {
+  const archive = { unarchivedMs: 0, revision: 7, error: null, ...report };
+  const observed = observe({ spec: { backup } }, { members: [0, 1, 2].map((each) => member(each, { archive })) });
+  Object.assign(observed.objects.get(KEY) ?? {}, { status });
+  return observed;
 }
 
 describe("the condition BackedUp", () => {
-  const backedUp = (...given: Parameters<typeof scheduled>): string => condition(scheduled(...given), "BackedUp");
+  const overQuota = { conditions: [{ type: "ReplicaFailure", message: "exceeded quota" }] };
 
-  it("says whether the last scheduled backup succeeded", () => {
-    expect(backedUp({})).toBe("Unknown NoneYet");
-    expect(backedUp({ lastScheduleTime: TEN, lastSuccessfulTime: "2026-01-01T10:00:09Z" })).toBe("True BackupSaved");
-    expect(backedUp({ lastScheduleTime: TEN })).toBe("False BackupFailed");
-    expect(backedUp({ lastScheduleTime: ELEVEN, lastSuccessfulTime: TEN })).toBe("False BackupFailed");
+  it.each([
+    ["True Archived", "every write", archiving({ unarchivedMs: 2_000 })],
+    ["Unknown Starting", "first full backup", archiving({ revision: null })],
+    ["Unknown Starting", "does not run", archiving({}, {})],
+    ["Unknown NoMembers", "No member", { ...archiving({}), members: [] }],
+    ["False Behind", "older than 10 minutes", archiving({ unarchivedMs: 700_000 })],
+    ["False Behind", "older than 30 seconds", archiving({ unarchivedMs: 31_000, revision: null }, {})],
+    ["False ArchiverFailing", "HTTP 403", archiving({ error: "SYNOD_ERR_BUCKET: HTTP 403" })],
+    ["False ArchiverFailing", "exceeded quota", archiving({}, overQuota)],
+    ["False ArchiverFailing", "OOMKilled", { ...archiving({}, {}), backupFaults: { archiver: "OOMKilled" } }],
+  ])("is %s, and says %j", (expected, text, observed) => {
+    expect(condition(observed, "BackedUp")).toBe(expected);
+    expect(message(observed, "BackedUp")).toContain(text);
   });
 
-  it("does not change while the next backup is being saved", () => {
-    const failed = plan(scheduled({ lastScheduleTime: TEN })).status ?? undefined;
-    const next = { lastScheduleTime: ELEVEN, active: ONE_ACTIVE };
-    expect(backedUp(next, failed)).toBe("False BackupFailed");
-    expect(backedUp(next)).toBe("Unknown Running");
+  it.each([
+    ["an hour of writes", 0, (second: number) => ({ revision: second, unarchivedMs: (second * 37) % 3_000 })],
+    ["an hour without an archive", 3, (second: number) => ({ unarchivedMs: second * 1_000 })],
+  ])("changes during %s %d times", (_, changes, reportAt) => {
+    let observed = archiving({});
+    let written = 0;
+    for (let second = 30; second < 3_600; second += 30) {
+      observed = { ...later(observed, 30), members: archiving(reportAt(second)).members };
+      if (plan(observed).status !== null) written++;
+    }
+    expect(written).toBe(changes);
   });
 
-  it("stops saying that the first backup is not due once it has begun", () => {
-    const waiting = plan(scheduled({})).status ?? undefined;
-    expect(backedUp({ lastScheduleTime: TEN, active: ONE_ACTIVE }, waiting)).toBe("Unknown Running");
+  it("does not exist without spec.backup, and then neither does the archiver", () => {
+    const observed = { ...archiving({}), cluster: resource() };
+    expect(message(observed, "BackedUp")).toBeUndefined();
+    expect(planned(observed)).toContain(`deleteObject ${KEY}`);
   });
+});
 
-  it("does not stay true while no more backups are scheduled", () => {
-    const saved = scheduled({ lastScheduleTime: TEN, lastSuccessfulTime: TEN });
-    expect(condition({ ...saved, nowMs: saved.nowMs + 25 * 3_600_000 }, "BackedUp")).toBe("Unknown Overdue");
-    Object.assign((saved.objects.get("CronJob/demo-backup") as V1CronJob).spec ?? {}, { suspend: true });
-    expect(condition(saved, "BackedUp")).toBe("Unknown Suspended");
-  });
-
-  it("names the last good backup, and keeps its time if the CronJob was created again", () => {
-    const saved = plan(scheduled({ lastScheduleTime: TEN, lastSuccessfulTime: TEN })).status ?? undefined;
-    expect(saved?.lastBackupAt).toBe(TEN);
-    const { status } = plan(scheduled({ lastScheduleTime: ELEVEN }, saved));
-    expect(status?.lastBackupAt).toBe(TEN);
-    expect(status?.conditions?.find(({ type }) => type === "BackedUp")?.message).toContain(
-      `last backup is from ${TEN}`,
-    );
-  });
-
-  it("does not exist without a schedule, and then neither does the CronJob", () => {
-    const { cluster, ...observed } = scheduled({});
-    const { backup: _, ...spec } = cluster.spec;
-    const planned = plan({ ...observed, cluster: { ...cluster, spec } });
-    expect(planned.status?.conditions?.map(({ type }) => type)).not.toContain("BackedUp");
-    expect(planned.actions).toContainEqual(expect.objectContaining({ type: "deleteObject", kind: "CronJob" }));
-  });
+it.each([
+  [1, "a running cluster", observe({ spec: { backup } }, { objects: new Map() })],
+  [0, "a stopped cluster", { ...archiving({}), cluster: resource({ backup, replicas: 0 }) }],
+  [0, "a restore from its claim", observe({ spec: { backup, restoreFrom: backup } }, UNSTARTED)],
+])("runs %d archivers beside %s", (replicas, _, observed) => {
+  const applied = plan(observed).actions.flatMap((action) => (action.type === "apply" ? [action.object] : []));
+  expect((applied.find(({ kind }) => kind === "Deployment") as V1Deployment).spec?.replicas).toBe(replicas);
 });

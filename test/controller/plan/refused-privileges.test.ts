@@ -57,7 +57,7 @@ const HARMFUL: Case[] = [
   ["securityContext.appArmorProfile", { commonAnnotations: UNCONFINED }],
   ["priorityClassName.system", { priorityClassName: "system-node-critical" }],
 ];
-const BACKUP = { backup: { schedule: "0 * * * *", claimName: "backups" } };
+const BACKUP = { backup: { claimName: "backups" } };
 
 describe("the rights of a cluster's pods", () => {
   it.each(FIELDS)("include a harmless value of %s.%s", (context, field) => {
@@ -68,7 +68,7 @@ describe("the rights of a cluster's pods", () => {
   it.each(HARMFUL)("include %s only if the installer allows it: %j", (privilege, spec) => {
     for (const [kind, more] of Object.entries({
       StatefulSet: {},
-      CronJob: BACKUP,
+      Deployment: BACKUP,
       Job: { restoreFrom: { claimName: "a" } },
     })) {
       const allowing = (name: string) =>

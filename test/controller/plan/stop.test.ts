@@ -1,10 +1,8 @@
 import type { V1StatefulSet } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
-import { backupCronJob } from "../../../src/controller/manifests/backup-cron-job.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import { claim, CLUSTER, condition, later, member, message, observe, planned, pod, replaced } from "./observation.ts";
-import { resource } from "./resource.ts";
 
 const STOP = { replicas: 0, storage: { size: "1Gi", whenScaled: "Delete" } } as const;
 
@@ -35,11 +33,6 @@ describe("spec.replicas: 0", () => {
     });
     expect(condition(stopped, "Quorate")).toBe("False Stopped");
     expect(message(stopped, "Ready")).toBeUndefined();
-  });
-
-  it("suspends the backups", () => {
-    const job = backupCronJob(resource({ ...STOP, backup: { schedule: "@daily", claimName: "b" } }));
-    expect(job?.spec?.suspend).toBe(true);
   });
 
   it("bootstraps nothing", () => {

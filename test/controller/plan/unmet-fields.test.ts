@@ -37,5 +37,5 @@ it("gives a load balancer five minutes", () => {
 it("restores a backup on a node where the first member may run", () => {
   const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [] } } };
   const job = restoreJob(observe({ spec: { affinity } }).cluster, { claimName: "backups" }, false);
-  expect(job.spec?.template.spec?.affinity).toEqual(affinity);
+  expect(job.spec?.template.spec?.affinity?.nodeAffinity).toEqual(affinity.nodeAffinity);
 });

@@ -15,7 +15,7 @@ const PLAIN = [
   /^(extraEnvFrom\.0\.prefix|extraVolumes\.0\.name|extraVolumeMounts\.0\.(?!name).*)$/,
   /^(service\.loadBalancerSourceRanges|etcd\.clients|security\.allowedHosts)\.0$/,
   /^security\.(caRotatedAt|keyRotatedAt|access\.0\.(commonName|prefix))$/,
-  /^backup\.(schedule|timeZone)$/,
+  /^(backup\.retention|restoreFrom\.(time|cluster))$/,
   /\.s3\.(bucket|prefix|endpoint|region)$/,
 ];
 /** The CRD does not list the fields of a volume. */
@@ -96,7 +96,7 @@ it.each(NAMES)("names what spec.%s lacks, until it exists", async (path) => {
 });
 
 it("says that no backup can be saved without its claim", async () => {
-  declare({ backup: { schedule: "0 0 * * *", claimName: "absent" } });
+  declare({ backup: { claimName: "absent" } });
   expect(await conditionAfterPass("BackedUp")).toBe(
     "False: No backup can be saved. The PersistentVolumeClaim absent in spec.backup.claimName does not exist.",
   );

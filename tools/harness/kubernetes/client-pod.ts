@@ -1,10 +1,6 @@
 import type { V1Pod } from "@kubernetes/client-node";
 import { sharedConnectName } from "../../../src/controller/resource/names.ts";
-import {
-  CREDENTIALS_ENV,
-  CREDENTIALS_MOUNT,
-  credentialsVolume,
-} from "../../../src/controller/manifests/backup-cron-job.ts";
+import { CREDENTIALS_ENV, CREDENTIALS_MOUNT, credentialsVolume } from "../../../src/controller/manifests/archiver.ts";
 import { apply } from "./kubectl.ts";
 import type { Place } from "./place.ts";
 

@@ -17,10 +17,6 @@ export const NAME_RULES = [
     message: `the name must not end with -members or -leader, because it could collide with the Service of another
       cluster`,
   },
-  {
-    rule: "!has(self.spec.backup) || self.metadata.name.size() <= 45",
-    message: "with spec.backup, the name must have at most 45 characters, because the name of the CronJob contains it",
-  },
 ];
 
 /** Without the exception, a size that the volumes cannot reach would fail every later upgrade and rollback by Helm. */

@@ -55,22 +55,11 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} has {{ $labels.type }}={{ $labels.status }}"
           description: This has lasted for 15 minutes. The condition's message in "kubectl describe synod" says why.
-      - alert: SynodBackupTooOld
-        expr: |
-          max by (paxos_namespace, paxos_cluster) (synod_controller_backup_deadline_timestamp_seconds) < time()
-            unless on (paxos_namespace, paxos_cluster) synod_controller_members_desired == 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "The last good backup of cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} is too old"
-          description: No backup has succeeded within spec.backup.maxAgeHours.
       - alert: SynodBackupFailed
-        expr: max by (paxos_namespace, paxos_cluster) (synod_controller_condition{type="BackedUp", reason="BackupFailed"})
+        expr: max by (paxos_namespace, paxos_cluster) (synod_controller_condition{type="BackedUp", status="False"})
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The last backup of cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} failed"
-          description: >-
-            The last scheduled backup failed. Older backups are still there, but they lack the latest changes.
+          summary: "The backup of cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} fails"
+          description: New writes do not reach the archive. The condition BackedUp says why.

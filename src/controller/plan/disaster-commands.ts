@@ -1,0 +1,12 @@
+// The commands that conditions name, in quotes and ready to paste.
+import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+
+export function recoverCommand({ metadata }: PaxosCluster): string {
+  return `"synod recover --kubernetes ${metadata.name} -n ${metadata.namespace}"`;
+}
+
+/** Restores the end of the cluster's own archive, or else what `spec.restoreFrom` names. */
+export function restoreCommand({ metadata }: PaxosCluster, source?: "restoreFrom"): string {
+  const flag = source === undefined ? "" : ` --source ${source}`;
+  return `"synod backup restore --kubernetes ${metadata.name} -n ${metadata.namespace}${flag}"`;
+}

@@ -1,0 +1,65 @@
+// What the status says about the cluster's beginning, and about `spec.restoreFrom`.
+import { controllerOf } from "../manifests/owner.ts";
+import { pointFlags, SOURCE_ANNOTATION, sourceText } from "../manifests/restore-job.ts";
+import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
+import { restoreCommand } from "./disaster-commands.ts";
+import { finishedRestore } from "./restore.ts";
+import type { Situation } from "./situation.ts";
+import type { Reason, Verdict } from "./step.ts";
+
+/** The value for `status.origin`. It stays while no member answers. */
+export function originOf({ members, clusterId, observed }: Situation): PaxosClusterStatus["origin"] {
+  const { origin } = [...members.values()].find(({ cluster }) => cluster !== null && cluster === clusterId) ?? {};
+  if (origin === undefined) return observed.cluster.status?.origin;
+  const { how, at, revision, ancestors } = origin;
+  return { how, at, revision, ...(ancestors[0] && { cluster: ancestors[0].cluster }) };
+}
+
+/** The value for `status.restoredFrom`. It outlives the job. */
+export function restoredFrom({ observed }: Situation): string | undefined {
+  const { cluster } = observed;
+  const job = finishedRestore(observed) ?? {};
+  const isOwn = controllerOf(job)?.uid === cluster.metadata.uid;
+  return cluster.status?.restoredFrom ?? (isOwn ? job.metadata?.annotations?.[SOURCE_ANNOTATION] : undefined);
+}
+
+/** The condition Restored. Null without `spec.restoreFrom`. */
+export function restoredOf(situation: Situation): Verdict | null {
+  const { observed, clusterId } = situation;
+  const { cluster } = observed;
+  const { restoreFrom } = cluster.spec;
+  if (restoreFrom === undefined) return null;
+  const origin = originOf(situation);
+  const done = restoredFrom(situation);
+  const hasPoint = pointFlags(restoreFrom).length > 0;
+  // Whoever removes the point or the path after a restore asks for no new one.
+  const isDone =
+    hasPoint || restoreFrom.path !== undefined ? done === sourceText(cluster, restoreFrom) : done !== undefined;
+  if (clusterId !== null && !isDone) {
+    const message =
+      `spec.restoreFrom was not restored, because the claims belong to the cluster ${clusterId}. ` +
+      `To replace that cluster, run ${restoreCommand(cluster, "restoreFrom")}.`;
+    return restoreFrom.allowEmpty === true && !hasPoint
+      ? { status: "False", reason: "ClusterExists", message }
+      : { status: "False", reason: "RestoreSkipped", message: `${message} To keep it, take back spec.restoreFrom.` };
+  }
+  if (origin === undefined)
+    return { status: "Unknown", reason: "Restoring", message: "The cluster has not started yet." };
+  if (origin.how === "founded")
+    return { status: "False", reason: "ArchiveEmpty", message: "The archive was empty, so the cluster began empty." };
+  const source = origin.cluster === undefined ? "an etcd snapshot" : `the cluster ${origin.cluster}`;
+  const advice = hasPoint
+    ? " Any later writes were left out. Now remove revision, time and cluster from spec.restoreFrom."
+    : "";
+  return {
+    status: "True",
+    reason: "Restored",
+    message: `The cluster began from revision ${origin.revision} of ${source}.${advice}`,
+  };
+}
+
+/** Somebody asked for a restore, and must not take the running cluster for its result. */
+export function skippedRestore(situation: Situation): Reason | null {
+  const verdict = restoredOf(situation);
+  return verdict?.reason === "RestoreSkipped" ? verdict : null;
+}
