@@ -37,7 +37,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "security/credentials": "base/errors net security/cluster-key",
   "security/access": `${BASICS} base/input net/scheduler store api/cluster security/certificates
     security/cluster-key`,
-  "store/backup": `${BASICS} base/input base/time paxos engine store engine/storage security/access`,
+  "store/backup": `${BASICS} base/input base/text base/time paxos engine store engine/storage security/access`,
   api: `${BASICS} base/input net/scheduler paxos engine store engine/storage api/cluster`,
   "api/calls": `base/errors base/time paxos engine/storage ${KEYS} api/cluster`,
   "engine/member": `${BASICS} base/time paxos engine engine/storage api/cluster`,

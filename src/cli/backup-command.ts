@@ -1,11 +1,8 @@
 import { existsSync } from "node:fs";
 import { Command, Option } from "commander";
-import { DEFAULT_BACKUPS } from "../base/defaults.ts";
 import type { BackupFacts } from "../store/backup/backup-format.ts";
 import { nameTaken } from "../store/backup/backup-folder.ts";
-import { locateBackup, openStore } from "../store/backup/backup-location.ts";
-import { backupName } from "../store/backup/backup-name.ts";
-import { keepNewest } from "../store/backup/rotation.ts";
+import { isEmptyArchive, locateBackup } from "../store/backup/backup-location.ts";
 import { download } from "../client/admin/download.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { checkBackup, saveChecked, type ScratchFlags } from "../server/recovery/checked-backup.ts";
@@ -16,15 +13,15 @@ import { requireNoTerminal, writeOutput } from "./output.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
 import { count } from "../base/text/printable.ts";
 import { countBytes } from "../base/text/progress.ts";
-import { restoreMember, type RestoreOptions } from "../server/recovery/restore-member.ts";
-import { formatTable } from "./table.ts";
-import { parsePositive } from "./value-parsers.ts";
+import { foundMember, restoreMember, type RestoreOptions } from "../server/recovery/restore-member.ts";
+import { listArchive } from "./backup-list.ts";
+import { type PointFlags, pointOf, withPoint } from "./restore-point.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
 
 /** How long to wait for the next part of a backup. */
 const PART_MS = 30_000;
-const SOURCE = "file or s3:// URL of a backup, a folder for its newest scheduled backup, or - for standard input";
+const SOURCE = "path or s3:// URL of an archive or of one backup, or - for standard input";
 const BUCKETS = `
 Buckets:
   Write s3://BUCKET/PATH in place of a file or folder. Set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
@@ -33,12 +30,9 @@ Buckets:
 
 interface SaveFlags extends EndpointFlags, KeyFlags, ScratchFlags {}
 
-interface RotateFlags extends SaveFlags {
-  readonly keep: number;
-}
-
-interface RestoreFlags extends RestoreOptions {
+interface RestoreFlags extends RestoreOptions, PointFlags {
   readonly fromEtcd?: boolean;
+  readonly allowEmpty?: boolean;
 }
 
 export function backupCommand(): Command {
@@ -52,20 +46,13 @@ export function backupCommand(): Command {
       .action(save),
   );
   backup.addCommand(
-    withScratch(withKeyOptions(withEndpoint(new Command("rotate"))))
-      .description("save a new backup to a folder, then delete the oldest ones there; for jobs that run on a schedule")
-      .argument("<folder>", "folder or s3:// URL for backups of this cluster only; created if it does not exist")
-      .option("--keep <number>", "how many backups to keep, the new one included", parsePositive, DEFAULT_BACKUPS.keep)
-      .action(rotate),
-  );
-  backup.addCommand(
     new Command("list")
-      .description("list the backups in a folder")
-      .argument("<folder>", "folder or s3:// URL")
-      .action(list),
+      .description("show the revisions and times that an archive can restore, and its gaps")
+      .argument("<archive>", "folder or s3:// URL")
+      .action(listArchive),
   );
   backup.addCommand(
-    withScratch(new Command("check"))
+    withScratch(withPoint(new Command("check")))
       .description("restore a backup in a scratch member, and print a summary")
       .argument("<file>", SOURCE)
       .action(check),
@@ -74,10 +61,11 @@ export function backupCommand(): Command {
 }
 
 function restoreCommand(): Command {
-  return withNewMember(new Command("restore"))
+  return withPoint(withNewMember(new Command("restore")))
     .description("create a new cluster from a backup; run it for each member, then start them")
     .argument("<file>", SOURCE)
     .option("--key-folder <folder>", "key folder of the member; gets the backup's access rules unless it has its own")
+    .option("--allow-empty", "create an empty cluster if the archive has no file at all, and no point was chosen")
     .addOption(new Option("--rules-to <file>", "pass the backup's access rules to the controller").hideHelp())
     .addOption(new Option("--from-etcd", "import an etcd snapshot for the controller").hideHelp())
     .action(restore);
@@ -102,27 +90,6 @@ async function save(file: string, { scratch, ...flags }: SaveFlags): Promise<voi
   process.stdout.write(`Saved and checked ${describe(facts)}.\n`);
 }
 
-/** Deletes old backups only after the new one is checked and stored. */
-async function rotate(folder: string, { keep, scratch, ...flags }: RotateFlags): Promise<void> {
-  const nowMs = Date.now();
-  const store = await openStore(folder);
-  const nameFor = (digest: string): string => backupName(nowMs, digest);
-  const { facts, name } = await saveChecked(
-    { parts: await requestBackup(flags), store, nameFor, scratch },
-    withProgress,
-  );
-  const { deleted, spared } = await keepNewest(store, keep, { name, cluster: facts.cluster });
-  process.stdout.write(`Saved and checked ${describe(facts)}, in ${store.locate(name)}. Deleted ${deleted} older.\n`);
-  for (const other of spared)
-    process.stdout.write(`Kept ${store.locate(other)} of an earlier cluster. Delete it if you no longer need it.\n`);
-}
-
-async function list(folder: string): Promise<void> {
-  const store = await openStore(folder);
-  const rows = (await store.list()).map(({ name, bytes }) => [store.locate(name), String(bytes)]);
-  process.stdout.write(formatTable(["BACKUP", "BYTES"], rows));
-}
-
 async function requestBackup({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags): Promise<AsyncIterable<Uint8Array>> {
   const url = new URL("/v1/backup", await chooseEndpoint(endpoint));
   return download({ url, keys: await callKeys(keyFlags, endpoint), timeoutMs: PART_MS });
@@ -145,19 +112,29 @@ async function saveToOutput(parts: AsyncIterable<Uint8Array>): Promise<void> {
   process.stderr.write(`Wrote ${size} bytes. Check the file with \`synod backup check\`.\n`);
 }
 
-async function check(file: string, flags: ScratchFlags): Promise<void> {
-  process.stdout.write(
-    `${file} is complete. It has ${describe((await checkBackup(file, flags, withProgress)).facts)}.\n`,
-  );
+async function check(file: string, flags: ScratchFlags & PointFlags): Promise<void> {
+  const { facts } = await checkBackup(file, { ...flags, point: pointOf(flags) }, narrator);
+  process.stdout.write(`${file} is complete. It has ${describe(facts)}.\n`);
 }
 
-async function restore(file: string, { fromEtcd, ...member }: RestoreFlags): Promise<void> {
+async function restore(file: string, { fromEtcd, allowEmpty, ...member }: RestoreFlags): Promise<void> {
   requireDurableFolders();
   if (fromEtcd === true) {
     if (member.rulesTo !== undefined) await writeRules(member.rulesTo, {});
     return (await import("./import-etcd.ts")).restoreEtcdSnapshot(file, member);
   }
-  const { facts, state, made } = await restoreMember(file, member, narrator);
+  const wantsEnd = (member.revision ?? member.time ?? member.cluster) === undefined;
+  if (allowEmpty === true && wantsEnd && (await isEmptyArchive(file))) {
+    await foundMember(member, narrator);
+    return void process.stdout.write(`${file} is empty, so the new cluster has no keys.\n${nextSteps(member)}`);
+  }
+  const { facts, state, made, highestRevision } = await restoreMember(
+    file,
+    { ...member, point: pointOf(member) },
+    narrator,
+  );
+  if (highestRevision !== undefined && member.peers !== undefined && member.revision === undefined)
+    narrator.say(`The archive may still grow, so restore the other members with --revision ${facts.revision}.`);
   const steps = nextSteps(member, facts.rules === undefined ? "" : " --secure");
   if (made === null) return void process.stdout.write(steps);
   process.stdout.write(

@@ -7,7 +7,7 @@ import { type KeyRecord, NO_LEASE } from "./records.ts";
 
 /** A counter stops counting at 2^53, so it needs room. A backup may hold more than an import, which goes on counting. */
 export const MAX_IMPORTED_COUNTER = 2 ** 52;
-const MAX_RESTORED_COUNTER = 2 ** 52 + 2 ** 51;
+export const MAX_RESTORED_COUNTER = 2 ** 52 + 2 ** 51;
 
 /** Reads the header of a snapshot, whose numbers are all counters. */
 export class CounterReader extends ByteReader {

@@ -74,6 +74,8 @@ export class StoreState extends ReplicatedState<StoreResult> {
   #owner: Owner = NOBODY;
   /** Whether the current command comes from the etcd port. */
   #hasCaller = false;
+  /** One command can end many leases, each in its own revision. A restore may have to stop between them. */
+  #lastRevision = Infinity;
 
   /** Takes ownership of the tables. */
   constructor(limits: StateLimits = DEFAULT_STATE_LIMITS, tables: StateTables = createTables(limits, 1)) {
@@ -144,10 +146,22 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#tables.keys;
   }
 
-  /** Applies the commands of one chosen slot in order. The slot must be higher than any applied so far. */
-  applySlot(slot: number, commands: readonly Uint8Array[]): Result[] {
+  /**
+   * Applies the commands of one chosen slot in order. The slot must be higher than any applied so far. If it stops at
+   * `lastRevision`, the state is only good for reads and for the snapshot of a new cluster.
+   */
+  applySlot(slot: number, commands: readonly Uint8Array[], lastRevision = Infinity): Result[] {
     assert(slot > this.slot, () => `slots are applied in order: ${slot} after ${this.slot}`);
-    return commands.map((command) => this.apply(slot, command));
+    const results: Result[] = [];
+    this.#lastRevision = lastRevision;
+    for (const command of commands) if (this.revision < lastRevision) results.push(this.apply(slot, command));
+    this.#lastRevision = Infinity;
+    return results;
+  }
+
+  /** Discards the history, and makes sure that no revision up to this one is issued again. */
+  skipRevisions(through: number): void {
+    this.#store.restartAt(Math.max(this.revision, through));
   }
 
   /** The key's current record, or null if there is no such key. */
@@ -359,6 +373,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
   *#endLeases(ids: readonly bigint[]): Steps<void> {
     this.#tables.leasedKeys.begin();
     for (const id of ids) {
+      if (this.revision >= this.#lastRevision) break;
       yield* this.#keys.end(id);
       yield;
     }

@@ -31,7 +31,7 @@ it("everything that synod writes is only for its owner, and on a shared volume f
   for (const args of [
     ["kv", "put", "a", "1"],
     ["backup", "save", join(own, "saved")],
-    ["backup", "rotate", join(volume, "backups"), "--keep", "1"],
+    ["backup", "save", join(volume, "backups", "saved")],
     ["backup", "restore", join(own, "saved"), "--data", join(own, "restored"), "--name", "a", "--address", "h:1"],
     ["backup", "restore", join(own, "saved"), "--data", join(volume, "data"), "--name", "a", "--address", "h:1"],
   ]) {

@@ -14,4 +14,4 @@ export const STORE_IDENTITY = { name: "store", versions: STATE_VERSIONS };
  * place: raise both numbers whenever the same bytes would get another meaning.
  */
 export const FOLDER_FORMAT = 9;
-export const BACKUP_FORMAT = 7;
+export const BACKUP_FORMAT = 8;

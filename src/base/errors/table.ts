@@ -248,6 +248,10 @@ export const ERRORS = {
     422,
     "This is not a complete backup that this release of synod can read. Nothing was changed. Use another one.",
   ),
+  SYNOD_ERR_NO_RESTORE_POINT: final(
+    404,
+    "The archive does not have that point, or has several. Nothing was changed. See `synod backup list`.",
+  ),
 
   // Starting a member
   SYNOD_ERR_FOLDER_LOCKED: final(409, "Another process is using this data folder. Stop it first."),

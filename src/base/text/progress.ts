@@ -11,6 +11,8 @@ export interface Narrator {
   readonly warn: (line: string) => void;
 }
 
+export const SILENT: Narrator = { progress: async (_, work) => work(() => {}), say: () => {}, warn: () => {} };
+
 /** Returns a function that adds up bytes, and reports their sum. */
 export function byteCounter(report: Report): (bytes: number) => void {
   let sum = 0;

@@ -174,7 +174,7 @@ export class Gatherer {
     if (report.cluster !== null)
       return `${name} belongs to another cluster, ${report.cluster}. Empty the folders of the cluster that you give up.`;
     if ((report.restoring ?? note.source) !== note.source)
-      return `${name} expects another backup or another list of peers. Restore the same one everywhere.`;
+      return `${name} expects another backup, revision or list of peers. Restore the same one everywhere, from an archive with --revision.`;
     if (isOpen(report) && !isOpen(this.#parts.own()))
       return `${name} has no access rules. Copy access.json to its key folder.`;
     return null;

@@ -4,10 +4,11 @@ import { join, resolve } from "node:path";
 import { readBackup } from "../../store/backup/backup-location.ts";
 import type { ReadBackup } from "../../store/backup/backup-reader.ts";
 import type { BackupStore } from "../../store/backup/backup-store.ts";
+import type { Point } from "../../store/backup/choose-point.ts";
 import { writeParts, writing } from "../../store/backup/local-files.ts";
 import type { CheckedBackup } from "./verify-backup.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import { countBytes, type Progress } from "../../base/text/progress.ts";
+import { countBytes, type Narrator, type Progress, SILENT } from "../../base/text/progress.ts";
 
 export interface ScratchFlags {
   /** The folder for temporary files. Default: the system's temp folder. */
@@ -17,7 +18,7 @@ export interface ScratchFlags {
 export interface NewBackup extends ScratchFlags {
   readonly parts: AsyncIterable<Uint8Array>;
   readonly store: BackupStore;
-  readonly nameFor: (digest: string) => string;
+  readonly nameFor: (backup: CheckedBackup) => string;
 }
 
 /** Writes a backup to a temporary file, restores it in a scratch member, and only then adds it to the store. */
@@ -29,8 +30,8 @@ export function saveChecked(
     const staged = await store.stage(folder);
     try {
       await progress("downloading the backup", (report) => writeParts(staged, countBytes(parts, report)));
-      const checked = await checkBackup(staged, { scratch: folder }, progress);
-      const name = nameFor(checked.digest);
+      const checked = await checkBackup(staged, { scratch: folder }, { ...SILENT, progress });
+      const name = nameFor(checked);
       await progress("storing the backup", () => store.add(name, staged));
       return { ...checked, name };
     } finally {
@@ -42,22 +43,19 @@ export function saveChecked(
 /** Restores the backup at `location` in a scratch member. Windows cannot run members, so it restores only in memory. */
 export async function checkBackup(
   location: string,
-  { scratch }: ScratchFlags,
-  progress: Progress,
+  { scratch, point }: ScratchFlags & { readonly point?: Point },
+  narrator: Narrator,
 ): Promise<CheckedBackup> {
-  if (process.platform === "win32") return loadBackup(location, progress);
+  if (process.platform === "win32") return readBackup(location, point, narrator);
   const { verifyBackup } = await import("./verify-backup.ts");
-  return progress("checking the backup", (report) => {
-    const read = (): Promise<ReadBackup> => readBackup(location, (parts) => countBytes(parts, report));
+  return narrator.progress("checking the backup", (report) => {
+    // The steps of reading show their own progress.
+    report(null);
+    const read = (): Promise<ReadBackup> => readBackup(location, point, narrator).finally(() => report(""));
     return withScratch(scratch, (folder) =>
       writing(folder, () => verifyBackup({ fileSystem: new NodeFileSystem(), folder, read })),
     );
   });
-}
-
-/** `readBackup`, with its progress. */
-export function loadBackup(location: string, progress: Progress): Promise<ReadBackup> {
-  return progress("reading the backup", (report) => readBackup(location, (parts) => countBytes(parts, report)));
 }
 
 /** Runs `use` with a new folder that only this user can read, and deletes the folder afterward. */

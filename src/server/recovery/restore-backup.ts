@@ -13,8 +13,8 @@ import { formatPeers, type Peer } from "../../engine/founding/peer-list.ts";
 
 export interface RestoreOptions {
   readonly fileSystem: FileSystem;
-  /** A state without facts comes from etcd. It keeps its revisions and leases. */
-  readonly backup: Pick<ReadBackup, "state"> & Partial<ReadBackup>;
+  /** A state without facts comes from etcd, unless it is new. It keeps its revisions and leases. */
+  readonly backup: Pick<ReadBackup, "state"> & Partial<ReadBackup> & { readonly isNew?: true };
   /** Milliseconds since 1970. Default: now. */
   readonly nowMs?: number;
   /** The data folder. It must not have any data. */
@@ -79,14 +79,18 @@ async function write(
   note: RestoreNote,
 ): Promise<{ readonly cluster: string; readonly memberId: string }> {
   const { fileSystem, backup, folder, name, address, drawClusterId, storage, nowMs } = options;
-  const { state, facts } = backup;
+  const { state, facts, highestRevision } = backup;
+  const { revision } = state;
+  if (highestRevision !== undefined) state.skipRevisions(highestRevision);
   const made = await writeSoleMember({
     fileSystem,
     folder: join(folder, RECOVERED_FOLDER),
     name,
     address,
     state,
-    from: { how: facts === undefined ? "imported" : "restored", revision: state.revision, predecessor: facts },
+    from: backup.isNew
+      ? { how: "founded", revision: 0 }
+      : { how: facts === undefined ? "imported" : "restored", revision, predecessor: facts },
     note,
     nowMs,
     start: { slot: slot(state.slot), leaderBallot: ZERO_BALLOT },

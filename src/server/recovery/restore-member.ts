@@ -1,10 +1,14 @@
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Peer } from "../../engine/founding/peer-list.ts";
 import { writing } from "../../store/backup/local-files.ts";
 import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { Narrator, Progress } from "../../base/text/progress.ts";
-import { loadBackup } from "./checked-backup.ts";
+import { readBackup } from "../../store/backup/backup-location.ts";
+import type { Point } from "../../store/backup/choose-point.ts";
+import { STORE } from "../../store/store-state.ts";
+import { requireFreeFolder } from "./empty-folder.ts";
 import { installRules, writeRules } from "./restored-rules.ts";
 import { restoreBackup } from "./restore-backup.ts";
 
@@ -17,6 +21,7 @@ export interface NewMember {
 }
 
 export interface RestoreOptions extends NewMember {
+  readonly point?: Point;
   /** Gets the backup's access rules, unless it has its own. */
   readonly keyFolder?: string;
   /** In place of `keyFolder`: the file from which the controller reads the rules. */
@@ -24,13 +29,22 @@ export interface RestoreOptions extends NewMember {
 }
 
 /** Writes a member's access rules and data folder from the backup at `location`. */
-export async function restoreMember(location: string, options: RestoreOptions, { progress, say }: Narrator) {
+export async function restoreMember(location: string, options: RestoreOptions, narrator: Narrator) {
+  const { progress, say } = narrator;
   const { data, keyFolder, rulesTo } = options;
-  const backup = await loadBackup(location, progress);
+  // A restore that will be refused must neither replay for minutes, nor change the rules of a running member.
+  if (existsSync(data)) await writing(data, () => requireFreeFolder(new NodeFileSystem(), resolve(data)));
+  const backup = await readBackup(location, options.point, narrator);
   // The rules come first. Otherwise a failure in between would leave a member that is open to everybody.
   if (rulesTo !== undefined) await writeRules(rulesTo, backup.facts);
-  else if (backup.facts.rules !== undefined) say(await installRules(resolve(data), keyFolder, backup.facts.rules));
+  else if (backup.facts.rules !== undefined) say(await installRules(keyFolder, backup.facts.rules));
   return { ...backup, made: await writeDataFolder(options, backup, progress) };
+}
+
+/** Writes the folder of an empty cluster, which then starts like a restored one. */
+export async function foundMember(options: RestoreOptions, { progress }: Narrator): Promise<void> {
+  if (options.rulesTo !== undefined) await writeRules(options.rulesTo, {});
+  await writeDataFolder(options, { state: STORE.create(), isNew: true }, progress);
 }
 
 /** `restoreBackup` on the real disk. */

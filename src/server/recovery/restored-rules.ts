@@ -8,7 +8,6 @@ import { writing } from "../../store/backup/local-files.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
-import { requireFreeFolder } from "./empty-folder.ts";
 
 /** Kubernetes truncates a longer termination message. */
 const MAX_MESSAGE_BYTES = 4_096;
@@ -30,13 +29,7 @@ export async function writeRules(file: string, { rules }: Pick<BackupFacts, "rul
  * Installs a backup's access rules in a key folder, unless the folder already has rules. Returns a sentence that says
  * what happened. Backups have no tokens, so a restore never brings back a revoked one.
  */
-export async function installRules(
-  data: string,
-  keyFolder: string | undefined,
-  rules: readonly unknown[],
-): Promise<string> {
-  // A refused restore must not change the rules of a running member.
-  if (existsSync(data)) await writing(data, () => requireFreeFolder(new NodeFileSystem(), data));
+export async function installRules(keyFolder: string | undefined, rules: readonly unknown[]): Promise<string> {
   if (keyFolder === undefined) return "The backup has access rules. They are not restored without --key-folder.";
   const file = join(keyFolder, ACCESS_FILE);
   if (existsSync(file)) return `The rules in ${file} replace those of the backup.`;

@@ -86,7 +86,7 @@ export async function writeSoleMember(
     const promised = { round, memberId };
     storage.append([{ type: "promised", ballot: promised }], 1);
     await firstRecord.durable;
-    if (from.how !== "imported") state.beginNewCluster(nowMs);
+    if (from.how === "restored" || from.how === "recovered") state.beginNewCluster(nowMs);
     const { leaderBallot } = start;
     // Even a state that has applied no commands needs a snapshot, which records the numbers that must not be reused.
     const slot = Math.max(start.slot, 1) as Slot;

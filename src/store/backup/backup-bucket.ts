@@ -5,14 +5,14 @@ import { Readable } from "node:stream";
 import { S3 } from "@aws-sdk/client-s3";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { nameTaken } from "./backup-folder.ts";
-import type { BackupStore, StoredFile } from "./backup-store.ts";
+import type { BackupStore } from "./backup-store.ts";
 import { type Attempt, BUCKET_LIMITS, type BucketLimits, statusOf, withRetries } from "./bucket-retries.ts";
 import { reading } from "./local-files.ts";
 
 /** S3's limit for one request. A multipart upload would leave parts behind when its job is killed. */
 const MAX_UPLOAD_BYTES = 5 * 1024 ** 3;
-/** A page has up to 1,000 objects. */
-const MAX_PAGES = 100;
+/** A page has up to 1,000 objects. A week of a busy cluster fills about 300 pages. */
+const MAX_PAGES = 5_000;
 const PRECONDITION_FAILED = 412;
 
 /** Backups in a folder of an S3 bucket. Endpoint, region and credentials come from the usual AWS settings. */
@@ -33,15 +33,20 @@ export class BackupBucket implements BackupStore {
     return `s3://${this.#bucket}/${this.#prefix}${name}`;
   }
 
-  async list(): Promise<StoredFile[]> {
-    const files: StoredFile[] = [];
+  async list(): Promise<string[]> {
+    const names: string[] = [];
     let next: string | undefined;
     for (let pages = 0; pages < MAX_PAGES; pages++) {
       const query = { Bucket: this.#bucket, Prefix: this.#prefix, Delimiter: "/", ContinuationToken: next };
       const page = await this.#request("list", "", ({ abortSignal }) => this.#s3.listObjectsV2(query, { abortSignal }));
-      for (const { Key: key = "", Size: bytes = 0 } of page.Contents ?? [])
-        if (key.endsWith(".backup")) files.push({ name: key.slice(this.#prefix.length), bytes });
-      if (page.IsTruncated !== true) return files.sort((a, b) => (a.name < b.name ? -1 : 1));
+      const { Contents: files = [], CommonPrefixes: folders = [] } = page;
+      for (const key of [...files.map((file) => file.Key), ...folders.map((folder) => folder.Prefix)])
+        // A slice of a string would keep the whole response in memory.
+        if (key && key !== this.#prefix) names.push(Buffer.from(key.slice(this.#prefix.length)).toString());
+      // A web server that is not S3 may answer with any page, and that must not pass for an empty archive.
+      if (page.IsTruncated === undefined)
+        throw new SynodError("SYNOD_ERR_BUCKET", `The answer for ${this.locate("")} is no list. Check the endpoint.`);
+      if (!page.IsTruncated) return names.sort();
       next = page.NextContinuationToken;
     }
     throw new SynodError("SYNOD_ERR_BUCKET", `${this.locate("")} has too many objects. Give backups their own folder.`);
@@ -76,6 +81,11 @@ export class BackupBucket implements BackupStore {
       "SYNOD_ERR_BUCKET",
       `${this.locate(name)} differs from the upload: sent ${sent.bytes} bytes, read back ${kept.bytes}. ${outcome}`,
     );
+  }
+
+  async put(name: string, bytes: Uint8Array): Promise<void> {
+    const upload = { ...this.#object(name), Body: bytes, ContentMD5: createHash("md5").update(bytes).digest("base64") };
+    await this.#request("upload", name, ({ abortSignal }) => this.#s3.putObject(upload, { abortSignal }));
   }
 
   async remove(name: string): Promise<void> {

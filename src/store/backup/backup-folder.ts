@@ -4,8 +4,8 @@ import { readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import type { BackupStore, StoredFile } from "./backup-store.ts";
-import { reading, writing } from "./local-files.ts";
+import type { BackupStore } from "./backup-store.ts";
+import { reading, writeParts, writing } from "./local-files.ts";
 
 /** Matches a backup that is not complete or not checked yet. */
 const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
@@ -25,16 +25,18 @@ export class BackupFolder implements BackupStore {
     return join(this.#folder, name);
   }
 
-  list(): Promise<StoredFile[]> {
-    return reading(this.#folder, async () => {
-      const names = (await readdir(this.#folder)).filter((name) => name.endsWith(".backup")).sort();
-      return Promise.all(names.map(async (name) => ({ name, bytes: (await stat(this.locate(name))).size })));
-    });
+  async list(): Promise<string[]> {
+    const names = await reading(this.#folder, () => readdir(this.#folder));
+    return names.filter((name) => !STAGED.test(name) && name !== "lost+found").sort();
   }
 
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
     const path = this.locate(name);
-    return reading(path, () => consume(createReadStream(path, { highWaterMark: READ_BYTES })));
+    return reading(path, async () => {
+      // Most segments are tiny, and each read allocates a whole buffer.
+      const highWaterMark = Math.min((await stat(path)).size || READ_BYTES, READ_BYTES);
+      return consume(createReadStream(path, { highWaterMark }));
+    });
   }
 
   /**
@@ -49,14 +51,33 @@ export class BackupFolder implements BackupStore {
         const file = await stat(this.locate(name)).catch(() => null);
         if (file !== null && Date.now() - file.mtimeMs > LEFTOVER_AFTER_MS) await this.remove(name);
       }
-      return this.locate(`synod-${randomUUID()}.backup.tmp`);
+      return this.#unusedPath();
     });
   }
 
   async add(name: string, staged: string): Promise<void> {
     const path = this.locate(name);
     if (existsSync(path)) throw nameTaken(path);
-    await writing(path, async () => {
+    await this.#publish(staged, path);
+  }
+
+  async put(name: string, bytes: Uint8Array): Promise<void> {
+    const staged = this.#unusedPath();
+    try {
+      await writeParts(staged, [bytes]);
+      await this.#publish(staged, this.locate(name));
+    } catch (error) {
+      await rm(staged, { force: true }).catch(() => {});
+      throw error;
+    }
+  }
+
+  #unusedPath(): string {
+    return this.locate(`synod-${randomUUID()}.backup.tmp`);
+  }
+
+  #publish(staged: string, path: string): Promise<void> {
+    return writing(path, async () => {
       await rename(staged, path);
       await new NodeFileSystem().syncFolder(this.#folder);
     });

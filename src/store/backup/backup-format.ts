@@ -27,6 +27,8 @@ export interface BackupFacts {
   readonly member: string;
   /** The revision of the newest change in the backup. */
   readonly revision: number;
+  /** The checksum of the state, which the members compare too. */
+  readonly checksum: number;
   /** The number of keys in the backup. */
   readonly keys: number;
   /** When the backup was taken according to that member's clock, in ISO 8601. */

@@ -1,10 +1,15 @@
 import { stat } from "node:fs/promises";
-import { basename, dirname } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { countBytes, type Narrator, SILENT } from "../../base/text/progress.ts";
 import { BackupFolder } from "./backup-folder.ts";
-import { requireOwnName } from "./backup-name.ts";
 import { type ReadBackup, readParts } from "./backup-reader.ts";
-import { type BackupStore, scheduledIn } from "./backup-store.ts";
+import type { BackupStore } from "./backup-store.ts";
+import { readCatalog } from "./catalog.ts";
+import { choosePoint, type Point } from "./choose-point.ts";
+import { noRestorePoint } from "./lineage.ts";
+import { stampOf } from "./piece.ts";
+import { planReplay, readStored, replay } from "./replay.ts";
 import { reading } from "./local-files.ts";
 
 // A location is a path, or s3://BUCKET/PATH. Anything else that looks like a URL gets `SYNOD_ERR_BAD_REQUEST`.
@@ -33,25 +38,55 @@ export async function locateBackup(location: string): Promise<StoredBackup> {
 }
 
 /**
- * Reads a whole backup into memory. For a folder, reads its newest scheduled backup. `-` is standard input. Throws
- * `SYNOD_ERR_BAD_BACKUP` and any error from the store. The bytes pass through `observe`.
+ * Builds the state at a point of an archive in memory, or reads a single backup. `-` is standard input. Throws
+ * `SYNOD_ERR_NO_RESTORE_POINT`, `SYNOD_ERR_BAD_BACKUP`, and any error from the store.
  */
-export async function readBackup(
-  location: string,
-  observe = (parts: AsyncIterable<Uint8Array>) => parts,
-): Promise<ReadBackup> {
-  if (location === "-") return reading("standard input", () => readParts(observe(process.stdin)));
-  const { store, name } = (await isFolder(location)) ? await newestIn(location) : await locateBackup(location);
-  const backup = await store.read(name, (parts) => readParts(observe(parts)));
-  requireOwnName(name, backup.digest);
-  return backup;
+export async function readBackup(location: string, point: Point = {}, narrator = SILENT): Promise<ReadBackup> {
+  if (location === "-" || !(await isFolder(location))) return requirePoint(await readFile(location, narrator), point);
+  const store = await openStore(location);
+  const { plan, highestRevision } = await announcePlan(store, point, narrator);
+  return { ...(await replay(store, plan, narrator)), highestRevision };
 }
 
-async function newestIn(folder: string): Promise<StoredBackup> {
-  const store = await openStore(folder);
-  const name = (await scheduledIn(store)).at(-1);
-  if (name === undefined) throw new SynodError("SYNOD_ERR_BAD_REQUEST", `There is no scheduled backup in ${folder}.`);
-  return { store, name };
+/**
+ * Whether an archive can be listed, and has no entry of any kind. A folder may be absent if its parent exists. Throws
+ * any error from the store.
+ */
+export async function isEmptyArchive(location: string): Promise<boolean> {
+  if (location === "-" || location.endsWith(".backup")) return false;
+  if (!URL_LIKE.test(location)) {
+    const path = resolve(location);
+    if (!(await new BackupFolder(dirname(path)).list()).includes(basename(path))) return true;
+  }
+  return (await isFolder(location)) && (await (await openStore(location)).list()).length === 0;
+}
+
+async function announcePlan(store: BackupStore, point: Point, { progress, say, warn }: Narrator) {
+  const catalog = await progress("listing the archive", () => readCatalog(store));
+  const chosen = choosePoint(catalog, point);
+  const { revision, history, goal, warnings } = chosen;
+  say(`Chose revision ${revision} of cluster ${history.id}, archived at ${stampOf(goal)}.`);
+  if (revision < history.end.revision) say(`This leaves out the changes up to revision ${history.end.revision}.`);
+  for (const warning of warnings) warn(warning);
+  return { plan: planReplay(chosen), highestRevision: Math.max(...catalog.histories.map(({ end }) => end.revision)) };
+}
+
+async function readFile(location: string, narrator: Narrator): Promise<ReadBackup> {
+  if (location === "-")
+    return narrator.progress("reading the backup", (report) =>
+      reading("standard input", () => readParts(countBytes(process.stdin, report))),
+    );
+  const { store, name } = await locateBackup(location);
+  return readStored(store, name, narrator);
+}
+
+function requirePoint(backup: ReadBackup, point: Point): ReadBackup {
+  const { revision, cluster } = backup.facts;
+  if ((point.revision ?? revision) === revision && (point.cluster ?? cluster) === cluster && point.timeMs === undefined)
+    return backup;
+  throw noRestorePoint(
+    `This backup has only revision ${revision} of cluster ${cluster}. Other points need an archive.`,
+  );
 }
 
 /** A bucket has no real folders, so for a bucket this is decided by the name alone. */

@@ -15,14 +15,17 @@ const NEW_LINE = 0x0a;
 const NOTHING = Buffer.alloc(0);
 const ANY_FIRST_LINE = /^synod backup (\d{1,9})\n/;
 const UNFINISHED_FIRST_LINE = /^synod backup \d{1,9}$/;
+const WRONG_DIGEST = "its end is missing, or its bytes were changed";
 const MAX_FIRST_LINE_BYTES = 32;
 
 /** A backup that was read completely, and the state in it. */
 export interface ReadBackup {
   readonly facts: BackupFacts;
   readonly state: StoreState;
-  /** The SHA-256 at the end of the file, in hex. */
+  /** The SHA-256 at the end of the file, in hex. For a point of an archive, its history and revision. */
   readonly digest: string;
+  /** The highest revision of any cluster in the archive. A new cluster must begin above it. */
+  readonly highestRevision?: number;
 }
 
 /** Reads a backup from a stream. Throws `SYNOD_ERR_BAD_BACKUP`. */
@@ -41,6 +44,18 @@ export async function readFactsOnly(parts: AsyncIterable<Uint8Array>): Promise<B
     if (read !== null) return read.facts;
   }
   throw badBackup("it has no beginning");
+}
+
+/** Checks that a backup has not changed, without the memory for its state. Throws `SYNOD_ERR_BAD_BACKUP`. */
+export async function checkDigest(parts: AsyncIterable<Uint8Array>): Promise<void> {
+  const digest = createHash("sha256");
+  let held = NOTHING;
+  for await (const part of parts) {
+    const joined = Buffer.concat([held, part]);
+    digest.update(joined.subarray(0, -DIGEST_BYTES));
+    held = joined.subarray(-DIGEST_BYTES);
+  }
+  if (!digest.digest().equals(held)) throw badBackup(WRONG_DIGEST);
 }
 
 /**
@@ -69,12 +84,11 @@ export class BackupReader {
 
   finish(): ReadBackup {
     if (this.#facts === null) throw badBackup("it has no beginning");
-    if (this.#held.length < DIGEST_BYTES || !this.#digest.digest().equals(this.#held))
-      throw badBackup("its end is missing, or its bytes were changed");
+    if (this.#held.length < DIGEST_BYTES || !this.#digest.digest().equals(this.#held)) throw badBackup(WRONG_DIGEST);
     const state = restoring(() => this.#restorer.finish());
     restoring(() => state.checkForeign());
-    const { slot, revision, keys } = this.#facts;
-    if (state.slot !== slot || state.revision !== revision || state.counts.keys !== keys)
+    const { slot, revision, checksum, keys } = this.#facts;
+    if (state.slot !== slot || state.revision !== revision || state.checksum !== checksum || state.counts.keys !== keys)
       throw badBackup("it holds another state than it says");
     return { facts: this.#facts, state, digest: this.#held.toString("hex") };
   }
@@ -130,12 +144,13 @@ const checkFacts = object<BackupFacts>(
     slot: integer,
     member: textLike(NAME_PATTERN, NAME_RULE),
     revision: integer,
+    checksum: integer,
     keys: integer,
     takenAt: readTime,
     release: textLike(/^[\w.+-]{1,64}$/, "a version"),
     rules: readRules,
   },
-  ["cluster", "origin", "slot", "member", "revision", "keys", "takenAt", "release"],
+  ["cluster", "origin", "slot", "member", "revision", "checksum", "keys", "takenAt", "release"],
 );
 
 function readFacts(line: string): BackupFacts {

@@ -7,7 +7,7 @@ import { isNoSpace } from "../../engine/storage/errors.ts";
 const SYNC_BYTES = 1024 * 1024;
 
 /** Writes a new file durably. Throws `SYNOD_ERR_NO_SPACE`, `SYNOD_ERR_DISK`, and any error from `parts`. */
-export function writeParts(path: string, parts: AsyncIterable<Uint8Array>): Promise<void> {
+export function writeParts(path: string, parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
   return writing(path, async () => {
     const file = await open(path, "wx", await privateMode("file", path));
     try {

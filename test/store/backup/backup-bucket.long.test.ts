@@ -44,41 +44,20 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     expect((await synod(["backup", "save", url, ...(await serveBackup(BACKUP))])).output).toMatch(
       /^Saved and checked 4/,
     );
-    expect((await synod(["backup", "list", bucket().locate("")])).output).toMatch(
-      new RegExp(`${url} +${BACKUP.length}`),
-    );
+    expect((await synod(["backup", "list", bucket().locate("")])).output).toContain(`Separate backup: ${url}`);
     expect((await synod(["backup", "check", url])).output).toContain("is complete. It has 4 keys");
     const member = ["--data", scratch.folder(), "--name", "a", "--address", "a:1"];
     expect((await synod(["backup", "restore", url, ...member])).output).toMatch(/^Created cluster .* from 4 keys/);
   });
 
-  it("prunes only after a good upload, and never prints the secret", async () => {
-    const old = "2020-01-01T00-00-00Z-0123456789ab.backup";
-    for (const name of [old, `other/${old}`]) await bucket().add(name, staged());
-    const rotate = ["backup", "rotate", bucket().locate(""), "--keep", "1", ...(await serveBackup(BACKUP))];
+  it("keeps only a good upload, and never prints the secret", async () => {
+    const save = ["backup", "save", bucket().locate(NAME), ...(await serveBackup(BACKUP))];
     server.faults = { PUT: ["keep half"] };
-    expect(await synod(rotate)).toEqual({ code: 1, output: expect.stringContaining("differs from the upload") });
-    const denied = await synod(rotate, { AWS_SECRET_ACCESS_KEY: "needle-wrong" });
+    expect(await synod(save)).toEqual({ code: 1, output: expect.stringContaining("differs from the upload") });
+    const denied = await synod(save, { AWS_SECRET_ACCESS_KEY: "needle-wrong" });
     expect(denied).toEqual({ code: 1, output: expect.stringContaining("HTTP 403 SignatureDoesNotMatch") });
     expect(denied.output).not.toContain("needle");
-    expect(await bucket().list()).toEqual([{ name: old, bytes: BACKUP.length }]);
-    expect((await synod(rotate)).output).toContain("Deleted 1 older");
-    expect(await bucket().list()).toEqual([{ name: expect.not.stringContaining(old), bytes: BACKUP.length }]);
-  });
-
-  it("keeps the last backup of an earlier cluster", async () => {
-    const old = "2020-01-01T00-00-00Z-0123456789ab.backup";
-    await bucket().add(old, staged(sampleBackup({ cluster: "a".repeat(32) })));
-    const { output } = await synod([
-      "backup",
-      "rotate",
-      bucket().locate(""),
-      "--keep",
-      "1",
-      ...(await serveBackup(BACKUP)),
-    ]);
-    expect(output).toContain(`Deleted 0 older.\nKept ${bucket().locate(old)} of an earlier cluster.`);
-    expect(await bucket().list()).toHaveLength(2);
+    expect(await bucket().list()).toEqual([]);
   });
 
   it("never overwrites or deletes another backup of the same name", async () => {
@@ -106,7 +85,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     server.faults = { PUT: [503, "lose response"], GET: ["cut response", 500] };
     await bucket().add(NAME, staged());
     expect(server.faults).toEqual({ PUT: [], GET: [] });
-    expect(await bucket().list()).toEqual([{ name: NAME, bytes: BACKUP.length }]);
+    expect(await bucket().list()).toEqual([NAME]);
   });
 
   it("gives up on a server that hangs, before or during its response", async () => {

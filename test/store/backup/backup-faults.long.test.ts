@@ -2,12 +2,11 @@ import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/store/backup/backup-location.ts";
-import { backupName } from "../../../src/store/backup/backup-name.ts";
 import { checkBackup } from "../../../src/server/recovery/checked-backup.ts";
 import { Program, Scratch } from "../../../tools/harness/program.ts";
 import { SYNOD, synod } from "../../../tools/harness/process/separate-members.ts";
 import { mountable, SmallDisk } from "../../process/small-disk.ts";
-import { withProgress } from "../../../src/cli/progress.ts";
+import { narrator } from "../../../src/cli/progress.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
 
 const BACKUP = sampleBackup();
@@ -23,18 +22,18 @@ function fileWith(bytes: Uint8Array, name = "a.backup"): string {
 
 it("lists no backup that was killed at 0, 50 or 99 %, and the next one succeeds (check 33)", async () => {
   const folder = scratch.folder();
-  const rotate = ["backup", "rotate", folder, "--scratch", scratch.folder()];
+  const save = ["backup", "save", join(folder, "new.backup"), "--scratch", scratch.folder()];
   const sizes = (): number[] => readdirSync(folder).map((name) => statSync(join(folder, name)).size);
   for (const share of [0, 0.5, 0.99]) {
     const bytes = Math.floor(BACKUP.length * share);
-    const program = new Program([...SYNOD, ...rotate, ...(await serveBackup(BACKUP, bytes))]);
+    const program = new Program([...SYNOD, ...save, ...(await serveBackup(BACKUP, bytes))]);
     await vi.waitFor(() => expect(sizes()).toContain(bytes), 120_000);
     program.child.kill("SIGKILL");
     await program.ended;
   }
-  expect(await synod([...rotate, ...(await serveBackup(BACKUP))])).toMatchObject({ code: 0 });
-  expect((await synod(["backup", "list", folder])).output.match(/\.backup/g)).toHaveLength(1);
-  expect((await readBackup(folder)).facts.keys).toBe(4);
+  expect(await synod([...save, ...(await serveBackup(BACKUP))])).toMatchObject({ code: 0 });
+  expect((await synod(["backup", "list", folder])).output.match(/Separate backup/g)).toHaveLength(1);
+  expect((await readBackup(join(folder, "new.backup"))).facts.keys).toBe(4);
 });
 
 it.skipIf(!mountable("tmpfs")).each(["backup", "scratch member"])(
@@ -44,8 +43,8 @@ it.skipIf(!mountable("tmpfs")).each(["backup", "scratch member"])(
     const disk = await SmallDisk.tmpfs(what === "backup" ? folder : temporary, 1024 * 1024);
     try {
       writeFileSync(join(folder, OLD), "old");
-      const rotate = ["backup", "rotate", folder, "--keep", "1", "--scratch", temporary];
-      const result = await synod([...rotate, ...(await serveBackup(BACKUP))]);
+      const save = ["backup", "save", join(folder, "new.backup"), "--scratch", temporary];
+      const result = await synod([...save, ...(await serveBackup(BACKUP))]);
       expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_NO_SPACE/) });
       expect([readdirSync(folder), readdirSync(temporary)]).toEqual([[OLD], []]);
     } finally {
@@ -57,11 +56,11 @@ it.skipIf(!mountable("tmpfs")).each(["backup", "scratch member"])(
 it.each([
   ["a flipped bit", () => fileWith(BACKUP.map((byte, at) => (at === 5_000 ? byte ^ 1 : byte)))],
   ["a missing end", () => fileWith(BACKUP.subarray(0, -1))],
-  ["the name of another backup", () => fileWith(BACKUP, backupName(0, "0".repeat(64)))],
+  ["the name of another backup", () => fileWith(BACKUP, `${"c".repeat(32)}.1-4-0-5-0-0-0-0123456789ab.backup`)],
   ["endless zeros", () => "/dev/zero"],
 ])("refuses a backup with %s before it creates anything (check 36)", async (_, damaged) => {
   const [file, data] = [damaged(), join(scratch.folder(), "data")];
-  await expect(checkBackup(file, {}, withProgress)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_BACKUP" });
+  await expect(checkBackup(file, {}, narrator)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_BACKUP" });
   const result = await synod(["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1"]);
   expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_BAD_BACKUP/) });
   expect(existsSync(data)).toBe(false);

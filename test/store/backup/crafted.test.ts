@@ -53,9 +53,12 @@ it("refuses a backup with nonsense in any field of its header, also if only the 
   }
 });
 
-it.each(["slot", "revision", "keys"] as const)("refuses a backup whose header is wrong about its %s", (name) => {
-  expect(() => read({ [name]: FACTS[name] + 1 })).toThrow(REFUSED);
-});
+it.each(["slot", "revision", "checksum", "keys"] as const)(
+  "refuses a backup whose header is wrong about its %s",
+  (name) => {
+    expect(() => read({ [name]: FACTS[name] + 1 })).toThrow(REFUSED);
+  },
+);
 
 it("prints no control character that an error quotes from a file", () => {
   using write = vi.spyOn(process.stderr, "write").mockReturnValue(true);

@@ -1,0 +1,38 @@
+import { type Command, InvalidArgumentError, Option } from "commander";
+import type { Point } from "../store/backup/choose-point.ts";
+import { parsePositive } from "./value-parsers.ts";
+
+export interface PointFlags {
+  readonly revision?: number | undefined;
+  /** In RFC 3339. */
+  readonly time?: string | undefined;
+  readonly cluster?: string | undefined;
+}
+
+/** Adds the options that choose a point in an archive. */
+export function withPoint(command: Command): Command {
+  return command
+    .option("--revision <number>", "use the state at this revision (default: the end of the archive)", parsePositive)
+    .addOption(
+      new Option("--time <time>", "use the last state that was archived by this time, such as 2026-01-31T12:00:00Z")
+        .argParser(parseTime)
+        .conflicts("revision"),
+    )
+    .option("--cluster <id>", "use this cluster of the archive; `synod backup list` shows the ids", parseHistoryId);
+}
+
+export function pointOf({ revision, time, cluster }: PointFlags): Point {
+  return { revision, cluster, timeMs: time === undefined ? undefined : Date.parse(time) };
+}
+
+function parseTime(text: string): string {
+  const [, day = ""] = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/i.exec(text) ?? [];
+  // JavaScript would turn February 30 into a day in March.
+  if (!Number.isNaN(Date.parse(text)) && new Date(day).toJSON()?.startsWith(day)) return text;
+  throw new InvalidArgumentError("Give a time with its zone, such as 2026-01-31T12:00:00Z.");
+}
+
+function parseHistoryId(text: string): string {
+  if (/^[0-9a-f]{32}(\.[1-9]\d{0,5})?$/.test(text)) return text;
+  throw new InvalidArgumentError("Give an id that `synod backup list` shows.");
+}
