@@ -43,7 +43,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "engine/member": `${BASICS} base/time paxos engine engine/storage api/cluster`,
   "store/member": `${BASICS} paxos engine engine/member store api`,
   "engine/transport": `${BASICS} ${TIME} net/ledger paxos security/cluster-key net`,
-  "server/metrics": `${BASICS} net/ledger paxos store/member store engine/storage engine/member engine/transport`,
+  "server/metrics": `${BASICS} net/ledger paxos store/member store engine/storage api/cluster engine/member
+    engine/transport`,
   "net/grpc": `base/errors ${TIME} ${FAIRNESS}`,
   "server/gate": `${BASICS} net/scheduler paxos engine store engine/storage ${RULES} security/cluster-key ${API}`,
   "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos store engine/storage security/certificates

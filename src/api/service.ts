@@ -19,6 +19,7 @@ import type { FrozenKeyspace } from "../store/keyspace.ts";
 import type { Result } from "../store/results.ts";
 import type { BootstrapRecord } from "../engine/storage/interface.ts";
 import type { Membership } from "./cluster/membership.ts";
+import type { Archiving } from "./archiving.ts";
 
 export type {
   Consistency,
@@ -115,6 +116,9 @@ export interface Service {
    * `local` backup needs no quorum, and has only the writes that this member has applied.
    */
   backup(only?: "keyspace", consistency?: Consistency): Promise<Backup>;
+
+  /** Throws a `SynodError` if this member has no store, or none yet. */
+  archiving(): Archiving;
 
   /** `command` comes from `encodeCommand` and has passed `validateCommand`. It can be a view into a larger buffer. */
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void;

@@ -11,6 +11,7 @@ import { explainOldCopies } from "../api/cluster/old-copies.ts";
 import { formatPeers } from "../engine/founding/peer-list.ts";
 import { formatTable } from "./table.ts";
 import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
+import { printable } from "../base/text/printable.ts";
 
 /** Timeout for querying each of the other members on a fast link. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;
@@ -45,7 +46,14 @@ async function showStatus(flags: EndpointFlags & { readonly json?: true }): Prom
   const all = [status, ...others.map(({ found }) => found)];
   const lists = [...forkNotes(all), ...all.map(listNote)];
   const lost = oldCopiesNote(all.filter((each) => each !== null)) ?? lostNote(status);
-  const notes = [originNote(status), ...lists, updateNote(status, others), lost, securityNote(status)];
+  const notes = [
+    originNote(status),
+    archiveNote(status),
+    ...lists,
+    updateNote(status, others),
+    lost,
+    securityNote(status),
+  ];
   process.stdout.write(formatTable(HEAD, rows) + notes.join(""));
 }
 
@@ -59,6 +67,17 @@ function originNote({ cluster, origin }: Status): string {
   } = origin;
   const from = last === undefined ? "a snapshot of etcd at" : `cluster ${last.cluster} at slot ${last.slot} and`;
   return `\nCluster ${cluster} was ${how} at ${at}${how === "founded" ? "" : `, from ${from} revision ${revision}`}.\n`;
+}
+
+function archiveNote({ archive }: Status): string {
+  if (archive?.expected !== true) return "";
+  const { revision, unarchivedMs, error } = archive;
+  const end = revision === null ? "has no full backup of this cluster" : `reaches revision ${revision}`;
+  const age =
+    unarchivedMs === 0
+      ? "No write waits for it"
+      : `The oldest write that it lacks is ${Math.ceil(unarchivedMs / 1_000)} s old`;
+  return `\nThe archive ${end}. ${age}.\n${error === null ? "" : `The archiver reports: ${printable(error)}\n`}`;
 }
 
 function forkNotes(all: readonly (Status | null)[]): Set<string> {

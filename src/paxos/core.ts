@@ -298,6 +298,11 @@ export class PaxosCore {
     return this.#outbox.hasRecords ? null : this.#context.log.recordsAbove(slot);
   }
 
+  /** For readers of chosen entries. */
+  get log(): Pick<ReplicaLog, "slice" | "truncatedThrough" | "isOnlyOnDisk"> {
+    return this.#context.log;
+  }
+
   /** On a leader: members that catch up will ask for the entries above this slot. Null if no member does. */
   get laggingThrough(): Slot | null {
     return this.#leader?.laggingThrough ?? null;

@@ -8,6 +8,7 @@ import type { StateTable } from "../engine/state/state-table.ts";
 import { KeyStore } from "./keys/key-store.ts";
 import { TokenTable } from "./etcd-users/token-table.ts";
 import { UserTable } from "./etcd-users/user-table.ts";
+import { ArchiveTable } from "./archive-table.ts";
 
 /**
  * Creates the store's own tables, empty. Add new tables at the end, because snapshots use this order. `revision` is the
@@ -23,6 +24,7 @@ export function createTables(limits: StateLimits, revision: number) {
     tokens: new TokenTable(),
     alarms: new AlarmTable(),
     roster: new RosterTable(),
+    archive: new ArchiveTable(),
   } satisfies Record<string, StateTable>;
 }
 

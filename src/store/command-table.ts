@@ -139,6 +139,15 @@ export const COMMANDS = {
     sender: "etcdPort",
     metric: "roster",
   },
+  markArchive: {
+    code: 21,
+    since: 1,
+    result: "archiveMarked",
+    growsState: false,
+    repeatable: "always",
+    sender: "member",
+    metric: "archive",
+  },
 } as const satisfies Record<string, CommandTraits>;
 
 export type CommandType = keyof typeof COMMANDS;

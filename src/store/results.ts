@@ -40,6 +40,7 @@ export type StoreResult =
   | { readonly type: "alarmSet"; readonly changed: boolean }
   /** The sender reads the roster to see whether its swap took effect. */
   | { readonly type: "rosterOffered" }
+  | { readonly type: "archiveMarked" }
   | { readonly type: "usersChanged" }
   /** etcd's users and roles do not allow the command. Only commands from the etcd port get this result. */
   | { readonly type: "denied"; readonly reason: Denial }
@@ -62,6 +63,7 @@ const USERS_CHANGED = 14;
 const DENIED = 15;
 const ALARM_SET = 30;
 const ROSTER_OFFERED = 16;
+const ARCHIVE_MARKED = 31;
 
 export const STORE_RESULTS: ResultRules<StoreResult> = {
   refusal: refused,
@@ -120,6 +122,8 @@ function mixResult(state: number, result: StoreResult): number {
       return mixInteger(mix(state, COMPACTED), result.revision);
     case "rosterOffered":
       return mix(state, ROSTER_OFFERED);
+    case "archiveMarked":
+      return mix(state, ARCHIVE_MARKED);
     case "usersChanged":
       return mix(state, USERS_CHANGED);
     case "denied":
@@ -164,6 +168,8 @@ function writeStoreResult(writer: ByteWriter, result: StoreResult): ByteWriter {
       return writer.u8(COMPACTED).u53(result.revision);
     case "rosterOffered":
       return writer.u8(ROSTER_OFFERED);
+    case "archiveMarked":
+      return writer.u8(ARCHIVE_MARKED);
     case "usersChanged":
       return writer.u8(USERS_CHANGED);
     case "denied":
@@ -211,6 +217,8 @@ function readStoreResult(reader: ByteReader, type: number): StoreResult {
       return { type: "alarmSet", changed: reader.boolean() };
     case COMPACTED:
       return { type: "compacted", revision: reader.u53() };
+    case ARCHIVE_MARKED:
+      return { type: "archiveMarked" };
     case ROSTER_OFFERED:
       return { type: "rosterOffered" };
     case USERS_CHANGED:

@@ -45,6 +45,7 @@ import { CALLER_CODE, callerOf, withoutCaller } from "./etcd-users/caller.ts";
 import { applyUserRules } from "./etcd-users/check-rights.ts";
 import type { TokenTable } from "./etcd-users/token-table.ts";
 import type { Users } from "./etcd-users/user-table.ts";
+import { type ArchiveTable, markOf, NO_MARK } from "./archive-table.ts";
 
 /** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
 const LOG_BYTES_PER_SCANNED_KEY = 4;
@@ -106,6 +107,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   get roster(): RosterContents {
     return this.#tables.roster;
+  }
+
+  get archive(): Readonly<Pick<ArchiveTable, "mark" | "usersSlot">> {
+    return this.#tables.archive;
   }
 
   /** etcd's users and roles. */
@@ -233,7 +238,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
   #applyForCaller(bytes: Uint8Array): Execution<StoreResult> {
     const command = withoutCaller(bytes);
     this.#fields.parse(command);
-    return applyUserRules(this.#tables, callerOf(bytes), command) ?? this.#applyParsed(command);
+    const { revision, enabled } = this.users;
+    const result = applyUserRules(this.#tables, callerOf(bytes), command);
+    if (this.users.revision !== revision || this.users.enabled !== enabled) this.#tables.archive.usersSlot = this.slot;
+    return result ?? this.#applyParsed(command);
   }
 
   #applyParsed(command: Uint8Array): Execution<StoreResult> {
@@ -266,6 +274,9 @@ export class StoreState extends ReplicatedState<StoreResult> {
         this.#tables.roster.swap(rosterOf(command));
         this.mixIntoChecksum(this.roster.version);
         return { type: "rosterOffered" };
+      case COMMANDS.markArchive.code:
+        this.#tables.archive.swap(markOf(command));
+        return { type: "archiveMarked" };
       case COMMANDS.changeUsers.code:
         // Only a command with a caller can change users.
         return refused("SYNOD_ERR_BAD_REQUEST");
@@ -441,6 +452,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     this.#tables.leases.inherit(this.logTimeMs);
     this.#tables.alarms.clear();
     this.#tables.roster.clear();
+    this.#tables.archive.mark = NO_MARK;
     this.#tables.tokens.clear();
     this.#store.restartAt(continueAfter(this.#store.revision, nowMs));
     super.beginNewCluster(nowMs);

@@ -62,6 +62,8 @@ export const SAMPLE: MemberSample & StoreSample = {
   clientLimitBytes: 64_000_000,
   watches: 4,
   watchLag: 2,
+  unarchivedSeconds: 0.5,
+  archiverExpected: 1,
   watchLagSeconds: 1.5,
   keys: 5,
   sessions: 2,

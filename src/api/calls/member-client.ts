@@ -132,6 +132,11 @@ export class MemberClient {
       .cleared;
   }
 
+  /** Makes the cluster stop expecting an archiver. One that still runs undoes this. */
+  async forgetArchive(): Promise<void> {
+    await this.#write("DELETE", "/v1/archive");
+  }
+
   /** Adds the new member at `address` as a learner; `added` is its id. */
   add(
     address: string,

@@ -70,6 +70,18 @@ export interface MemberEntry {
   readonly health: Health | null;
 }
 
+/** How far the cluster's writes are archived. */
+export interface ArchiveStatus {
+  /** Whether an archiver has reported to this cluster, and was not forgotten since. */
+  readonly expected: boolean;
+  /** The age of the oldest write that is in no archive, in milliseconds. 0 if there is none. */
+  readonly unarchivedMs: number;
+  /** The newest revision that the archive can restore. Null if it has no full backup of this cluster. */
+  readonly revision: number | null;
+  /** The archiver's last error, with its code. Null once it works again. */
+  readonly error: string | null;
+}
+
 export interface ResetOptions {
   /** Gives up the writes that only this side of a fork holds. */
   readonly discardFork?: boolean | undefined;
@@ -172,6 +184,8 @@ export interface Status {
   readonly security: SecurityStatus;
   /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
   readonly diskFull: boolean;
+  /** Only a member that serves the store has it. */
+  readonly archive?: ArchiveStatus;
   /**
    * The share of the last minute's scheduling periods, from 0 to 1, in which the kernel throttled the member because of
    * its CPU limit.

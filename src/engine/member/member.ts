@@ -100,6 +100,16 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#components.writes.submitOwn(command, done as WriteDone);
   }
 
+  /** Reads applied entries, up to about `maxBytes`. There are none if the first one is gone. */
+  readLog(from: Slot, through: Slot, maxBytes: number): Promise<readonly Uint8Array[]> {
+    return this.#components.logServer.read(from, through, maxBytes);
+  }
+
+  /** Keeps the log above each of these slots in spite of snapshots, as long as it is whole and within its bound. */
+  keepLogAbove(slots: readonly number[]): void {
+    this.#components.snapshots.readers = slots;
+  }
+
   /** Adds a listener for the rest of this member's life. */
   listen(listener: StateListener<ResultOf<S>>): void {
     this.#context.listeners.push(listener);
@@ -398,6 +408,10 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   get appliedSlot(): Slot {
     return this.#context.applier.slot;
+  }
+
+  get midEntry(): boolean {
+    return this.#context.applier.midEntry;
   }
 
   get leaderChanges(): number {

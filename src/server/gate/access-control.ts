@@ -7,9 +7,10 @@ import type { CertifiedKey } from "../../security/certificates/pem.ts";
 
 /**
  * The access that a route requires. `client`: any right, because the caller's service checks the keys. `backup`: the
- * backup right. `clusterKey`: the route changes members or leadership.
+ * backup right. `archiver`: the same, for a route that is called every second. `clusterKey`: the route changes members
+ * or leadership.
  */
-export type Need = "client" | "backup" | "clusterKey";
+export type Need = "client" | "backup" | "archiver" | "clusterKey";
 
 /** The sender of a request, once it is admitted. */
 export interface Caller {

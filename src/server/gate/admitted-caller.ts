@@ -68,9 +68,11 @@ export class AdmittedCaller implements Caller, Authority {
     const { rights } = this;
     if (need === "client") {
       if (rights.isEmpty) throw this.deny({ action });
-    } else if (need === "backup" ? rights.backup : rights.administer) {
+    } else if (need === "archiver" && rights.backup) {
+      this.#host.audit.recurring(this.#entry(action));
+    } else if (need === "clusterKey" ? rights.administer : rights.backup) {
       this.record(action);
-    } else if (need === "backup" && this.scope !== null) {
+    } else if (need !== "clusterKey" && this.scope !== null) {
       throw this.deny({ action });
     } else {
       this.#host.audit.refused("forbidden", this.#entry(action));

@@ -15,6 +15,8 @@ export interface AuditOutput {
 
 /** Each reason has its own budget, so that anonymous callers cannot drown out the refusals of known clients. */
 const LINES_PER_SECOND = 10;
+/** A recurring request is logged once in this many seconds. Beyond this many callers, each request is. */
+const RECURRING = { seconds: 600, callers: 100 };
 
 /** Logs and counts refusals. It never sees tokens or values. */
 export class AuditLog {
@@ -22,6 +24,8 @@ export class AuditLog {
   lastPlainMs: number | null = null;
   readonly #output: AuditOutput;
   readonly #counts = new Map<RefusalReason, number>();
+  readonly #recurring = new Set<string>();
+  #seconds = 0;
 
   constructor(output: AuditOutput) {
     this.#output = output;
@@ -39,6 +43,13 @@ export class AuditLog {
     this.#output.log.info({ audit: "allowed", ...entry }, "privileged request");
   }
 
+  /** Like `privileged`, for a request that the same caller sends all the time. */
+  recurring(entry: AuditEntry): void {
+    const key = JSON.stringify(entry);
+    if (!this.#recurring.has(key)) this.privileged(entry);
+    if (this.#recurring.size < RECURRING.callers) this.#recurring.add(key);
+  }
+
   servedPlain(nowMs: number): void {
     this.lastPlainMs = nowMs;
     this.#output.metrics.servedPlain();
@@ -51,5 +62,6 @@ export class AuditLog {
       if (skipped > 0) this.#output.log.warn({ audit: reason, skipped }, "more requests were refused than logged");
     }
     this.#counts.clear();
+    if (++this.#seconds % RECURRING.seconds === 0) this.#recurring.clear();
   }
 }

@@ -34,6 +34,7 @@ import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
 import type { KeySet, Rights } from "../../security/access/rights.ts";
 import type { Membership } from "../../api/cluster/membership.ts";
+import type { Archiving } from "../../api/archiving.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */
 export interface Authority extends Omit<Caller, "service" | "identity"> {
@@ -161,6 +162,11 @@ export class AuthorizedService implements Service {
     if (only === "keyspace") return this.#export(consistency);
     this.#caller.require("backup", "take a backup");
     return this.#service.backup(only, consistency);
+  }
+
+  archiving(): Archiving {
+    this.#caller.require("archiver", "archive the log");
+    return this.#service.archiving();
   }
 
   /** An export can take minutes, so the rights are checked again before each part. */

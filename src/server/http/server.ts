@@ -40,6 +40,7 @@ import { addRoutes, type Route, route } from "./routes.ts";
 import type { Service } from "../../api/service.ts";
 import { WatchRoutes } from "./watch-routes.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
+import { archiveRoutes } from "./archive-routes.ts";
 
 /** Methods that change nothing. Web pages of any origin may use them. */
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
@@ -184,7 +185,7 @@ class ApiServer implements Api {
       new BackupStream(service, this.#options.backupTimes).route(),
     ];
     const withValues = kvRoutes();
-    const withJson = [PAGE_ROUTE, this.#proofRoute(), ...jsonRoutes(service), ...streams];
+    const withJson = [PAGE_ROUTE, this.#proofRoute(), ...jsonRoutes(service), ...streams, ...archiveRoutes(service)];
     withJson.push(openApiRoute([...withValues, ...withJson]));
     void this.#app.register(async (scope) => {
       acceptAnyBody(scope);

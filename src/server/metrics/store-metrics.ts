@@ -5,6 +5,7 @@ import { plainGauges } from "./gauges.ts";
 import { Tally, type TallySeries } from "./counter.ts";
 import { NO_ENTRIES } from "../../store/all-tables.ts";
 import type { MemberMetrics } from "./metrics.ts";
+import type { ArchiveStatus } from "../../api/cluster/types.ts";
 
 /** The name and the help text of each gauge, by its field in `StoreSample`. */
 const GAUGES = {
@@ -23,6 +24,11 @@ const GAUGES = {
   leases: ["synod_leases", "The number of leases that have not ended."],
   leasedKeys: ["synod_leased_keys", "The number of keys that belong to a lease."],
   idempotencyKeys: ["synod_idempotency_keys", "The number of idempotency keys with a recorded result."],
+  unarchivedSeconds: [
+    "synod_unarchived_age_seconds",
+    "The age of the oldest write that is in no archive; 0 if there is none.",
+  ],
+  archiverExpected: ["synod_archiver_expected", "1 from an archiver's first report until `synod backup forget`."],
 } as const;
 
 export type StoreSample = Readonly<Record<keyof typeof GAUGES, number>>;
@@ -34,8 +40,10 @@ const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[
   ["denied", "denied"],
 ];
 
-export function sampleStore(member: StoreMember | null): StoreSample {
+export function sampleStore(member: StoreMember | null, archive?: ArchiveStatus): StoreSample {
   return {
+    unarchivedSeconds: (archive?.unarchivedMs ?? 0) / 1_000,
+    archiverExpected: archive?.expected === true ? 1 : 0,
     revision: member?.state.revision ?? 0,
     watches: member?.watches.size ?? 0,
     watchLag: member?.watches.lag ?? 0,

@@ -53,6 +53,7 @@ import { checkReset } from "../../engine/membership/reset.ts";
 import type { SecurityStatus } from "../../api/cluster/security-status.ts";
 import type { MemberParts } from "../../engine/member/member-parts.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
+import type { Archiving } from "../../api/archiving.ts";
 
 const NO_MEMBERS: Configuration = { voters: [], learners: [], removed: [] };
 
@@ -288,6 +289,10 @@ export class MemberService<M extends Member = Member> implements Service {
 
   backup(): Promise<Backup> {
     return Promise.reject(this.#noStore());
+  }
+
+  archiving(): Archiving {
+    throw this.#noStore();
   }
 
   #noStore(): SynodError {

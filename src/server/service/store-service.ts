@@ -3,6 +3,7 @@ import type {
   Consistency,
   Query,
   QueryResult,
+  Status,
   Watch,
   WatchReader,
   WatchRequest,
@@ -22,6 +23,7 @@ import { takeBackup } from "./take-backup.ts";
 import type { MemberParts } from "../../engine/member/member-parts.ts";
 import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
 import { MemberService, type ServiceParts } from "./member-service.ts";
+import { ArchiveService } from "./archive-service.ts";
 
 const WATCHES_LANE = new Lane("watches");
 
@@ -29,8 +31,9 @@ const WATCHES_LANE = new Lane("watches");
 export class StoreService extends MemberService<StoreMember> {
   readonly #retention: Retention;
   readonly #ownLane = new Lane("member");
-  readonly #metrics = new StoreMetrics(this.memberMetrics, () => sampleStore(this.member));
+  readonly #metrics = new StoreMetrics(this.memberMetrics, () => sampleStore(this.member, this.#archive?.status()));
   readonly #stopProtecting = throttle.protect(() => this.revision);
+  #archive: ArchiveService | null = null;
 
   constructor(parts: ServiceParts, retention: Retention) {
     super(parts);
@@ -39,7 +42,7 @@ export class StoreService extends MemberService<StoreMember> {
 
   override createMember(parts: MemberParts<StoreState>): StoreMember {
     const applied = (results: readonly Result[]): void => this.#metrics.commandsApplied(separateResults(results));
-    return new StoreMember(
+    const member = new StoreMember(
       { ...parts, observer: { ...parts.observer, applied } },
       {
         retention: this.#retention,
@@ -47,6 +50,18 @@ export class StoreService extends MemberService<StoreMember> {
         watchEnded: (code) => this.#metrics.watchEnded(code),
       },
     );
+    this.#archive = new ArchiveService(member, parts.bootstrap, this.parts);
+    return member;
+  }
+
+  override archiving(): ArchiveService {
+    if (this.#archive === null) throw this.noMember();
+    return this.#archive;
+  }
+
+  override status(): Status {
+    const archive = this.#archive?.status();
+    return { ...super.status(), ...(archive && { archive }) };
   }
 
   override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {

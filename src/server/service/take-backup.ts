@@ -4,19 +4,21 @@ import { type BackupFacts, backupBytes } from "../../store/backup/backup-format.
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 
-/** A backup waits for a command that is only partly applied. These are the poll interval and the timeout. */
+/** A backup waits for an entry that is only partly applied. These are the poll interval and the timeout. */
 const APPLYING_PAUSE_MS = 10;
 const APPLYING_WAIT_MS = 10_000;
 
 /** The parts of the member that a backup uses. */
-export type BackedUp = Pick<StoreMember, "state" | "refusal"> & { readonly memory: { readonly full: boolean } };
+export type BackedUp = Pick<StoreMember, "state" | "refusal" | "midEntry"> & {
+  readonly memory: { readonly full: boolean };
+};
 
 /** Takes a backup of the member's state. Throws if the member cannot be read now. */
 export async function takeBackup(
   member: BackedUp,
   about: Pick<BackupFacts, "cluster" | "origin" | "member" | "release" | "rules">,
 ): Promise<Backup> {
-  for (let waitedMs = 0; member.state.isBusy; waitedMs += APPLYING_PAUSE_MS) {
+  for (let waitedMs = 0; member.midEntry; waitedMs += APPLYING_PAUSE_MS) {
     if (waitedMs >= APPLYING_WAIT_MS) throw new SynodError("SYNOD_ERR_BUSY");
     await pause(APPLYING_PAUSE_MS);
   }

@@ -47,6 +47,7 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
     case "compact":
     case "setAlarm":
     case "setForkAlarm":
+    case "markArchive":
     case "swapRoster":
     case "openSession":
     case "closeSession":

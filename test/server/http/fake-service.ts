@@ -32,6 +32,7 @@ import type { Operation } from "../../../src/store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
 import { factsOf } from "../../store/backup/facts.ts";
 import type { Membership } from "../../../src/api/cluster/membership.ts";
+import type { Archiving } from "../../../src/api/archiving.ts";
 
 export const MEMBER_ID = memberId("0123456789abcdef0123456789abcdef");
 
@@ -141,6 +142,12 @@ export class FakeService implements Service {
 
   read(query: Query, _consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void {
     this.#answer<QueryResult>(() => this.state.answer(query), done);
+  }
+
+  archiving(): Archiving {
+    const { slot, revision, checksum } = this.state;
+    const page = { cluster: "", to: { slot, revision, checksum }, askedMs: 0, usersSlot: 0, rules: "", entries: [] };
+    return { readLog: async () => ({ ...page, outcome: "gap" }), report: async () => {} };
   }
 
   async backup(): Promise<Backup> {

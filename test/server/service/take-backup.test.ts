@@ -8,7 +8,7 @@ import { ABOUT } from "../../store/backup/facts.ts";
 function memberWith(keys: number): { -readonly [Field in keyof BackedUp]: BackedUp[Field] } & { machine: Machine } {
   const machine = new Machine();
   for (let key = 0; key < keys; key++) machine.apply(put(`k${key}`, "v".repeat(100_000)));
-  return { machine, state: machine.state, refusal: null, memory: { full: false } };
+  return { machine, state: machine.state, refusal: null, midEntry: false, memory: { full: false } };
 }
 
 describe("a backup", () => {
@@ -21,6 +21,16 @@ describe("a backup", () => {
       member.machine.apply(put("k0", "later"));
     }
     expect(reader.finish().facts).toMatchObject({ ...ABOUT, keys: 3, revision: 4 });
+  });
+
+  it("waits for the rest of an entry, so that the log continues it", async () => {
+    const member = { ...memberWith(1), midEntry: true };
+    const taken = takeBackup(member, ABOUT);
+    member.machine.apply(put("rest", "v"));
+    member.midEntry = false;
+    const reader = new BackupReader();
+    for (const part of (await taken).bytes) reader.push(part);
+    expect(reader.finish().facts.keys).toBe(2);
   });
 
   it("ends when a snapshot replaces the state, because there may be no memory for both", async () => {

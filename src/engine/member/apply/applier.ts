@@ -123,6 +123,11 @@ export class Applier {
     return !this.#replacing && this.#partial === null && this.#handle.slot >= this.#handle.configurationSlot;
   }
 
+  /** Whether the state includes only a part of an entry. */
+  get midEntry(): boolean {
+    return this.#partial !== null;
+  }
+
   push(entries: readonly ChosenEntry[]): void {
     for (const entry of entries) {
       this.#queue.push(entry);

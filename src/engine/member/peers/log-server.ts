@@ -1,8 +1,10 @@
 import type { LogRead } from "../../../paxos/interface.ts";
 import type { ValueBytes } from "../../../paxos/messages.ts";
 import type { Context } from "../context.ts";
+import type { Slot } from "../../../paxos/ids.ts";
+import { SynodError } from "../../../base/errors/synod-error.ts";
 
-/** Reads entries from the log on disk, for peers that are further behind than the log in memory reaches. */
+/** Reads entries for archivers, and for peers that are further behind than the log in memory reaches. */
 export class LogServer {
   readonly #context: Context;
   readonly #failed: (error: unknown) => void;
@@ -30,6 +32,21 @@ export class LogServer {
       (values) => end(() => this.#answer(read, values)),
       (error: unknown) => end(() => this.#failed(error)),
     );
+  }
+
+  /** Reads applied entries from memory or the disk: at least one, unless a snapshot has replaced the first. */
+  async read(from: Slot, through: Slot, maxBytes: number): Promise<readonly ValueBytes[]> {
+    const { core, applier, parts } = this.#context;
+    const { log } = core;
+    const last = Math.min(through, applier.slot);
+    if (from > log.truncatedThrough) return log.slice(from, last, maxBytes).map(({ value }) => value);
+    if (!log.isOnlyOnDisk(from)) return [];
+    try {
+      return await parts.storage.readValues(from, Math.min(last, log.truncatedThrough) as Slot, maxBytes);
+    } catch (error) {
+      if (!this.#context.stopped) this.#failed(error);
+      throw new SynodError("SYNOD_ERR_DISK", "This member cannot read its log. Ask another one.");
+    }
   }
 
   #answer(read: LogRead, values: readonly ValueBytes[]): void {

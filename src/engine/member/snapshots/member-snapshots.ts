@@ -34,6 +34,8 @@ export interface MemberSnapshotsDeps {
  * is too far behind.
  */
 export class MemberSnapshots {
+  /** See `Member.keepLogAbove`. */
+  readers: readonly number[] = [];
   readonly #storage: Storage;
   readonly #context: Context;
   readonly #deps: MemberSnapshotsDeps;
@@ -139,12 +141,18 @@ export class MemberSnapshots {
    * keeps it while it has room, so neither snapshots nor writes wait for them.
    */
   get #wantedAbove(): Slot | null {
-    const above = Math.min(this.#server.lowestSlot, this.#context.core.laggingThrough ?? Infinity);
-    if (above === Infinity) return null;
+    const { log, laggingThrough } = this.#context.core;
+    const peers = Math.min(this.#server.lowestSlot, laggingThrough ?? Infinity);
+    if (peers === Infinity && this.readers.length === 0) return null;
     const { logBytes, snapshotBytes, full } = this.#storage.stats();
-    const fits =
-      !full && logBytes <= KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value;
-    return fits ? (above as Slot) : null;
+    const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value - logBytes;
+    // Other readers lose their log first, so that they never cost a peer its own.
+    const readers = room < SEGMENTS_BYTES.value / 2 ? [] : this.readers;
+    const above = Math.min(
+      peers,
+      ...readers.filter((slot) => slot >= log.truncatedThrough || log.isOnlyOnDisk((slot + 1) as Slot)),
+    );
+    return full || room < 0 || above === Infinity ? null : (above as Slot);
   }
 
   /** Closes snapshots that peers have stopped reading. */

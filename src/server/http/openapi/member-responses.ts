@@ -77,6 +77,7 @@ export const status = shape<Status>(
     keys: listOf(text),
     security,
     diskFull: boolean,
+    archive: shape({ expected: boolean, unarchivedMs: integer, revision: orNull(integer), error: orNull(text) }),
     cpuThrottled: number,
     timings: shape({ syncMs: number, electionTimeoutMs: number, diskStallMs: number }),
     founding: shape<FoundingStatus>(
@@ -97,7 +98,7 @@ export const status = shape<Status>(
     version: text,
     stateVersion: integer,
   },
-  ["origin", "forks", "timings", "founding", "restoring", "waiting", "mismatch", "etcd"],
+  ["origin", "forks", "archive", "timings", "founding", "restoring", "waiting", "mismatch", "etcd"],
 );
 
 const entry = shape<MemberEntry>({

@@ -8,6 +8,7 @@ import { ANONYMOUS, withCaller } from "../../../../src/store/etcd-users/caller.t
 import { buildTransaction } from "../../../../src/api/transaction-request.ts";
 import { contents, del, Machine, put, TIME_BALLOT } from "../../../store/helpers.ts";
 import { WriteWorld } from "./write-world.ts";
+import { NO_MARK } from "../../../../src/store/archive-table.ts";
 
 const [OLD_LEADER, NEW_LEADER] = [memberIdOf(1), memberIdOf(2)];
 const key = keyFromText("a");
@@ -71,6 +72,10 @@ const CASES: Record<CommandType, Case> = {
     meanwhile: (machine) => machine.advanceTo(200),
   },
   upgradeStateVersion: { command: () => ({ type: "upgradeStateVersion", version: 1 }), meanwhile: () => {} },
+  markArchive: {
+    command: () => ({ type: "markArchive", mark: { ...NO_MARK, version: 1 } }),
+    meanwhile: (machine) => machine.apply(encodeCommand({ type: "markArchive", mark: { ...NO_MARK, version: 2 } })),
+  },
   swapRoster: {
     command: () => ({ type: "swapRoster", roster: { version: 1, entries: [] } }),
     meanwhile: (machine) => machine.apply(encodeCommand({ type: "swapRoster", roster: { version: 2, entries: [] } })),

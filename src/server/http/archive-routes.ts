@@ -1,0 +1,72 @@
+import { type ArchiveReport, encodePage, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
+import type { Service } from "../../api/service.ts";
+import { about, badRequest, integer, object, textLike } from "../../base/input/checks.ts";
+import { RAW_BYTES, shape } from "./openapi/shape.ts";
+import { decimal } from "./parameters.ts";
+import { type Route, route } from "./routes.ts";
+
+const AFTER = {
+  slot: about("The last slot that the archiver has.", decimal()),
+  revision: about("The revision after that slot.", decimal()),
+  checksum: about("The state's checksum after that slot.", decimal()),
+};
+
+const reportBody = object<ArchiveReport>(
+  {
+    neededAbove: integer,
+    archived: object({ slot: integer, revision: integer, sinceMs: integer }, ["slot", "revision", "sinceMs"]),
+    error: textLike(
+      new RegExp(`^[ -~]{0,${MAX_REPORTED_CHARS}}$`),
+      `at most ${MAX_REPORTED_CHARS} printable ASCII characters`,
+    ),
+  },
+  ["error"],
+);
+
+/** The routes that `synod backup run` calls. */
+export function archiveRoutes(service: Service): readonly Route[] {
+  return [
+    route({
+      id: "readLog",
+      summary: "Read the chosen entries after a position, for an archiver",
+      method: "GET",
+      path: "/v1/log",
+      access: "archiver",
+      query: AFTER,
+      responds: { 200: { description: "A few MiB of the log at most.", content: RAW_BYTES } },
+      handler: async ({ slot, revision, checksum }, _request, reply) => {
+        const isGiven = slot !== undefined && revision !== undefined && checksum !== undefined;
+        if (!isGiven && (slot ?? revision ?? checksum) !== undefined)
+          throw badRequest("Give all of slot, revision and checksum, or none.");
+        const page = await service.archiving().readLog(isGiven ? { slot, revision, checksum } : null);
+        void reply.type("application/octet-stream");
+        return encodePage(page);
+      },
+    }),
+    route({
+      id: "reportArchive",
+      summary: "Report an archiver's progress and its last error",
+      method: "POST",
+      path: "/v1/archive",
+      access: "archiver",
+      bodyLimit: 8 * MAX_REPORTED_CHARS,
+      body: reportBody,
+      responds: shape({}),
+      handler: ({ body }) => report(body),
+    }),
+    route({
+      id: "forgetArchive",
+      summary: "Stop expecting an archiver",
+      method: "DELETE",
+      path: "/v1/archive",
+      access: "backup",
+      responds: shape({}),
+      handler: () => report(null),
+    }),
+  ];
+
+  async function report(body: ArchiveReport | null): Promise<object> {
+    await service.archiving().report(body);
+    return {};
+  }
+}
