@@ -67,6 +67,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port net`,
   node: "base/codec store engine/storage engine/member server/service server/process etcd/process",
   client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
+  archiver: `base/errors base/time base/text store store/backup ${KEYS} api api/calls server/recovery client`,
   local: `base/errors base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
   controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net`,
   "simulation/linearizability": "base/codec",
@@ -98,7 +99,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
     server/http etcd/snapshot engine/founding server/process server/recovery client controller replica
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
-    export-file node etcd/process net etcd`,
+    export-file archiver node etcd/process net etcd`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

@@ -21,6 +21,8 @@ export interface LogPage {
   readonly askedMs: number;
   /** The last slot that changed etcd's users. */
   readonly usersSlot: number;
+  /** The last slot that an archiver has reported as restorable. */
+  readonly archivedSlot: number;
   /** Changes when the access rules do. */
   readonly rules: string;
   /** The chosen entries that have commands. */

@@ -35,6 +35,8 @@ export const DEFAULT_RANGE_LIMIT = 100;
  */
 export const DEFAULT_KEEP_HISTORY_MS = 10 * 60 * 1_000;
 export const DEFAULT_BACKUPS = { keep: 24, maxAgeHours: 25 };
+/** How far back an archive can be restored. */
+export const DEFAULT_BACKUP_RETENTION = "7d";
 /** The growth of the log between two snapshots. A large state raises it, and little memory lowers it. */
 export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 /** The size of one file of the log. */

@@ -18,6 +18,7 @@ import { listArchive } from "./backup-list.ts";
 import { type PointFlags, pointOf, withPoint } from "./restore-point.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
+import { forgetCommand, runCommand } from "./backup-run-command.ts";
 
 /** How long to wait for the next part of a backup. */
 const PART_MS = 30_000;
@@ -45,6 +46,7 @@ export function backupCommand(): Command {
       .argument("<file>", "new file, s3://BUCKET/NAME.backup, or - for standard output")
       .action(save),
   );
+  backup.addCommand(withScratch(runCommand())).addCommand(forgetCommand());
   backup.addCommand(
     new Command("list")
       .description("show the revisions and times that an archive can restore, and its gaps")

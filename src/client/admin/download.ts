@@ -2,6 +2,7 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { defaultFetch, readBody } from "../../security/credentials/fetch-with.ts";
 import { type Fetch, noAnswer, requireOk } from "../../api/calls/http-call.ts";
+import { EitherSignal } from "../../base/time/abort-signals.ts";
 
 export interface Download {
   readonly url: URL;
@@ -10,6 +11,7 @@ export interface Download {
   /** How long to wait for each part of the response, in milliseconds. */
   readonly timeoutMs: number;
   readonly fetch?: Fetch;
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -18,7 +20,7 @@ export interface Download {
  */
 export async function* download(options: Download): AsyncGenerator<Uint8Array, void, undefined> {
   const { url, timeoutMs, fetch = defaultFetch(options.keys) } = options;
-  const abort = new AbortController();
+  const abort = new EitherSignal(options.signal);
   const late = setTimeout(() => abort.abort(new DOMException("", "TimeoutError")), timeoutMs);
   try {
     const response = await fetch(url.href, { signal: abort.signal });

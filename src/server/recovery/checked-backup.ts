@@ -19,18 +19,21 @@ export interface NewBackup extends ScratchFlags {
   readonly parts: AsyncIterable<Uint8Array>;
   readonly store: BackupStore;
   readonly nameFor: (backup: CheckedBackup) => string;
+  /** Default: `checkBackup` in this process. */
+  readonly check?: (file: string, scratch: string) => Promise<CheckedBackup>;
 }
 
 /** Writes a backup to a temporary file, restores it in a scratch member, and only then adds it to the store. */
 export function saveChecked(
-  { parts, store, nameFor, scratch }: NewBackup,
+  { parts, store, nameFor, scratch, check }: NewBackup,
   progress: Progress,
 ): Promise<CheckedBackup & { name: string }> {
   return withScratch(scratch, async (folder) => {
     const staged = await store.stage(folder);
     try {
       await progress("downloading the backup", (report) => writeParts(staged, countBytes(parts, report)));
-      const checked = await checkBackup(staged, { scratch: folder }, { ...SILENT, progress });
+      const checked = await (check?.(staged, folder) ??
+        checkBackup(staged, { scratch: folder }, { ...SILENT, progress }));
       const name = nameFor(checked);
       await progress("storing the backup", () => store.add(name, staged));
       return { ...checked, name };

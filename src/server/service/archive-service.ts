@@ -51,7 +51,14 @@ export class ArchiveService implements Archiving {
     const read = await this.#tail.read(after);
     if (this.#member.refusal !== null) throw this.#member.refusal;
     const rules = digestOfRules(this.#parts.accessRules());
-    return { ...read, cluster: this.#record.cluster, askedMs, usersSlot: this.#written.usersSlot, rules };
+    return {
+      ...read,
+      cluster: this.#record.cluster,
+      askedMs,
+      usersSlot: this.#written.usersSlot,
+      archivedSlot: this.#mark.slot,
+      rules,
+    };
   }
 
   /** If two reports race, one has no effect. Archivers repeat theirs. */

@@ -52,6 +52,16 @@ export class BackupBucket implements BackupStore {
     throw new SynodError("SYNOD_ERR_BUCKET", `${this.locate("")} has too many objects. Give backups their own folder.`);
   }
 
+  has(name: string): Promise<boolean> {
+    const head = this.#request("find", name, ({ abortSignal }) =>
+      this.#s3.headObject(this.#object(name), { abortSignal }),
+    );
+    return head.then(
+      () => true,
+      () => false,
+    );
+  }
+
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
     return this.#request("read", name, async ({ abortSignal, track }) => {
       const { Body: body } = await this.#s3.getObject(this.#object(name), { abortSignal });

@@ -30,6 +30,13 @@ export class BackupFolder implements BackupStore {
     return names.filter((name) => !STAGED.test(name) && name !== "lost+found").sort();
   }
 
+  has(name: string): Promise<boolean> {
+    return stat(this.locate(name)).then(
+      () => true,
+      () => false,
+    );
+  }
+
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
     const path = this.locate(name);
     return reading(path, async () => {

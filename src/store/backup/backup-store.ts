@@ -4,6 +4,8 @@ export interface BackupStore {
   locate(name: string): string;
   /** The sorted names of its files and subfolders, without unfinished files. */
   list(): Promise<string[]>;
+  /** False also if the store fails. */
+  has(name: string): Promise<boolean>;
   /** Passes the bytes of a backup to `consume`. A retry calls it again, from the first byte. */
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T>;
   /** Returns an unused local path, where the caller writes and checks a new backup. `scratch` is a private folder. */

@@ -1,9 +1,9 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { MAX_RESTORED_COUNTER } from "../foreign-state.ts";
 import type { BackupFacts } from "./backup-format.ts";
+import type { Position } from "../position.ts";
 
-/** The numbers of a state between two entries of the log. */
-export type Position = Pick<BackupFacts, "slot" | "revision" | "checksum">;
+export type { Position };
 
 /**
  * A file of an archive, with the position at its end. Its name holds all of these fields, so one listing describes the

@@ -10,6 +10,7 @@ import { withCaller } from "../../../store/etcd-users/caller.ts";
 import type { UserChange } from "../../../store/etcd-users/user-change.ts";
 import { ROOT } from "../../../store/etcd-users/user-table.ts";
 import type { Journal } from "./journal.ts";
+import { NO_MARK } from "../../../store/archive-table.ts";
 
 export interface TenantDeps {
   readonly random: SeededRandom;
@@ -66,6 +67,7 @@ export class Tenant {
     const draw = random.next();
     if (draw < 0.3) return this.#send(this.#drawPut({ kind: "key", key: String(this.#count) }), RETRIES);
     if (draw > 0.95) return this.#send(this.#drawRoster(), 0);
+    if (draw > 0.9) return this.#send(this.#drawMark(), 0);
     const command = draw < 0.5 ? this.#drawPut(NO_RETRY) : this.#drawAdministration();
     this.#send(withCaller({ user: random.pick(USERS), revision: this.#unique }, command), 0);
   }
@@ -94,6 +96,11 @@ export class Tenant {
     const etcdId = String(this.#unique).padStart(16, "0");
     const entries = [{ etcdId, memberId: null, autoPromote: false, peerUrls: [], clientUrls: [] }];
     return encodeCommand({ type: "swapRoster", roster: { version: 1 + this.#deps.random.below(3), entries } });
+  }
+
+  #drawMark(): Uint8Array {
+    const mark = { ...NO_MARK, version: 1 + this.#deps.random.below(3), sinceMs: this.#unique };
+    return encodeCommand({ type: "markArchive", mark });
   }
 
   #drawAdministration(): Uint8Array {

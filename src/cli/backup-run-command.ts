@@ -1,0 +1,68 @@
+import { Command, InvalidArgumentError, Option } from "commander";
+import { MemberClient } from "../api/calls/member-client.ts";
+import { Archiver } from "../archiver/archiver.ts";
+import { Members } from "../archiver/members.ts";
+import { DEFAULT_BACKUP_RETENTION, DEFAULT_CALL_TIMEOUT_MS } from "../base/defaults.ts";
+import { badRequest } from "../base/input/checks.ts";
+import { printable } from "../base/text/printable.ts";
+import { LogOutput } from "../server/process/log-output.ts";
+import type { ScratchFlags } from "../server/recovery/checked-backup.ts";
+import { openStore } from "../store/backup/backup-location.ts";
+import { callKeys, chooseEndpoint, clientEndpoints } from "./endpoint.ts";
+import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./shared-options.ts";
+import { parseMs } from "./value-parsers.ts";
+
+/** How long the last lines may take. An upload that hangs must not keep the process alive either. */
+const EXIT_MS = 1_000;
+
+interface RunFlags extends EndpointFlags, KeyFlags, ScratchFlags {
+  readonly retention: number;
+}
+
+export function runCommand(): Command {
+  return withKeyOptions(withEndpoint(new Command("run")))
+    .description("archive every write within seconds, with full backups as needed, until it is stopped")
+    .argument("<archive>", "folder or s3:// URL; a folder is created if it does not exist")
+    .addOption(
+      new Option("--retention <duration>", "how far back a restore can go, such as 12h or 30d")
+        .argParser(parseRetention)
+        .default(parseRetention(DEFAULT_BACKUP_RETENTION), DEFAULT_BACKUP_RETENTION),
+    )
+    .action(run);
+}
+
+export function forgetCommand(): Command {
+  return withKeyOptions(withEndpoint(new Command("forget")))
+    .description("tell the cluster that its archiver has stopped for good; deletes nothing")
+    .action(forget);
+}
+
+/** A bare 7 could mean days or seconds, and a wrong guess would delete backups. */
+function parseRetention(text: string): number {
+  if (/^[1-9]\d{0,8}[smhd]$/.test(text)) return parseMs(text);
+  throw new InvalidArgumentError("It must be a whole number with a unit, such as 90m, 12h or 30d.");
+}
+
+async function run(archive: string, { endpoint, retention, scratch, ...keyFlags }: RunFlags): Promise<void> {
+  if (archive === "" || archive === "-") throw badRequest("The archive must be a folder or an s3:// URL.");
+  // Without an endpoint or a local cluster, no retry would help.
+  clientEndpoints(endpoint);
+  const store = await openStore(archive);
+  const members = new Members({ endpoints: () => clientEndpoints(endpoint), keys: () => callKeys(keyFlags, endpoint) });
+  const output = new LogOutput();
+  const say = (line: string): void => output.write(`${new Date().toISOString()} ${printable(line)}\n`);
+  const stop = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => stop.abort());
+  try {
+    await new Archiver({ archive, store, members, retentionMs: retention, scratch, say }, stop.signal).run();
+  } finally {
+    await output.flush(EXIT_MS);
+    setTimeout(() => process.exit(), EXIT_MS).unref();
+  }
+}
+
+async function forget({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags): Promise<void> {
+  const options = { timeoutMs: DEFAULT_CALL_TIMEOUT_MS, keys: await callKeys(keyFlags, endpoint) };
+  await new MemberClient(await chooseEndpoint(endpoint), options).forgetArchive();
+  process.stdout.write("The cluster expects no archiver, until one reports again.\n");
+}
