@@ -1748,6 +1748,8 @@ spec:
                       message: restoreFrom needs either claimName or s3
                     - rule: '!has(self.revision) || !has(self.time)'
                       message: restoreFrom can have a revision or a time, not both
+                    - rule: '!has(self.path) || !self.path.endsWith(''.db'') || !(has(self.revision) || has(self.time) || has(self.cluster))'
+                      message: an etcd snapshot has only one state, so restoreFrom cannot have a revision, a time or a cluster
                   properties:
                     s3:
                       description: An S3 bucket for backups. Create it first. Each cluster uses the folder PREFIX/NAMESPACE/NAME.

@@ -34,7 +34,6 @@ export const DEFAULT_RANGE_LIMIT = 100;
  * minutes. Its requests fail if history is compacted sooner.
  */
 export const DEFAULT_KEEP_HISTORY_MS = 10 * 60 * 1_000;
-export const DEFAULT_BACKUPS = { keep: 24, maxAgeHours: 25 };
 /** How far back an archive can be restored. */
 export const DEFAULT_BACKUP_RETENTION = "7d";
 /** The growth of the log between two snapshots. A large state raises it, and little memory lowers it. */

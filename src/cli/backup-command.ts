@@ -7,6 +7,7 @@ import { download } from "../client/admin/download.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { checkBackup, saveChecked, type ScratchFlags } from "../server/recovery/checked-backup.ts";
 import { writeRules } from "../server/recovery/restored-rules.ts";
+import { refuseStaleRestore } from "../server/recovery/stale-restore.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./shared-options.ts";
 import { requireNoTerminal, writeOutput } from "./output.ts";
@@ -58,6 +59,13 @@ export function backupCommand(): Command {
       .description("restore a backup in a scratch member, and print a summary")
       .argument("<file>", SOURCE)
       .action(check),
+  );
+  backup.addCommand(
+    withPoint(new Command("refuse-stale"))
+      .description("fail if spec.restoreFrom would leave out a later cluster; for the controller")
+      .argument("<archive>", "the archive of spec.backup")
+      .action((archive: string, flags: PointFlags) => refuseStaleRestore(archive, pointOf(flags))),
+    { hidden: true },
   );
   return backup.addCommand(restoreCommand());
 }

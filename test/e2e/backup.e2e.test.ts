@@ -22,6 +22,14 @@ async function commandsIn(section: string): Promise<string> {
   return blocks.map(([, indent = "", block = ""]) => block.replaceAll(new RegExp(`^${indent}`, "gm"), "")).join("");
 }
 
+/** Writes a key, and resolves with its revision once the archive has it. */
+async function archiveTreasure(cluster: PaxosUnderTest, value: string): Promise<number> {
+  const call = { method: "PUT", body: Buffer.from(value), timeoutMs: 30_000 } as const;
+  const { revision } = await cluster.ask<{ revision: number }>(`${cluster.name}-0`, "/v1/kv/treasure", call);
+  await expect.poll(async () => (await cluster.statuses())[0]?.archive?.revision, { interval: 250 }).toBe(revision);
+  return revision;
+}
+
 describe("backups, as their page says", () => {
   const here = scene("backup");
   let release: Release;
@@ -46,12 +54,10 @@ describe("backups, as their page says", () => {
     return run("bash", ["-c", script], { env, timeoutMs: 300_000 });
   };
 
-  test("a job saves backups to a volume", async () => {
-    const commands = await commandsIn("## Save them on a schedule");
+  test("the archiver writes to a volume", async () => {
+    const commands = await commandsIn("### Archive to a volume");
     expect(await type(commands.replaceAll("demo", release.cluster.name))).toContain("condition met");
-    expect(release.cluster.condition("BackedUp")).toMatchObject({ status: "True", reason: "BackupSaved" });
-    const logs = await type(`kubectl logs job/first-backup`);
-    expect(logs).toMatch(/^Saved and checked \d+ keys? .* in \/var\/lib\/synod-backups\/synod\/.*\. Deleted 0 older/);
+    expect(release.cluster.condition("BackedUp")).toMatchObject({ status: "True", reason: "Archived" });
   });
 
   /** A cluster of this name that is about to start. */
@@ -62,11 +68,9 @@ describe("backups, as their page says", () => {
     return cluster;
   };
 
-  test("a new cluster starts from the newest backup on a volume", async () => {
-    await new Keys(release.cluster).put("treasure", "gold");
-    await type(`kubectl create job --from=cronjob/${release.cluster.name}-backup second-backup`);
-    await type("kubectl wait --for=condition=Complete job/second-backup --timeout=300s");
-    await type((await commandsIn("### On Kubernetes")).replaceAll("demo", release.cluster.name));
+  test("a new cluster starts from the end of that archive", async () => {
+    await archiveTreasure(release.cluster, "gold");
+    await type((await commandsIn("### Restore into a new cluster")).replaceAll("demo", release.cluster.name));
     expect(await new Keys(await started("copy")).get("treasure")).toBe("gold");
   });
 
@@ -83,7 +87,7 @@ describe("backups, as their page says", () => {
     expect(await new Keys(await started("demo")).get("treasure")).toBe("gold");
   });
 
-  test("a cluster starts from a backup in a bucket, with the backup's access rules", async ({ skip }) => {
+  test("a cluster starts from a revision in a bucket, with the backup's access rules", async ({ skip }) => {
     needs("pod addresses", skip);
     skip(MINIO === null, "minio is not installed");
     const { place } = here();
@@ -103,12 +107,12 @@ describe("backups, as their page says", () => {
     );
     await type("kubectl delete --ignore-not-found synod/copy synod/demo");
     const rule = { namespace: "shop", prefix: "locks/", may: "write" };
-    const lost = await create("lost", { backup: { schedule: "0 0 1 1 *", s3 }, security: { access: [rule] } });
-    await new Keys(lost).put("treasure", "silver");
-    await type("kubectl create job --from=cronjob/lost-backup to-bucket");
-    await type("kubectl wait --for=condition=Complete job/to-bucket --timeout=240s");
+    const lost = await create("lost", { backup: { s3 }, security: { access: [rule] } });
+    const revision = await archiveTreasure(lost, "silver");
+    await archiveTreasure(lost, "a mistake");
 
-    const found = await create("found", { restoreFrom: { s3, path: `${namespace}/lost` } });
+    const found = await create("found", { restoreFrom: { s3, path: `${namespace}/lost`, revision } });
+    expect(found.resource.status?.origin).toMatchObject({ revision, cluster: lost.resource.status?.clusterId });
     expect(await new Keys(found).get("treasure")).toBe("silver");
     expect(JSON.parse(await type("kubectl exec found-0 -- cat /etc/synod/key/access.json"))).toMatchObject({
       clients: "Require",

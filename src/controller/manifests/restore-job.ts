@@ -1,7 +1,7 @@
-import type { V1Job, V1PersistentVolumeClaim } from "@kubernetes/client-node";
+import type { V1Job, V1PersistentVolumeClaim, V1PodTemplateSpec } from "@kubernetes/client-node";
 import { claimName, DATA_CLAIM, memberAddress, namesOf, podName } from "../resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../resource/paxos-cluster.ts";
-import { locationIn } from "./backup-place.ts";
+import { accessTo, locationIn } from "./backup-place.ts";
 import { backupPod } from "./backup-pod.ts";
 import { withFingerprint } from "./fingerprint.ts";
 import { DATA_FOLDER, DATA_MOUNT } from "./member-container.ts";
@@ -42,6 +42,15 @@ export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUs
   const format = source.path?.endsWith(".db") === true ? ["--from-etcd"] : [];
   const point = [...pointFlags(source), ...(source.allowEmpty === true ? ["--allow-empty"] : [])];
   const owned = ownedMetadata(cluster, namesOf(name).restoreJob);
+  const template = backupPod(cluster, {
+    command: "restore",
+    args: [locationIn(source, cluster, source.path), ...member, ...rules, ...format, ...point],
+    restartPolicy: "OnFailure",
+    place: source,
+    volumes: [{ name: DATA_CLAIM, persistentVolumeClaim: { claimName: claimName(name, 0) } }],
+    mounts: [DATA_MOUNT],
+    assignsUsers,
+  });
   return withFingerprint({
     apiVersion: "batch/v1",
     kind: "Job",
@@ -49,15 +58,34 @@ export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUs
     spec: {
       backoffLimit: ATTEMPTS,
       ttlSecondsAfterFinished: KEEP_SECONDS,
-      template: backupPod(cluster, {
-        command: "restore",
-        args: [locationIn(source, cluster, source.path), ...member, ...rules, ...format, ...point],
-        restartPolicy: "OnFailure",
-        place: source,
-        volumes: [{ name: DATA_CLAIM, persistentVolumeClaim: { claimName: claimName(name, 0) } }],
-        mounts: [DATA_MOUNT],
-        assignsUsers,
-      }),
+      template: withStaleCheck(template, cluster, source),
     },
   });
+}
+
+/**
+ * Unless the source is the end of the cluster's own archive, the pod first looks there for later data. That takes its
+ * own container, because the two places can have different credentials.
+ */
+function withStaleCheck(template: V1PodTemplateSpec, cluster: PaxosCluster, source: RestoreSpec): V1PodTemplateSpec {
+  const { backup } = cluster.spec;
+  const { spec } = template;
+  if (backup === undefined || spec === undefined) return template;
+  const archive = locationIn(backup, cluster);
+  const sameServer = source.claimName === backup.claimName && source.s3?.endpoint === backup.s3?.endpoint;
+  const isOwn = sameServer && locationIn(source, cluster, source.path?.replace(/\/+$/, "")) === archive;
+  if (isOwn && pointFlags(source).length === 0) return template;
+  const { env, volumes, mounts } = accessTo(backup);
+  // A pod cannot have the same claim twice.
+  const sameClaim = sameServer && backup.claimName !== undefined;
+  const renamed = <T extends { name: string }>(each: T): T => ({ ...each, name: `own-${each.name}` });
+  const check = {
+    ...spec.containers[0],
+    name: "refuse-stale",
+    args: ["backup", "refuse-stale", archive, ...(isOwn ? pointFlags(source) : [])],
+    env: [...env],
+    volumeMounts: sameClaim ? [...mounts] : mounts.map(renamed),
+  };
+  const all = [...(spec.volumes ?? []), ...(sameClaim ? [] : volumes.map(renamed))];
+  return { ...template, spec: { ...spec, initContainers: [check], volumes: all } };
 }

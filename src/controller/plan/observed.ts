@@ -94,7 +94,7 @@ export interface ObservedMember {
   readonly cpuThrottled: number;
   readonly security: SecurityStatus;
   readonly origin?: Status["origin"];
-  readonly archive?: { unarchivedMs: number; revision: number | null; error: string | null } | undefined;
+  readonly archive?: Status["archive"];
   /** The URL of its etcd port, if it has one. */
   readonly etcd?: string | undefined;
 }

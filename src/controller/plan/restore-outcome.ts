@@ -1,5 +1,4 @@
 // What the status says about the cluster's beginning, and about `spec.restoreFrom`.
-import { controllerOf } from "../manifests/owner.ts";
 import { pointFlags, SOURCE_ANNOTATION, sourceText } from "../manifests/restore-job.ts";
 import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { restoreCommand } from "./disaster-commands.ts";
@@ -18,9 +17,7 @@ export function originOf({ members, clusterId, observed }: Situation): PaxosClus
 /** The value for `status.restoredFrom`. It outlives the job. */
 export function restoredFrom({ observed }: Situation): string | undefined {
   const { cluster } = observed;
-  const job = finishedRestore(observed) ?? {};
-  const isOwn = controllerOf(job)?.uid === cluster.metadata.uid;
-  return cluster.status?.restoredFrom ?? (isOwn ? job.metadata?.annotations?.[SOURCE_ANNOTATION] : undefined);
+  return cluster.status?.restoredFrom ?? finishedRestore(observed)?.metadata?.annotations?.[SOURCE_ANNOTATION];
 }
 
 /** The condition Restored. Null without `spec.restoreFrom`. */
@@ -41,7 +38,7 @@ export function restoredOf(situation: Situation): Verdict | null {
       `To replace that cluster, run ${restoreCommand(cluster, "restoreFrom")}.`;
     return restoreFrom.allowEmpty === true && !hasPoint
       ? { status: "False", reason: "ClusterExists", message }
-      : { status: "False", reason: "RestoreSkipped", message: `${message} To keep it, take back spec.restoreFrom.` };
+      : { status: "False", reason: "RestoreSkipped", message: `${message} To keep it, remove spec.restoreFrom.` };
   }
   if (origin === undefined)
     return { status: "Unknown", reason: "Restoring", message: "The cluster has not started yet." };

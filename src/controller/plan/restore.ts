@@ -1,6 +1,6 @@
 import type { V1Job, V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { asSentence } from "../../base/errors/synod-error.ts";
-import { belonging } from "../manifests/owner.ts";
+import { controllerOf } from "../manifests/owner.ts";
 import { firstClaim, restoreJob } from "../manifests/restore-job.ts";
 import { namesOf } from "../resource/names.ts";
 import type { AccessRuleSpec } from "../resource/paxos-cluster.ts";
@@ -47,9 +47,10 @@ export function planRestore({ observed, clusterId }: Situation): RestorePlan | n
   };
 }
 
+/** A job that an earlier PaxosCluster has left says nothing about the present volume. */
 function jobOf({ cluster, objects }: Observed): V1Job | undefined {
   const live = objects.get(`Job/${namesOf(cluster.metadata.name).restoreJob}`);
-  return live !== undefined && belonging(cluster, live) === "ours" ? live : undefined;
+  return controllerOf(live)?.uid === cluster.metadata.uid ? live : undefined;
 }
 
 /** The restore job, if it has succeeded. */

@@ -3,7 +3,7 @@ import type { V1Deployment, V1Job, V1Pod } from "@kubernetes/client-node";
 import { parseAccessFile } from "../../security/access/access-file.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { archiverLabels, backupLabels, textOf } from "../manifests/labels.ts";
-import { belonging, controllerOf } from "../manifests/owner.ts";
+import { controllerOf } from "../manifests/owner.ts";
 import type { BackupRules, Observed } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
@@ -32,7 +32,7 @@ export async function observeBackupPods(
     return isDown ? { backupFaults: { archiver: faultOf(await list(archiverLabels(name)), nowMs) } } : {};
   }
   const job: V1Job | undefined = objects.get(`Job/${namesOf(name).restoreJob}`);
-  if (job === undefined || belonging(cluster, job) !== "ours") return {};
+  if (job === undefined || controllerOf(job)?.uid !== cluster.metadata.uid) return {};
   const pods = (await list(backupLabels(name))).filter((pod) => controllerOf(pod)?.uid === job.metadata?.uid);
   if ((job.status?.succeeded ?? 0) === 0) return { backupFaults: { restore: faultOf(pods, nowMs) } };
   if (cluster.spec.security?.access !== undefined) return {};

@@ -56,6 +56,7 @@ function describeMember({ pod, status }: Answer): ObservedMember {
     keys,
     cpuThrottled,
     security,
+    archive: status.archive,
     origin: status.origin,
     etcd: status.etcd,
   };

@@ -1,6 +1,6 @@
 // The fields of a PaxosCluster's spec. After a change, run `npm run k8s` to renew the CRD and its reference page.
 import type * as k8s from "@kubernetes/client-node";
-import { DEFAULT_MEMBERS } from "../../base/defaults.ts";
+import { DEFAULT_BACKUP_RETENTION, DEFAULT_MEMBERS } from "../../base/defaults.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import { boolean, int32, int64, kubernetes, list, map, object, oneOf, required, string } from "./schema.ts";
@@ -312,9 +312,12 @@ const backup = object(
       deletes it, but it is deleted with the namespace.`,
       OBJECT_NAME,
     ),
-    retention: string("How far back a restore can go, in minutes, hours or days, such as 36h. The default is 7d.", {
-      pattern: "^[1-9][0-9]{0,3}[mhd]$",
-    }),
+    retention: string(
+      `How far back a restore can go, in minutes, hours or days, such as 36h. The default is ${DEFAULT_BACKUP_RETENTION}.`,
+      {
+        pattern: "^[1-9][0-9]{0,3}[mhd]$",
+      },
+    ),
   },
   { rules: [{ rule: "has(self.claimName) != has(self.s3)", message: "backup needs either claimName or s3" }] },
 );
@@ -360,6 +363,10 @@ const restoreFrom = object(
       {
         rule: "!has(self.revision) || !has(self.time)",
         message: "restoreFrom can have a revision or a time, not both",
+      },
+      {
+        rule: "!has(self.path) || !self.path.endsWith('.db') || !(has(self.revision) || has(self.time) || has(self.cluster))",
+        message: "an etcd snapshot has only one state, so restoreFrom cannot have a revision, a time or a cluster",
       },
     ],
   },

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Plan } from "../../../src/controller/plan/actions.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import { clientRules } from "../../../src/controller/resource/access.ts";
+import { accessRules, clientRules } from "../../../src/controller/resource/access.ts";
 import type { RestoreSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { claim, condition, observe, UNSTARTED } from "./observation.ts";
 
@@ -49,6 +49,28 @@ describe("a new cluster that starts from a backup", () => {
     expect(corrected.actions).toContainEqual(expect.objectContaining({ type: "deleteObject", name: "demo-restore" }));
   });
 
+  it("stops a job that keeps trying when nobody asks for the restore any more", () => {
+    const { actions } = plan({
+      ...created(FROM_VOLUME, { made, status: { active: 1 } }),
+      cluster: observe({}).cluster,
+    });
+    expect(actions).toContainEqual(expect.objectContaining({ type: "deleteObject", name: "demo-restore" }));
+  });
+
+  it.each([
+    [{ path: "demo/" }, undefined, ["backups"]],
+    [{ revision: 7 }, ["--revision", "7"], ["backups"]],
+    [{ path: "etcd.db" }, [], ["backups"]],
+    [{ claimName: "other", revision: 7 }, [], ["other", "backups"]],
+  ])("checks %j against its own archive with the flags %j", (more, flags, claims) => {
+    const observed = observe({ spec: { backup: FROM_VOLUME, restoreFrom: { ...FROM_VOLUME, ...more } } }, UNSTARTED);
+    const pod = (applied(plan(observed)).find(({ kind }) => kind === "Job") as V1Job).spec?.template.spec;
+    const [check] = pod?.initContainers ?? [];
+    expect(check?.args).toEqual(flags && ["backup", "refuse-stale", "/var/lib/synod-backups/demo", ...flags]);
+    expect(check?.volumeMounts?.[0]?.name).toBe(flags && pod?.volumes?.at(-1)?.name);
+    expect(pod?.volumes?.map((each) => each.persistentVolumeClaim?.claimName)).toEqual(["data-demo-0", ...claims]);
+  });
+
   it("leaves somebody else's job with that name alone, and does not mistake its success for its own", () => {
     const foreign = { ...made, metadata: { name: "demo-restore", namespace: "prod" } };
     const planned = plan(created(FROM_VOLUME, { made: foreign, status: { succeeded: 1 } }));
@@ -80,6 +102,12 @@ describe("a new cluster that starts from a backup", () => {
       const cluster = { ...recorded.cluster, status: plan({ ...recorded, backupRules: undefined }).status ?? {} };
       expect(clientRules(cluster)).toEqual(rules);
       expect(clientRules({ ...cluster, spec: { ...cluster.spec, security: { access: [] } } })).toEqual([]);
+    });
+
+    it("has the same rules after each restore", () => {
+      const { cluster } = observe({ spec: { backup: FROM_VOLUME } });
+      const restoredAccess = accessRules(cluster);
+      expect(accessRules({ ...cluster, status: { restoredAccess } })).toEqual(restoredAccess);
     });
 
     it("does not fall back to the default rules if it cannot read them", () => {

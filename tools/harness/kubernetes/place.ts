@@ -24,6 +24,14 @@ export class Place {
 
   static async make(name: string): Promise<Place> {
     const namespace = `${PREFIX}-${name}-${randomBytes(3).toString("hex")}`;
+    const place = new Place(namespace);
+    await place.create();
+    return place;
+  }
+
+  /** Creates the namespace, also after a test has deleted it. */
+  async create(): Promise<void> {
+    const { namespace } = this;
     await apply({
       apiVersion: "v1",
       kind: "Namespace",
@@ -38,7 +46,6 @@ export class Place {
     // On a busy node, a container without a request gets almost no CPU time.
     const spec = { limits: [{ type: "Container", defaultRequest: { cpu: "50m" } }] };
     await apply({ apiVersion: "v1", kind: "LimitRange", metadata: { name: "e2e", namespace }, spec });
-    return new Place(namespace);
   }
 
   kubectl(...args: readonly string[]): Promise<string> {

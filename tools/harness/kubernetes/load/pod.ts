@@ -8,8 +8,12 @@ import { CONTROL_PORT, type LoadSettings } from "./settings.ts";
 const MOUNT = "/opt/synod/e2e";
 
 /** The program as a ConfigMap, because the published image contains no test code. */
-export async function loadProgram(name: string, namespace: string): Promise<V1ConfigMap> {
-  const rolldownOptions = { input: join(import.meta.dirname, "main.ts"), external: ["synod"] };
+export async function loadProgram(
+  name: string,
+  namespace: string,
+  input = join(import.meta.dirname, "main.ts"),
+): Promise<V1ConfigMap> {
+  const rolldownOptions = { input, external: ["synod"] };
   const { output } = (await build({
     configFile: false,
     logLevel: "error",
