@@ -6,6 +6,8 @@ import { isEmptyArchive, locateBackup } from "../store/backup/backup-location.ts
 import { download } from "../client/admin/download.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { checkBackup, saveChecked, type ScratchFlags } from "../server/recovery/checked-backup.ts";
+import { collectUnderPressure } from "../server/process/collect-under-pressure.ts";
+import { availableBytes } from "../server/process/process-memory.ts";
 import { writeRules } from "../server/recovery/restored-rules.ts";
 import { refuseStaleRestore } from "../server/recovery/stale-restore.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";
@@ -40,7 +42,9 @@ interface RestoreFlags extends RestoreOptions, PointFlags {
 export function backupCommand(): Command {
   const backup = new Command("backup")
     .description("save the whole state of a cluster to a file or an S3 bucket, and restore it")
-    .addHelpText("afterAll", BUCKETS);
+    .addHelpText("afterAll", BUCKETS)
+    // A replay holds a whole state, and makes as much garbage as a busy member.
+    .hook("preAction", () => void collectUnderPressure(availableBytes()));
   backup.addCommand(
     withScratch(withKeyOptions(withEndpoint(new Command("save"))))
       .description("save all keys as they are now, and check that they can be restored")

@@ -30,7 +30,8 @@ function rowsOf({ chains }: History): string[][] {
   const rows: string[][] = [];
   let last: Piece | undefined;
   for (const { start, end, pieces, missing } of chains) {
-    if (last !== undefined)
+    // A quiet cluster's full backup may be ahead of its log. That gap has no revision.
+    if (last !== undefined && (missing !== null || last.revision !== start?.revision))
       rows.push(["none", stampOf(last), stampOf(start ?? end), missing === null ? "gap: never archived" : "missing"]);
     last = end;
     if (start === undefined) continue;

@@ -11,8 +11,8 @@ import { reading } from "./local-files.ts";
 
 /** S3's limit for one request. A multipart upload would leave parts behind when its job is killed. */
 const MAX_UPLOAD_BYTES = 5 * 1024 ** 3;
-/** A page has up to 1,000 objects. A week of a busy cluster fills about 300 pages. */
-const MAX_PAGES = 5_000;
+/** A page has up to 1,000 objects. A week of a busy cluster fills several hundred pages. */
+const MAX_PAGES = 20_000;
 const PRECONDITION_FAILED = 412;
 
 /** Backups in a folder of an S3 bucket. Endpoint, region and credentials come from the usual AWS settings. */
@@ -33,8 +33,7 @@ export class BackupBucket implements BackupStore {
     return `s3://${this.#bucket}/${this.#prefix}${name}`;
   }
 
-  async list(): Promise<string[]> {
-    const names: string[] = [];
+  async *list(): AsyncGenerator<string> {
     let next: string | undefined;
     for (let pages = 0; pages < MAX_PAGES; pages++) {
       const query = { Bucket: this.#bucket, Prefix: this.#prefix, Delimiter: "/", ContinuationToken: next };
@@ -42,11 +41,11 @@ export class BackupBucket implements BackupStore {
       const { Contents: files = [], CommonPrefixes: folders = [] } = page;
       for (const key of [...files.map((file) => file.Key), ...folders.map((folder) => folder.Prefix)])
         // A slice of a string would keep the whole response in memory.
-        if (key && key !== this.#prefix) names.push(Buffer.from(key.slice(this.#prefix.length)).toString());
+        if (key && key !== this.#prefix) yield Buffer.from(key.slice(this.#prefix.length)).toString();
       // A web server that is not S3 may answer with any page, and that must not pass for an empty archive.
       if (page.IsTruncated === undefined)
         throw new SynodError("SYNOD_ERR_BUCKET", `The answer for ${this.locate("")} is no list. Check the endpoint.`);
-      if (!page.IsTruncated) return names.sort();
+      if (!page.IsTruncated) return;
       next = page.NextContinuationToken;
     }
     throw new SynodError("SYNOD_ERR_BUCKET", `${this.locate("")} has too many objects. Give backups their own folder.`);

@@ -1,16 +1,17 @@
 import { randomUUID } from "node:crypto";
 import { createReadStream, existsSync } from "node:fs";
-import { readdir, rename, rm, stat } from "node:fs/promises";
+import { opendir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { BackupStore } from "./backup-store.ts";
-import { reading, writeParts, writing } from "./local-files.ts";
+import { readError, reading, writeParts, writing } from "./local-files.ts";
 
 /** Matches a backup that is not complete or not checked yet. */
 const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
 /** A member aborts a backup after ten minutes, so a file that has not changed for this long is abandoned. */
 const LEFTOVER_AFTER_MS = 60 * 60_000;
+const LISTING = { bufferSize: 1_024 };
 const READ_BYTES = 1024 * 1024;
 
 /** Backups in a folder on a disk. */
@@ -25,9 +26,13 @@ export class BackupFolder implements BackupStore {
     return join(this.#folder, name);
   }
 
-  async list(): Promise<string[]> {
-    const names = await reading(this.#folder, () => readdir(this.#folder));
-    return names.filter((name) => !STAGED.test(name) && name !== "lost+found").sort();
+  async *list(): AsyncGenerator<string> {
+    try {
+      for await (const { name } of await opendir(this.#folder, LISTING))
+        if (!STAGED.test(name) && name !== "lost+found") yield name;
+    } catch (error) {
+      throw readError(this.#folder, error);
+    }
   }
 
   has(name: string): Promise<boolean> {
@@ -53,7 +58,8 @@ export class BackupFolder implements BackupStore {
   stage(): Promise<string> {
     return writing(this.#folder, async () => {
       await new NodeFileSystem().makeFolder(this.#folder);
-      for (const name of (await readdir(this.#folder)).filter((each) => STAGED.test(each))) {
+      for await (const { name } of await opendir(this.#folder, LISTING)) {
+        if (!STAGED.test(name)) continue;
         // Another backup may finish and rename its file meanwhile.
         const file = await stat(this.locate(name)).catch(() => null);
         if (file !== null && Date.now() - file.mtimeMs > LEFTOVER_AFTER_MS) await this.remove(name);

@@ -1,5 +1,6 @@
+import { lstatSync } from "node:fs";
 import { stat } from "node:fs/promises";
-import { basename, dirname, resolve } from "node:path";
+import { basename, dirname } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { countBytes, type Narrator, SILENT } from "../../base/text/progress.ts";
 import { BackupFolder } from "./backup-folder.ts";
@@ -55,10 +56,14 @@ export async function readBackup(location: string, point: Point = {}, narrator =
 export async function isEmptyArchive(location: string): Promise<boolean> {
   if (location === "-" || location.endsWith(".backup")) return false;
   if (!URL_LIKE.test(location)) {
-    const path = resolve(location);
-    if (!(await new BackupFolder(dirname(path)).list()).includes(basename(path))) return true;
+    await reading(location, () => stat(dirname(location)));
+    // A link to a disk that is not mounted exists, and then fails below.
+    if ((await reading(location, async () => lstatSync(location, { throwIfNoEntry: false }))) === undefined)
+      return true;
   }
-  return (await isFolder(location)) && (await (await openStore(location)).list()).length === 0;
+  if (!(await isFolder(location))) return false;
+  for await (const _ of (await openStore(location)).list()) return false;
+  return true;
 }
 
 async function announcePlan(store: BackupStore, point: Point, { progress, say, warn }: Narrator) {

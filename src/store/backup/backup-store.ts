@@ -2,8 +2,8 @@
 export interface BackupStore {
   /** The path or URL of a backup, for messages. */
   locate(name: string): string;
-  /** The sorted names of its files and subfolders, without unfinished files. */
-  list(): Promise<string[]>;
+  /** The names of its files and subfolders, in no order, and without unfinished files. */
+  list(): AsyncIterable<string>;
   /** False also if the store fails. */
   has(name: string): Promise<boolean>;
   /** Passes the bytes of a backup to `consume`. A retry calls it again, from the first byte. */

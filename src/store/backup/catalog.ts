@@ -4,6 +4,9 @@ import { readFactsOnly } from "./backup-reader.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { type Chain, findContradiction, linkChains } from "./chain.ts";
 import { isBackup, parsePiece, type Piece, type Position } from "./piece.ts";
+import { PieceTable } from "./piece-table.ts";
+
+const MAX_OTHERS = 10_000;
 
 /** What an archive has of one branch of one cluster. */
 export interface History extends Pick<Piece, "cluster" | "branch"> {
@@ -23,7 +26,7 @@ export interface Catalog {
   readonly store: BackupStore;
   /** Ancestors come before their descendants. */
   readonly histories: readonly History[];
-  /** The names that no archiver of this release wrote. */
+  /** Up to `MAX_OTHERS` names that no archiver of this release wrote. */
   readonly others: readonly string[];
 }
 
@@ -45,10 +48,11 @@ async function listOnce(store: BackupStore, ends: readonly Piece[]): Promise<Cat
   const isLater = ({ cluster, branch, slot }: Piece): boolean =>
     ends.some((end) => slot > end.slot && cluster === end.cluster && branch === end.branch);
   const [all, others]: [Piece[], string[]] = [[], []];
-  for (const name of await store.list()) {
+  const table = new PieceTable();
+  for await (const name of store.list()) {
     const piece = parsePiece(name);
-    if (piece === null) others.push(name);
-    else if (!isLater(piece)) all.push(piece);
+    if (piece === null && others.length < MAX_OTHERS) others.push(name);
+    if (piece !== null && !isLater(piece)) all.push(table.pack(piece));
   }
   const histories: History[] = [];
   for (const [cluster, ofCluster] of Map.groupBy(all, (piece) => piece.cluster)) {
@@ -61,7 +65,7 @@ async function listOnce(store: BackupStore, ends: readonly Piece[]): Promise<Cat
     }
   }
   histories.sort((a, b) => ancestorsOf(a).length - ancestorsOf(b).length || a.branch - b.branch);
-  return { store, histories, others };
+  return { store, histories, others: others.sort() };
 }
 
 async function readNewestFacts(store: BackupStore, chains: readonly Chain[]) {
@@ -112,7 +116,8 @@ export interface ChainEnd extends Pick<BackupFacts, "rules"> {
 export function chainEnd({ histories }: Catalog, cluster: string): ChainEnd | null {
   const [history] = histories.filter((each) => each.cluster === cluster).sort((a, b) => b.branch - a.branch);
   if (history === undefined) return null;
-  const { branch, end, chains, facts, unreadable } = history;
+  const { branch, chains, facts, unreadable } = history;
+  const end = parsePiece(history.end.name) as Piece;
   const { pieces } = chains.at(-1) as Chain;
   const backup = unreadable.length === 0 ? (pieces.findLast(isBackup) ?? null) : null;
   const log = pieces.filter(({ slot }) => slot > (backup?.slot ?? 0));

@@ -67,7 +67,7 @@ function pieceAtTime(lineage: readonly History[], { chains, end }: History, time
   if (timeMs === undefined) return end;
   const time = new Date(timeMs).toISOString();
   // A full backup takes a while, so the log has the better stamps.
-  const pieces = chains.flatMap(({ pieces }) => pieces.filter((piece, index) => index === 0 || !isBackup(piece)));
+  const pieces = chains.flatMap(({ pieces, start }) => pieces.filter((piece) => piece === start || !isBackup(piece)));
   const index = pieces.findIndex(({ atMs }) => atMs > timeMs);
   const [last, next] = [pieces[index - 1], pieces[index]];
   if (next === undefined) return end;

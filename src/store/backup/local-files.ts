@@ -42,9 +42,13 @@ export async function reading<T>(path: string, work: () => Promise<T>): Promise<
   try {
     return await work();
   } catch (error) {
-    if (!isSystemError(error)) throw error;
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read ${path}: ${error.message}`);
+    throw readError(path, error);
   }
+}
+
+export function readError(path: string, error: unknown): unknown {
+  if (!isSystemError(error)) return error;
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read ${path}: ${error.message}`);
 }
 
 function isSystemError(error: unknown): error is Error {

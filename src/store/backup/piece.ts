@@ -23,7 +23,7 @@ export interface Piece extends Position {
   readonly bytes: number;
 }
 
-const DIGEST_DIGITS = 12;
+export const DIGEST_DIGITS = 12;
 /** A bucket lists by name. With padded slots, a listing never shows a new segment without the one before it. */
 const SLOT_DIGITS = 12;
 const NAME = /^([0-9a-f]{32})\.((?:\d{1,16}-){7})[0-9a-f]{12}\.(backup|segment)$/;

@@ -7,6 +7,7 @@ import type { BackupStore } from "./backup-store.ts";
 import { orDamage } from "./catalog.ts";
 import type { ChosenPoint } from "./choose-point.ts";
 import { isBackup, type Piece, requireOwnName, stampOf } from "./piece.ts";
+import { PieceTable } from "./piece-table.ts";
 import { readSegment, type SegmentEntry } from "./segment.ts";
 
 /** A bucket answers slowly, and most segments are small. These bound the downloads ahead of the replay. */
@@ -30,7 +31,8 @@ export function planReplay({ chain: { pieces }, goal, revision, rules }: ChosenP
     .slice(-MAX_BASES);
   const from = bases[0]?.slot ?? 0;
   const segments = pieces.filter((piece) => !isBackup(piece) && piece.slot >= from && piece.afterSlot < goal.slot);
-  return { goal, revision, rules, bases: bases.reverse(), segments };
+  const table = new PieceTable();
+  return { goal, revision, rules, bases: bases.reverse(), segments: segments.map((piece) => table.pack(piece)) };
 }
 
 /**

@@ -122,3 +122,9 @@ export class ArchivedCluster {
 export function hour(hours: number): Point {
   return { timeMs: START_MS + hours * HOUR_MS };
 }
+
+export async function namesIn(store: BackupStore): Promise<string[]> {
+  const names: string[] = [];
+  for await (const name of store.list()) names.push(name);
+  return names.sort();
+}

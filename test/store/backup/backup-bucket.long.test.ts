@@ -8,6 +8,7 @@ import { Scratch } from "../../../tools/harness/program.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
 import { BUCKET, CREDENTIALS, type Fault, MINIO, S3Server } from "./s3-server.ts";
+import { namesIn } from "./archived-cluster.ts";
 
 const BACKUP = sampleBackup();
 const NAME = "a.backup";
@@ -57,7 +58,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     const denied = await synod(save, { AWS_SECRET_ACCESS_KEY: "needle-wrong" });
     expect(denied).toEqual({ code: 1, output: expect.stringContaining("HTTP 403 SignatureDoesNotMatch") });
     expect(denied.output).not.toContain("needle");
-    expect(await bucket().list()).toEqual([]);
+    expect(await namesIn(bucket())).toEqual([]);
   });
 
   it("never overwrites or deletes another backup of the same name", async () => {
@@ -78,14 +79,14 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     const failure = { code: "SYNOD_ERR_BUCKET", message: expect.stringMatching(reason) };
     await expect(bucket().add(NAME, staged())).rejects.toMatchObject(failure);
     expect(server.faults["PUT"]).toHaveLength(10 - attempts);
-    expect(await bucket().list()).toEqual([]);
+    expect(await namesIn(bucket())).toEqual([]);
   });
 
   it("survives passing faults, and recognizes its own upload after a lost response", async () => {
     server.faults = { PUT: [503, "lose response"], GET: ["cut response", 500] };
     await bucket().add(NAME, staged());
     expect(server.faults).toEqual({ PUT: [], GET: [] });
-    expect(await bucket().list()).toEqual([NAME]);
+    expect(await namesIn(bucket())).toEqual([NAME]);
   });
 
   it("gives up on a server that hangs, before or during its response", async () => {

@@ -4,6 +4,7 @@ import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { BackupFolder } from "../../../src/store/backup/backup-folder.ts";
 import { locateBackup, openStore, readBackup } from "../../../src/store/backup/backup-location.ts";
+import { namesIn } from "./archived-cluster.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -35,7 +36,7 @@ describe("a folder of backups", () => {
     }
     await backups.stage();
     expect(await readdir(folder)).toEqual([basename(young)]);
-    expect(await backups.list()).toEqual([]);
+    expect(await namesIn(backups)).toEqual([]);
   });
 });
 

@@ -1,8 +1,9 @@
 import { mkdirSync } from "node:fs";
+import { Readable } from "node:stream";
 import { describe, expect, it, vi } from "vitest";
 import { isEmptyArchive, readBackup } from "../../../src/store/backup/backup-location.ts";
 import { chainEnd, problemsOf, readCatalog } from "../../../src/store/backup/catalog.ts";
-import { ArchivedCluster, hour, HOUR_MS, TestFolder } from "./archived-cluster.ts";
+import { ArchivedCluster, hour, HOUR_MS, TestFolder, namesIn } from "./archived-cluster.ts";
 
 const refusal = (message: RegExp | string, code = "SYNOD_ERR_NO_RESTORE_POINT") => ({
   code,
@@ -30,6 +31,13 @@ describe("the points of one cluster", () => {
     const a = await archived("-Bs-Bs");
     const found = await Promise.all([1, 1.9, 2, 3, 4, 99].map((hours) => a.read(hour(hours))));
     expect(found.map(({ revision }) => revision)).toEqual([3, 3, 5, 7, 9, 9]);
+  });
+
+  it("finds the time of a first full backup that came after the first segment", async () => {
+    expect((await (await archived("ss-Bs")).read(hour(3.5))).revision).toBe(7);
+    const a = await archived("s-B");
+    await a.write().segment(2);
+    expect((await a.read(hour(2.5))).revision).toBe(5);
   });
 
   it("orders by slot when the clock jumps back, and refuses a time that occurs twice", async () => {
@@ -74,10 +82,10 @@ describe("the points of one cluster", () => {
 
   it("reports no loss when every listing overlooks a piece that is being added", async () => {
     const { store } = await archived("Bsssss");
-    const names = await store.list();
+    const names = await namesIn(store);
     vi.spyOn(store, "list")
-      .mockResolvedValueOnce(names.slice(0, 4).toSpliced(2, 1))
-      .mockResolvedValue(names.toSpliced(4, 1));
+      .mockReturnValueOnce(Readable.from(names.slice(0, 4).toSpliced(2, 1)))
+      .mockReturnValueOnce(Readable.from(names.toSpliced(4, 1)));
     expect((await readCatalog(store)).histories.flatMap(problemsOf)).toEqual([]);
   });
 

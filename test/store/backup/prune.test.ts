@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
 import { problemsOf, readCatalog } from "../../../src/store/backup/catalog.ts";
 import { prune } from "../../../src/store/backup/prune.ts";
-import { ArchivedCluster, HOUR_MS } from "./archived-cluster.ts";
+import { ArchivedCluster, HOUR_MS, namesIn } from "./archived-cluster.ts";
 
 const YEAR_MS = 365 * 24 * HOUR_MS;
 /** Full backups at the hours 1, 4, 7 and 10 have the revisions 1, 5, 9 and 13. */
@@ -27,7 +27,7 @@ it("keeps the full backup and the log that the oldest point needs, and all other
   expect([await keep(a, 12), await oldest(a)]).toEqual([0, 1]);
   expect([await keep(a, 6), await oldest(a)]).toEqual([3, 5]);
   expect([await keep(a, 0), await oldest(a)]).toEqual([6, 13]);
-  expect(await a.store.list()).toContain("by-hand.backup");
+  expect(await namesIn(a.store)).toContain("by-hand.backup");
 });
 
 it.each([0, 1, 2, 3, 4, 5])("leaves a sound archive when delete %i fails, and two more runs finish", async (step) => {
@@ -43,7 +43,7 @@ it.each([0, 1, 2, 3, 4, 5])("leaves a sound archive when delete %i fails, and tw
   await Promise.allSettled(begun);
   expect(await oldest(a)).toBeLessThanOrEqual(9);
   await Promise.all([keep(a, 3), keep(a, 3), a.read()]);
-  expect([await oldest(a), (await a.store.list()).length]).toEqual([9, 6]);
+  expect([await oldest(a), (await namesIn(a.store)).length]).toEqual([9, 6]);
 });
 
 it.each([YEAR_MS, -YEAR_MS])("expires nothing early when the clock jumps by %i ms and back", async (jumpMs) => {
