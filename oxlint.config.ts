@@ -69,7 +69,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
   archiver: `base/errors base/time base/text store store/backup ${KEYS} api api/calls server/recovery client`,
   local: `base/errors base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
-  controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net`,
+  controller: `base/errors base/input ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
   "simulation/simulator": `${BASICS} base/time paxos engine store/member store engine/storage store/backup ${API} engine/member engine/transport
@@ -80,6 +80,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   dev: `base/errors base/time net/ledger security/credentials ${API} api/calls server/http client local page console
     console/server`,
   pods: `base/errors ${TIME} security/credentials local controller`,
+  "pods/recovery": `base/errors base/input base/text ${TIME} paxos ${API} server/recovery controller pods`,
   chaos: `base/errors ${TIME} base/input base/text ${API} api/calls client local controller simulation/linearizability
     dev pods`,
   "child-command": "base/time net net/ledger security/credentials client",
@@ -99,7 +100,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
     server/http etcd/snapshot engine/founding server/process server/recovery client controller replica
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
-    export-file archiver node etcd/process net etcd`,
+    pods/recovery export-file archiver node etcd/process net etcd`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

@@ -41,3 +41,6 @@ export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 /** The size of one file of the log. */
 export const DEFAULT_SEGMENT_BYTES = 8 * 1024 * 1024;
 export const DEFAULT_EMBEDDED_MEMORY_MIB = 256;
+
+/** How many replaced data folders a volume on Kubernetes keeps. */
+export const KEPT_FOLDERS = 3;

@@ -22,6 +22,8 @@ import { type PointFlags, pointOf, withPoint } from "./restore-point.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
 import { forgetCommand, runCommand } from "./backup-run-command.ts";
+import { jobCommand, orOnKubernetes, type RecoveryFlags, replaceOnKubernetes } from "./kubernetes-recovery.ts";
+import { yesOption } from "./question.ts";
 
 /** How long to wait for the next part of a backup. */
 const PART_MS = 30_000;
@@ -71,18 +73,40 @@ export function backupCommand(): Command {
       .action((archive: string, flags: PointFlags) => refuseStaleRestore(archive, pointOf(flags))),
     { hidden: true },
   );
-  return backup.addCommand(restoreCommand());
+  return backup.addCommand(restoreCommand()).addCommand(jobCommand(), { hidden: true });
 }
 
 function restoreCommand(): Command {
-  return withPoint(withNewMember(new Command("restore")))
-    .description("create a new cluster from a backup; run it for each member, then start them")
-    .argument("<file>", SOURCE)
+  const local = withNewMember(new Command("restore"))
+    .description("create a new cluster from a backup; run it for each member, or once with --kubernetes")
+    .argument("[file]", SOURCE)
     .option("--key-folder <folder>", "key folder of the member; gets the backup's access rules unless it has its own")
     .option("--allow-empty", "create an empty cluster if the archive has no file at all, and no point was chosen")
     .addOption(new Option("--rules-to <file>", "pass the backup's access rules to the controller").hideHelp())
-    .addOption(new Option("--from-etcd", "import an etcd snapshot for the controller").hideHelp())
-    .action(restore);
+    .addOption(new Option("--from-etcd", "import an etcd snapshot for the controller").hideHelp());
+  const source = new Option(
+    "--source <field>",
+    "field of the spec that names the archive (default: the first that is set)",
+  );
+  return withPoint(orOnKubernetes(local, source.choices(["backup", "restoreFrom"]), yesOption())).action(
+    restoreAnywhere,
+  );
+}
+
+function restoreAnywhere(
+  file: string | undefined,
+  flags: RestoreFlags | (RecoveryFlags & PointFlags),
+  command: Command,
+): Promise<void> {
+  if (!("kubernetes" in flags)) return restore(file ?? command.error("error: missing required argument 'file'"), flags);
+  if (file !== undefined) command.error("error: with --kubernetes, the PaxosCluster names the archive; see --source");
+  const { revision, time, cluster } = flags;
+  const point = {
+    ...(revision && { revision }),
+    ...(time && { time: new Date(time).toISOString() }),
+    ...(cluster && { cluster }),
+  };
+  return replaceOnKubernetes({ ...flags, verb: "backup restore", point });
 }
 
 function withScratch(command: Command): Command {

@@ -1,18 +1,25 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
 import { takesEndpoint } from "./early-endpoint.ts";
 import { parseKubernetesName } from "./value-parsers.ts";
 
+export function kubeconfigOptions(): readonly Option[] {
+  return [
+    new Option("--context <name>", "context of the kubeconfig (default: the current context)"),
+    new Option("-n, --namespace <name>", "namespace of that cluster (default: the current namespace)").argParser(
+      parseKubernetesName,
+    ),
+  ];
+}
+
 /** Adds the options that go with --kubernetes. */
 export function withKubernetesOptions(command: Command): Command {
-  return command
-    .option("--context <name>", "context of the kubeconfig (default: the current context)")
-    .option("-n, --namespace <name>", "namespace of that cluster (default: the current namespace)", parseKubernetesName)
-    .option(
-      "--service-account <name>",
-      "use a token of this ServiceAccount in that namespace (default: default)",
-      parseKubernetesName,
-    );
+  for (const option of kubeconfigOptions()) command.addOption(option);
+  return command.option(
+    "--service-account <name>",
+    "use a token of this ServiceAccount in that namespace (default: default)",
+    parseKubernetesName,
+  );
 }
 
 /** Lets every command with --endpoint reach a cluster on Kubernetes, as in `synod --kubernetes demo kv get x`. */

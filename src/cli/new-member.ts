@@ -32,6 +32,8 @@ export function withNewMember(command: Command): Command {
     )
     .hook("preAction", () => {
       const { name, address, peers } = command.opts<Partial<NewMember>>();
+      // Only `orOnKubernetes` lets a command get here without a name, and it checks the options itself.
+      if (name === undefined) return;
       const own = address ?? peers?.find((peer) => peer.name === name)?.address;
       if (own === undefined) command.error(`error: give --peers with an entry for ${name}, or --address`);
       command.setOptionValue("address", own);

@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { drawClusterId } from "../api/cluster/cluster-id.ts";
 import { type RecoveryPlan, recoverFolder } from "../server/recovery/recover.ts";
 import { inSocketFolder } from "../etcd/process/socket-folder.ts";
@@ -8,11 +8,12 @@ import { requireDurableFolders } from "../base/system/platform.ts";
 import { loadMachine } from "./load-machine.ts";
 import { withProgress } from "./progress.ts";
 import { confirm, yesOption } from "./question.ts";
-import { parseMemberAddress } from "./value-parsers.ts";
+import { parseMemberAddress, parseMemberName } from "./value-parsers.ts";
 import { growth, peersOption } from "./new-member.ts";
 import { refuseIfServing } from "../server/recovery/old-cluster.ts";
 import type { NewMember } from "../server/recovery/restore-member.ts";
 import { SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
+import { orOnKubernetes, type RecoveryFlags, replaceOnKubernetes } from "./kubernetes-recovery.ts";
 
 interface RecoverFlags extends Pick<NewMember, "peers"> {
   readonly data: string;
@@ -22,10 +23,10 @@ interface RecoverFlags extends Pick<NewMember, "peers"> {
 }
 
 export function recoverCommand(): Command {
-  return new Command("recover")
+  const local = new Command("recover")
     .summary("create a new cluster from one stopped member, after a quorum was lost for good")
     .description(
-      "create a new cluster from the data folder of one stopped member\n\n" +
+      "create a new cluster from the data folder of one stopped member, or from the best volume of a PaxosCluster\n\n" +
         "Use this only after a quorum was lost for good. The folder may be fenced or damaged. Recent writes may be lost: the command lists what is at risk and asks first.",
     )
     .requiredOption("--data <folder>", "data folder of the member with the highest applied slot")
@@ -35,9 +36,13 @@ export function recoverCommand(): Command {
       parseMemberAddress,
     )
     .addOption(peersOption())
-    .option("--machine <file>", "for a replica of synod-engine: a module that exports its machine")
+    .option("--machine <file>", "for a replica of synod-engine: a module that exports its machine");
+  const from = new Option("--from <member>", "member whose volume has the state (default: the best one)");
+  return orOnKubernetes(local, from.argParser(parseMemberName))
     .addOption(yesOption())
-    .action(recover);
+    .action((flags: RecoverFlags | RecoveryFlags) =>
+      "kubernetes" in flags ? replaceOnKubernetes({ ...flags, verb: "recover" }) : recover(flags),
+    );
 }
 
 async function recover({ data, address, peers, machine, ...flags }: RecoverFlags): Promise<void> {

@@ -142,7 +142,7 @@ function oldCopiesNote(all: readonly Status[]): string | null {
   return (
     `\n${copies.message}\nStop all members, and run this with the data folder of ${copies.newest}:\n` +
     `  synod recover --data FOLDER --peers ${formatPeers(voters)}\n` +
-    'Then start it, and the others with empty folders. On Kubernetes, follow "A lost quorum" in docs/how-to/operations.md instead.\n'
+    "Then start it, and the others with empty folders. On Kubernetes, run `synod recover --kubernetes NAME` instead.\n"
   );
 }
 

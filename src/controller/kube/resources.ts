@@ -7,6 +7,7 @@ const RESOURCES = {
   StatefulSet: { apiVersion: "apps/v1", plural: "statefulsets" },
   Node: { apiVersion: "v1", plural: "nodes" },
   Pod: { apiVersion: "v1", plural: "pods" },
+  PersistentVolume: { apiVersion: "v1", plural: "persistentvolumes" },
   PersistentVolumeClaim: { apiVersion: "v1", plural: "persistentvolumeclaims" },
   Service: { apiVersion: "v1", plural: "services" },
   ServiceAccount: { apiVersion: "v1", plural: "serviceaccounts" },

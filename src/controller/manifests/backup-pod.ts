@@ -7,15 +7,16 @@ import { OUTSIDE_MESHES } from "./outside-meshes.ts";
 import { containerSecurity, imageOf, podSecurity, whereImageRuns, resourcesOf } from "./pod-parts.ts";
 
 export interface BackupPod {
-  readonly command: "run" | "restore";
-  /** The arguments of `synod backup run` or `synod backup restore`. */
+  readonly command: "run" | "restore" | "job";
+  /** The arguments of that subcommand of `synod backup`. */
   readonly args: readonly string[];
   readonly env?: V1Container["env"];
   /** By default, a failed pod stays, so that its log can be read. */
   readonly restartPolicy?: "Always" | "OnFailure";
   readonly labels?: Readonly<Record<string, string>>;
   readonly lifecycle?: V1Container["lifecycle"];
-  readonly place: BackupPlace;
+  /** Undefined for a pod that needs no archive. */
+  readonly place: BackupPlace | undefined;
   /** Additional volumes, and where to mount them. */
   readonly volumes: readonly V1Volume[];
   readonly mounts: readonly V1VolumeMount[];
@@ -27,8 +28,8 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
   const { metadata, spec } = cluster;
   const { command, args, env = [], lifecycle, volumes, mounts, assignsUsers } = pod;
   const { nodeAffinity } = spec.affinity ?? {};
-  const place = accessTo(pod.place);
-  const sharing = sharingOf(pod.place);
+  const place = pod.place === undefined ? { env: [], volumes: [], mounts: [] } : accessTo(pod.place);
+  const sharing = sharingOf(pod.place ?? {});
   return {
     metadata: {
       labels: {
@@ -42,7 +43,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
     },
     spec: {
       restartPolicy: pod.restartPolicy ?? "Never",
-      serviceAccountName: namesOf(metadata.name).backupServiceAccount,
+      serviceAccountName: namesOf(metadata.name)[pod.place === undefined ? "serviceAccount" : "backupServiceAccount"],
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       securityContext: podSecurity(cluster, assignsUsers),

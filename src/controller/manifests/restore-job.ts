@@ -28,10 +28,10 @@ export function sourceText(cluster: PaxosCluster, source: RestoreSpec): string {
 }
 
 /** The first member's volume claim. The StatefulSet is created later and picks it up by name. */
-export function firstClaim(cluster: PaxosCluster): V1PersistentVolumeClaim {
+export function firstClaim(cluster: PaxosCluster, ordinal = 0): V1PersistentVolumeClaim {
   const { name, namespace } = cluster.metadata;
   const template = dataClaim(cluster);
-  return { ...template, metadata: { ...template.metadata, name: claimName(name, 0), namespace } };
+  return { ...template, metadata: { ...template.metadata, name: claimName(name, ordinal), namespace } };
 }
 
 /** The job that restores a backup to the first member's volume. */

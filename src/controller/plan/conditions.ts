@@ -13,6 +13,7 @@ import { spreadOf } from "./spread.ts";
 import { type Reason, STOPPED, type Verdict } from "./step.ts";
 import { rfc3339 } from "./time.ts";
 import { remarksOn } from "./unmet-fields.ts";
+import { recovering } from "./recovery.ts";
 
 /** The results of a plan that the conditions report. */
 export interface Findings {
@@ -31,9 +32,10 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   } = situation.observed;
   const previousOf = (type: ConditionType): Condition | undefined =>
     status?.conditions?.find((condition) => condition.type === type);
-  const quorate = quorateOf(situation);
+  const held = recovering(situation.observed);
+  const quorate: Verdict = held === null ? quorateOf(situation) : { status: "False", ...held };
   // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true.
-  const ready = situation.desired === 0 ? null : withCause(readyOf(situation, quorate), findings);
+  const ready = situation.desired === 0 && held === null ? null : withCause(readyOf(situation, quorate), findings);
   const aspects = {
     Secure: secureOf(situation),
     Spread: spreadOf(situation.observed),

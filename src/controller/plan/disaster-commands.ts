@@ -1,5 +1,6 @@
 // The commands that conditions name, in quotes and ready to paste.
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import type { Recovery } from "../resource/recovery.ts";
 
 export function recoverCommand({ metadata }: PaxosCluster): string {
   return `"synod recover --kubernetes ${metadata.name} -n ${metadata.namespace}"`;
@@ -9,4 +10,9 @@ export function recoverCommand({ metadata }: PaxosCluster): string {
 export function restoreCommand({ metadata }: PaxosCluster, source?: "restoreFrom"): string {
   const flag = source === undefined ? "" : ` --source ${source}`;
   return `"synod backup restore --kubernetes ${metadata.name} -n ${metadata.namespace}${flag}"`;
+}
+
+/** Continues an interrupted recovery. */
+export function repeatCommand({ metadata }: PaxosCluster, { command }: Recovery): string {
+  return `"synod ${command} --kubernetes ${metadata.name} -n ${metadata.namespace}"`;
 }

@@ -22,6 +22,7 @@ import { AWAIT_MS, type Reason, type Step, wait } from "./step.ts";
 import { awaitStop } from "./stop.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
 import { refusalsOf } from "./refused-privileges.ts";
+import { forgetOldCluster, recovering } from "./recovery.ts";
 
 /**
  * Time between passes while nothing is in progress. Kubernetes does not report members' state, so a fenced member is
@@ -128,11 +129,13 @@ function planAll(situation: Situation, refused: boolean): Plan {
     ...planProtection(situation),
     ...objects.actions,
     ...keys,
+    ...forgetOldCluster(situation.observed),
     ...restoreBootstrap(situation),
   ];
   const actions: readonly Action[] = [...upkeep, ...planLeaderLabel(situation), ...(step?.actions ?? []), ...volumes];
   const problems = [...objects.problems, ...steps.flatMap(({ problem }) => problem ?? []), ...problemsOf(situation)];
   const progress =
+    recovering(situation.observed) ??
     step?.progress ??
     steps.find((waiting) => waiting.progress !== null)?.progress ??
     upkeepReason(situation, objects, actions);

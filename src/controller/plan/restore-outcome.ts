@@ -5,6 +5,7 @@ import { restoreCommand } from "./disaster-commands.ts";
 import { finishedRestore } from "./restore.ts";
 import type { Situation } from "./situation.ts";
 import type { Reason, Verdict } from "./step.ts";
+import { writtenRecovery } from "../resource/recovery.ts";
 
 /** The value for `status.origin`. It stays while no member answers. */
 export function originOf({ members, clusterId, observed }: Situation): PaxosClusterStatus["origin"] {
@@ -17,7 +18,11 @@ export function originOf({ members, clusterId, observed }: Situation): PaxosClus
 /** The value for `status.restoredFrom`. It outlives the job. */
 export function restoredFrom({ observed }: Situation): string | undefined {
   const { cluster } = observed;
-  return cluster.status?.restoredFrom ?? finishedRestore(observed)?.metadata?.annotations?.[SOURCE_ANNOTATION];
+  return (
+    writtenRecovery(cluster)?.restoreFrom ??
+    cluster.status?.restoredFrom ??
+    finishedRestore(observed)?.metadata?.annotations?.[SOURCE_ANNOTATION]
+  );
 }
 
 /** The condition Restored. Null without `spec.restoreFrom`. */

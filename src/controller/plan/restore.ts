@@ -9,6 +9,8 @@ import { equalJson } from "./equal-json.ts";
 import type { Observed } from "./observed.ts";
 import type { Situation } from "./situation.ts";
 import type { Reason } from "./step.ts";
+import { recovering } from "./recovery.ts";
+import { writtenRecovery } from "../resource/recovery.ts";
 
 const RULES_LOST: Reason = {
   reason: "RestoreFailed",
@@ -34,7 +36,8 @@ export interface RestorePlan {
 export function planRestore({ observed, clusterId }: Situation): RestorePlan | null {
   const { cluster, claims, statefulSet, assignsUsers } = observed;
   const { restoreFrom } = cluster.spec;
-  if (restoreFrom === undefined || clusterId !== null || statefulSet !== null) return null;
+  if (restoreFrom === undefined || clusterId !== null || statefulSet !== null || recovering(observed) !== null)
+    return null;
   if (finishedRestore(observed) !== undefined && rulesInPlace(observed)) return null;
   // The job sees only the first volume. The others may hold a quorum, which would serve beside the restored member.
   if (finishedRestore(observed) === undefined && claims.some(({ ordinal, terminating }) => ordinal > 0 && !terminating))
@@ -61,7 +64,8 @@ export function finishedRestore(observed: Observed): V1Job | undefined {
 
 /** The value for `status.restoredAccess`. The status keeps the rules after the job is gone. */
 export function restoredAccess({ backupRules, cluster }: Observed): readonly AccessRuleSpec[] | undefined {
-  if (backupRules === undefined || backupRules === "unreadable") return cluster.status?.restoredAccess;
+  if (backupRules === undefined || backupRules === "unreadable")
+    return cluster.status?.restoredAccess ?? writtenRecovery(cluster)?.rules;
   return backupRules === "none" ? undefined : backupRules;
 }
 

@@ -2,6 +2,8 @@ import { podName } from "../resource/names.ts";
 import { hasLiveQuorum, podOrdinalOf, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, Observed, ObservedConfiguration, ObservedMember, ObservedPod } from "./observed.ts";
 import { parseRfc3339 } from "./time.ts";
+import { recovering } from "./recovery.ts";
+import { writtenRecovery } from "../resource/recovery.ts";
 
 /** One observation, with the facts that every part of the plan derives from it. */
 export interface Situation {
@@ -25,7 +27,7 @@ export interface Situation {
 
 export function situationOf(observed: Observed): Situation {
   const { name } = observed.cluster.metadata;
-  const desired = observed.cluster.spec.replicas;
+  const desired = recovering(observed) === null ? observed.cluster.spec.replicas : 0;
   const pods = new Map(observed.pods.map((pod) => [pod.ordinal, pod]));
   const members = new Map(
     observed.members.filter((member) => isInCurrentPod(name, member, pods)).map((member) => [member.ordinal, member]),
@@ -55,7 +57,7 @@ function isInCurrentPod(cluster: string, member: ObservedMember, pods: ReadonlyM
 function clusterIdOf(observed: Observed, desired: number, members: ReadonlyMap<number, ObservedMember>): string | null {
   if (isRecordLeftOver(observed)) return null;
   const { bootstrap, cluster } = observed;
-  const known = bootstrap?.cluster ?? cluster.status?.clusterId;
+  const known = bootstrap?.cluster ?? writtenRecovery(cluster)?.cluster ?? cluster.status?.clusterId;
   if (known !== undefined) return known;
   if (desired === 0) return null;
   const reported = new Set([...members.values()].map((member) => member.cluster).filter((id) => id !== null));

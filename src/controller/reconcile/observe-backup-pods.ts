@@ -6,7 +6,7 @@ import { archiverLabels, backupLabels, textOf } from "../manifests/labels.ts";
 import { controllerOf } from "../manifests/owner.ts";
 import type { BackupRules, Observed } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
-import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 import { lastError, unscheduled } from "./observe-objects.ts";
 
 const MAX_RULES_BYTES = 256 * 1024;
@@ -64,11 +64,15 @@ function unpackRules(message: string): BackupRules {
   try {
     const json = gunzipSync(Buffer.from(message, "base64"), { maxOutputLength: MAX_RULES_BYTES });
     const rules: unknown = JSON.parse(json.toString());
-    if (rules === null) return "none";
-    const file = parseAccessFile(JSON.stringify({ clients: "Require", rules }));
-    // Clusters on Kubernetes have no static tokens.
-    return file.rules.filter((rule) => !("token" in rule));
+    return rules === null ? "none" : rulesOnKubernetes(rules);
   } catch {
     return "unreadable";
   }
+}
+
+/** Checks the access rules of a backup. */
+export function rulesOnKubernetes(rules: unknown): readonly AccessRuleSpec[] {
+  const file = parseAccessFile(JSON.stringify({ clients: "Require", rules }));
+  // Clusters on Kubernetes have no static tokens.
+  return file.rules.filter((rule) => !("token" in rule));
 }

@@ -201,7 +201,7 @@ export function unscheduled(status: V1Pod["status"]): V1PodCondition | undefined
   return status?.conditions?.find(({ type, status: value }) => type === "PodScheduled" && value === "False");
 }
 
-function observeClaim(
+export function observeClaim(
   { metadata: { name, uid } }: PaxosCluster,
   { metadata, spec, status }: V1PersistentVolumeClaim,
 ): ObservedClaim[] {

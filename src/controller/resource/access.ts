@@ -2,6 +2,7 @@ import type { AccessRule } from "../../security/access/access-file.ts";
 import { namesOf } from "./names.ts";
 import type { AccessRuleSpec, PaxosCluster } from "./paxos-cluster.ts";
 import { accessRule } from "./spec.ts";
+import { writtenRecovery } from "./recovery.ts";
 
 const MAX_SHOWN_CHARS = 64;
 
@@ -19,8 +20,8 @@ export function faultOf(rule: AccessRuleSpec): string | null {
 }
 
 /** The access rules from the spec, or else from the restored backup. Undefined if the defaults apply. */
-export function declaredAccess({ spec, status }: PaxosCluster): readonly AccessRuleSpec[] | undefined {
-  return spec.security?.access ?? status?.restoredAccess;
+export function declaredAccess(cluster: PaxosCluster): readonly AccessRuleSpec[] | undefined {
+  return cluster.spec.security?.access ?? cluster.status?.restoredAccess ?? writtenRecovery(cluster)?.rules;
 }
 
 /** The rules for clients. By default, the cluster's namespace and its etcd clients may read and write all keys. */

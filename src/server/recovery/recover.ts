@@ -10,8 +10,7 @@ import type { StorageOptions } from "../../engine/storage/open.ts";
 import { type FolderContents, readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
 import type { ReplicatedState } from "../../engine/state/replicated-state.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
-import { openIdle, writeSoleMember } from "./sole-member.ts";
-import type { Inheritance } from "../../api/cluster/begin-cluster.ts";
+import { openIdle, type SoleMember, writeSoleMember } from "./sole-member.ts";
 import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */
@@ -116,37 +115,22 @@ async function prepare(options: RecoverOptions, old: FolderContents): Promise<Re
     logDamaged,
   };
   if (!(await options.confirm(plan))) return null;
-  const from = { how: "recovered", revision: plan.revision, predecessor: { ...bootstrap, slot: plan.slot } } as const;
-  const { cluster, memberId } = await buildSuccessor(options, old, address, from);
+  const folder = join(options.folder, RECOVERED_FOLDER);
+  const { cluster, memberId } = await writeSuccessor(old, { ...options, folder, name: identity.name, address });
   const kept = `replaced-${identity.id.slice(0, 8)}`;
   await commitSwap(options.fileSystem, options.folder, kept);
   return { cluster, memberId, kept };
 }
 
-/**
- * Writes a complete data folder next to the old contents. Its ballots start above every round that the old member has
- * seen.
- */
-async function buildSuccessor(
-  options: RecoverOptions,
-  old: FolderContents,
-  address: string,
-  from: Inheritance,
-): Promise<{ cluster: string; memberId: string }> {
-  const { fileSystem, drawClusterId, storage } = options;
-  const folder = join(options.folder, RECOVERED_FOLDER);
-  return writeSoleMember({
-    fileSystem,
-    folder,
-    name: old.identity.name,
-    address,
-    state: old.state,
-    from,
-    note: { source: old.identity.id, peers: options.peers ?? [] },
-    nowMs: options.nowMs,
-    start: old.handle,
-    round: old.round,
-    drawClusterId,
-    storage,
-  });
+/** Writes a complete data folder with an old member's state. Its ballots start above every round that it has seen. */
+export function writeSuccessor(
+  { state, bootstrap, handle, identity, round }: FolderContents,
+  {
+    peers = [],
+    ...member
+  }: Omit<SoleMember, "state" | "from" | "note" | "start" | "round"> & Pick<RecoverOptions, "peers">,
+): ReturnType<typeof writeSoleMember> {
+  const predecessor = { ...bootstrap, slot: handle.slot };
+  const from = { how: "recovered", revision: state.revision, predecessor } as const;
+  return writeSoleMember({ ...member, state, from, note: { source: identity.id, peers }, start: handle, round });
 }

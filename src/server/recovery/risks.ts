@@ -1,7 +1,14 @@
 import type { RecoveryPlan } from "./recover.ts";
 
 /** Says what a recovery may lose, for the person who asked for it. */
-export function risksOf({ slot, knownChosen, missing, fence, damage, logDamaged }: RecoveryPlan): string[] {
+export function risksOf({
+  slot,
+  knownChosen,
+  missing,
+  fence,
+  damage,
+  logDamaged,
+}: Omit<RecoveryPlan, "member" | "cluster" | "others" | "revision" | "keys">): string[] {
   const risks = [`Acknowledged writes after slot ${slot} are lost. This folder cannot tell whether there are any.`];
   if (fence !== null) risks.push(`The folder is fenced (${fence.kind}): ${fence.reason}`);
   for (const found of damage) if (found !== fence?.reason) risks.push(`The folder is damaged: ${found}`);

@@ -45,8 +45,8 @@ export async function locateBackup(location: string): Promise<StoredBackup> {
 export async function readBackup(location: string, point: Point = {}, narrator = SILENT): Promise<ReadBackup> {
   if (location === "-" || !(await isFolder(location))) return requirePoint(await readFile(location, narrator), point);
   const store = await openStore(location);
-  const { plan, highestRevision } = await announcePlan(store, point, narrator);
-  return { ...(await replay(store, plan, narrator)), highestRevision };
+  const { plan, ...chosen } = await announcePlan(store, point, narrator);
+  return { ...(await replay(store, plan, narrator)), ...chosen };
 }
 
 /**
@@ -73,7 +73,11 @@ async function announcePlan(store: BackupStore, point: Point, { progress, say, w
   say(`Chose revision ${revision} of cluster ${history.id}, archived at ${stampOf(goal)}.`);
   if (revision < history.end.revision) say(`This leaves out the changes up to revision ${history.end.revision}.`);
   for (const warning of warnings) warn(warning);
-  return { plan: planReplay(chosen), highestRevision: Math.max(...catalog.histories.map(({ end }) => end.revision)) };
+  return {
+    plan: planReplay(chosen),
+    history: history.id,
+    highestRevision: Math.max(...catalog.histories.map(({ end }) => end.revision)),
+  };
 }
 
 async function readFile(location: string, narrator: Narrator): Promise<ReadBackup> {

@@ -26,6 +26,8 @@ export interface ReadBackup {
   readonly digest: string;
   /** The highest revision of any cluster in the archive. A new cluster must begin above it. */
   readonly highestRevision?: number;
+  /** For a point of an archive: the `cluster` of a `Point` that chooses the same history again. */
+  readonly history?: string;
 }
 
 /** Reads a backup from a stream. Throws `SYNOD_ERR_BAD_BACKUP`. */

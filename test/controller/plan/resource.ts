@@ -1,3 +1,4 @@
+import { type Recovery, RECOVERY_ANNOTATION } from "../../../src/controller/resource/recovery.ts";
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { PaxosCluster, PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import type { Installation } from "../../../src/controller/resource/installation.ts";
@@ -63,4 +64,17 @@ function defaultStatefulSet({ template, volumeClaimTemplates }: Template): void 
     Object.assign(claim.spec, { volumeMode: "Filesystem" });
     claim.status = { phase: "Pending" };
   }
+}
+
+export const NEW_CLUSTER = "e".repeat(32);
+
+/** The resource after somebody has confirmed `synod recover --kubernetes`. */
+export function withRecovery(cluster: PaxosCluster, changes: Partial<Recovery>): PaxosCluster {
+  const { uid } = cluster.metadata;
+  const plan = { first: 0, nodesOff: [], lostClaims: [], kept: "replaced-20260101000000" };
+  const recovery: Recovery = { uid, command: "recover", cluster: NEW_CLUSTER, ...plan, written: false, ...changes };
+  return {
+    ...cluster,
+    metadata: { ...cluster.metadata, annotations: { [RECOVERY_ANNOTATION]: JSON.stringify(recovery) } },
+  };
 }

@@ -1,0 +1,75 @@
+// What `synod recover --kubernetes` and `synod backup restore --kubernetes` share.
+import { writeFile } from "node:fs/promises";
+import { gzipSync } from "node:zlib";
+import { Command, Option } from "commander";
+import { badRequest } from "../base/input/checks.ts";
+import { printable } from "../base/text/printable.ts";
+import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
+import type { Request } from "../pods/recovery/decide.ts";
+import type { Task } from "../server/recovery/volume-jobs.ts";
+import { kubeconfigOptions } from "./kubernetes-option.ts";
+import { narrator } from "./progress.ts";
+import { agrees, confirm } from "./question.ts";
+import { parseKubernetesName } from "./value-parsers.ts";
+
+export interface RecoveryFlags extends KubernetesFlags, Omit<Request, "verb" | "point"> {
+  readonly yes?: boolean;
+}
+
+/**
+ * Adds --kubernetes as the alternative to all options that the command has so far. `own` are more options that need it.
+ */
+export function orOnKubernetes(command: Command, ...own: readonly Option[]): Command {
+  const local = [...command.options];
+  const required = local.filter(({ mandatory }) => mandatory).map((option) => option.makeOptionMandatory(false));
+  const names = (text: string, earlier: readonly string[] = []): string[] => [...earlier, ...text.split(",")];
+  const remote = [
+    new Option("--kubernetes <name>", "replace the state of this PaxosCluster; needs only a kubeconfig").argParser(
+      parseKubernetesName,
+    ),
+    ...kubeconfigOptions(),
+    ...own,
+    new Option("--nodes-off <nodes>", "confirm that these unreachable nodes are off; --yes does not").argParser(names),
+    new Option("--without <members>", "give these members new volumes, because theirs cannot be mounted").argParser(
+      names,
+    ),
+    new Option("--start-over", "make a new plan, although an earlier run has begun or finished"),
+  ];
+  for (const option of remote) command.addOption(option.helpGroup("On Kubernetes:"));
+  // Commander checks its own rules before --kubernetes is handed down from the front of the line.
+  return command.hook("preAction", () => {
+    const isGiven = (option: Option): boolean => command.getOptionValueSource(option.attributeName()) === "cli";
+    const isLocal = command.getOptionValue("kubernetes") === undefined;
+    const wrong = (isLocal ? remote : local).find(isGiven);
+    if (wrong !== undefined)
+      command.error(`error: ${wrong.long} ${isLocal ? "needs" : "does not work with"} --kubernetes`);
+    const missing = required.find((option) => !isGiven(option));
+    if (isLocal && missing !== undefined) command.error(`error: required option '${missing.flags}' not specified`);
+  });
+}
+
+export async function replaceOnKubernetes(request: Request & RecoveryFlags): Promise<void> {
+  const { replaceState } = await import("../pods/recovery/replace-state.ts");
+  await replaceState(request, {
+    ...narrator,
+    say: (line) => narrator.say(printable(line)),
+    confirm: (question) => confirm(question, request),
+    confirmOff: async (nodes) => {
+      if (request.yes !== true && (await agrees(`Are these nodes powered off: ${nodes.join(", ")}?`))) return;
+      throw badRequest(`Nothing was stopped. Make sure that these nodes are off, and add --nodes-off ${nodes.join()}.`);
+    },
+  });
+}
+
+/** The command in the pods of their jobs. */
+export function jobCommand(): Command {
+  return new Command("job")
+    .description("do one step of a recovery on Kubernetes")
+    .argument("<task>", "the step, as JSON")
+    .argument("<file>", "file for the report")
+    .action(async (task: string, file: string) => {
+      const { runTask } = await import("../server/recovery/volume-jobs.ts");
+      const report = await runTask(JSON.parse(task) as Task, narrator);
+      await writeFile(file, gzipSync(JSON.stringify(report)).toString("base64"));
+    });
+}

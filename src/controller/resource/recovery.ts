@@ -1,0 +1,65 @@
+import { anyObject, boolean, type Check, integer, listOf, object, text, textLike } from "../../base/input/checks.ts";
+import { ID_PATTERN } from "../../paxos/ids.ts";
+import type { AccessRuleSpec, PaxosCluster, RestoreSpec } from "./paxos-cluster.ts";
+
+/** On a PaxosCluster: its last `Recovery`, as JSON. Helm and Argo CD would undo a change of the spec. */
+export const RECOVERY_ANNOTATION = "synod.dev/recovery";
+
+/** A confirmed plan to replace the state of a PaxosCluster. The command carries it out; see `src/pods/recovery`. */
+export interface Recovery {
+  /** The PaxosCluster's uid, so that a copied annotation has no effect. */
+  readonly uid: string;
+  /** The command with the options that choose the state, such as "backup restore --revision 7". */
+  readonly command: string;
+  /** The id of the new cluster. */
+  readonly cluster: string;
+  /** The ordinal of the volume that gets the state. */
+  readonly first: number;
+  /** Without it, the state comes from that volume. */
+  readonly archive?: RestoreSpec;
+  /** What `spec.restoreFrom` asked for at the time. A restore settles that request. */
+  readonly restoreFrom?: string;
+  /** The archive's access rules, if the PaxosCluster needs them. */
+  readonly rules?: readonly AccessRuleSpec[];
+  readonly nodesOff: readonly string[];
+  /** The uids of the claims that new ones replace. */
+  readonly lostClaims: readonly string[];
+  /** Names the folders and claims that keep the old data. Later names sort later. */
+  readonly kept: string;
+  /** Whether all volumes are ready for the new cluster. Until then, no member may run. */
+  readonly written: boolean;
+}
+
+const checkRecovery = object<Recovery>(
+  {
+    uid: text,
+    command: textLike(/^[\w .:+-]{1,200}$/, "a command"),
+    cluster: textLike(ID_PATTERN, "a cluster id"),
+    first: integer,
+    archive: anyObject,
+    restoreFrom: text,
+    rules: listOf(anyObject as Check<AccessRuleSpec>),
+    nodesOff: listOf(text),
+    lostClaims: listOf(text),
+    kept: textLike(/^replaced-\d{14}$/, "the name of a folder"),
+    written: boolean,
+  },
+  ["uid", "command", "cluster", "first", "nodesOff", "lostClaims", "kept", "written"],
+);
+
+/** Null unless the PaxosCluster has a valid record of its own. */
+export function recoveryOf({ metadata }: PaxosCluster): Recovery | null {
+  const json = metadata.annotations?.[RECOVERY_ANNOTATION];
+  try {
+    const recovery = json === undefined ? null : checkRecovery(JSON.parse(json), "");
+    return recovery?.uid === metadata.uid ? recovery : null;
+  } catch {
+    return null;
+  }
+}
+
+/** The recovery from which the present cluster began, if there was one. */
+export function writtenRecovery(cluster: PaxosCluster): Recovery | null {
+  const recovery = recoveryOf(cluster);
+  return recovery?.written === true ? recovery : null;
+}

@@ -1,0 +1,103 @@
+import type { KubeConfig, KubernetesObject, V1PersistentVolumeClaim } from "@kubernetes/client-node";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { badRequest } from "../../base/input/checks.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { printable } from "../../base/text/printable.ts";
+import type { Report } from "../../base/text/progress.ts";
+import { pause } from "../../base/time/clock.ts";
+import { KubeClient } from "../../controller/kube/client.ts";
+import { isOutcome } from "../../controller/kube/kube-error.ts";
+import type { Kind, Place } from "../../controller/kube/resources.ts";
+import { textOf } from "../../controller/manifests/labels.ts";
+import type { ObservedClaim } from "../../controller/plan/observed.ts";
+import { observeClaim } from "../../controller/reconcile/observe-objects.ts";
+import { KIND, type PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
+import { type Recovery, RECOVERY_ANNOTATION, recoveryOf } from "../../controller/resource/recovery.ts";
+import { repeatCommand } from "../../controller/plan/disaster-commands.ts";
+
+/** The pause after each poll, so a slow answer only makes the polls rarer. */
+const POLL_MS = 500;
+/** The longest wait for one step. It only ends the command, and a repeat waits again. */
+export const STEP_MS = 1_800_000;
+const NEVER = new AbortController().signal;
+
+/** The PaxosCluster that a command works on. */
+export class Target {
+  readonly config: KubeConfig;
+  readonly client: KubeClient;
+  readonly namespace: string;
+  readonly name: string;
+  /** The record that this command acts on, as JSON. Undefined before the first read. */
+  #record: string | undefined;
+
+  constructor(config: KubeConfig, namespace: string, name: string) {
+    this.config = config;
+    this.client = new KubeClient(config);
+    this.namespace = namespace;
+    this.name = name;
+  }
+
+  at(kind: Kind, name = this.name): Place {
+    return { kind, namespace: this.namespace, name };
+  }
+
+  async list<T extends KubernetesObject>(kind: Kind, labels: Record<string, string> = {}): Promise<readonly T[]> {
+    return (await this.client.list<T>({ kind, namespace: this.namespace }, { labelSelector: textOf(labels) })).items;
+  }
+
+  /** Finds the claims by name, as the StatefulSet does. A claim that was made from a snapshot may have no labels. */
+  async claims(): Promise<(ObservedClaim & { readonly object: V1PersistentVolumeClaim })[]> {
+    const all = await this.list<V1PersistentVolumeClaim>("PersistentVolumeClaim");
+    const cluster = await this.read();
+    return all.flatMap((object) => observeClaim(cluster, object).map((claim) => ({ ...claim, object })));
+  }
+
+  /** Throws `SYNOD_ERR_RECOVERY` once somebody else has changed the record, so that no command acts on a stale one. */
+  async read(): Promise<PaxosCluster> {
+    const cluster = await this.client.get<PaxosCluster>(this.at(KIND));
+    if (cluster === null)
+      throw badRequest(`There is no PaxosCluster ${this.name} in the namespace ${this.namespace}. Create it first.`);
+    const recovery = recoveryOf(cluster);
+    this.#record ??= JSON.stringify(recovery);
+    if (this.#record === JSON.stringify(recovery)) return cluster;
+    throw stopped(
+      recovery === null
+        ? "Somebody has cancelled the recovery."
+        : `Somebody else runs ${repeatCommand(cluster, recovery)}. Run that command to follow the progress.`,
+    );
+  }
+
+  /** A compare-and-set: of two people who confirm at once, one gets the error of `read`. */
+  record(recovery: Recovery): Promise<void> {
+    return this.until(
+      () => {},
+      async ({ metadata: { resourceVersion } }) => {
+        const metadata = { resourceVersion, annotations: { [RECOVERY_ANNOTATION]: JSON.stringify(recovery) } };
+        const changed = await this.client.patch<PaxosCluster>(this.at(KIND), { metadata }, "synod-recovery");
+        this.#record = JSON.stringify(recoveryOf(changed));
+        return null;
+      },
+    );
+  }
+
+  /** Repeats `attempt` until it returns null instead of an obstacle. */
+  async until(report: Report, attempt: (cluster: PaxosCluster) => Promise<string | null>): Promise<void> {
+    const deadlineMs = systemClock.nowMs() + STEP_MS;
+    for (;;) {
+      const obstacle = await this.read().then(attempt).catch(asObstacle);
+      if (obstacle === null) return;
+      if (systemClock.nowMs() >= deadlineMs) throw stopped(`Gave up after ${STEP_MS / 60_000} minutes: ${obstacle}`);
+      report(printable(obstacle));
+      await pause(systemClock, POLL_MS, NEVER);
+    }
+  }
+}
+
+function asObstacle(error: unknown): string {
+  if (!isOutcome(error, "unavailable", "conflict", "alreadyExists")) throw error;
+  return (error as Error).message;
+}
+
+export function stopped(message: string): SynodError {
+  return new SynodError("SYNOD_ERR_RECOVERY", printable(message));
+}

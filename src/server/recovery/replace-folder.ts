@@ -1,0 +1,64 @@
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { KEPT_FOLDERS } from "../../base/defaults.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import { loadBootstrap } from "../../engine/storage/folder/bootstrap-file.ts";
+import { LOCK_FILE } from "../../engine/storage/folder/folder-layout.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import { requireEmptyFolder } from "./empty-folder.ts";
+
+const KEPT_PATTERN = /^replaced-\d{14}$/;
+
+export interface Replacement {
+  /** The data folder. Its parent must belong to synod too. */
+  readonly data: string;
+  /** The id of the new cluster. */
+  readonly cluster: string;
+  /** The new name of the old folder. */
+  readonly kept: string;
+}
+
+/**
+ * Sets a data folder aside, whatever is in it, and puts the folder that `build` writes in its place. It can be
+ * interrupted and repeated, and never touches a folder of the new cluster. Throws `SYNOD_ERR_FOLDER_LOCKED` while an
+ * old member runs.
+ */
+export async function replaceFolder(
+  { data, cluster, kept }: Replacement,
+  build: (folder: string) => Promise<unknown>,
+  fileSystem: FileSystem = new NodeFileSystem(),
+): Promise<void> {
+  const volume = dirname(data);
+  const [next, old] = [join(volume, "next"), join(volume, kept)];
+  await fileSystem.makeFolder(data);
+  // Kubernetes may run two pods of one job, and the lock in the data folder moves with that folder.
+  await locked(fileSystem, volume, async () => {
+    if ((await loadBootstrap(fileSystem, data).catch(() => null))?.cluster === cluster) return;
+    if (!existsSync(old))
+      await locked(fileSystem, data, async () => {
+        await rm(next, { recursive: true, force: true });
+        await fileSystem.makeFolder(next);
+        await build(next);
+        // An empty folder must not push a full one out of those that are kept.
+        const isEmpty = await requireEmptyFolder(fileSystem, data).then(
+          () => true,
+          () => false,
+        );
+        await (isEmpty ? rm(data, { recursive: true }) : fileSystem.rename(data, old));
+      });
+    if (existsSync(next)) await fileSystem.rename(next, data);
+  });
+  await fileSystem.syncFolder(volume);
+  const earlier = (await fileSystem.list(volume)).filter((name) => KEPT_PATTERN.test(name) && name !== kept);
+  const surplus = earlier
+    .sort()
+    .reverse()
+    .slice(KEPT_FOLDERS - Number(existsSync(old)));
+  for (const name of surplus) await rm(join(volume, name), { recursive: true, force: true });
+}
+
+async function locked(fileSystem: FileSystem, folder: string, work: () => Promise<void>): Promise<void> {
+  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
+  await work().finally(unlock);
+}

@@ -1,0 +1,52 @@
+import { expect, it } from "vitest";
+import type { Observed } from "../../../src/controller/plan/observed.ts";
+import { plan } from "../../../src/controller/plan/plan.ts";
+import { clientRules } from "../../../src/controller/resource/access.ts";
+import type { Recovery } from "../../../src/controller/resource/recovery.ts";
+import { claim, CLUSTER, condition, message, observe, planned, UNSTARTED } from "./observation.ts";
+import { NEW_CLUSTER, withRecovery } from "./resource.ts";
+
+const during = (observed: Observed, changes: Partial<Recovery> = {}): Observed => ({
+  ...observed,
+  cluster: withRecovery(observed.cluster, changes),
+});
+const scalesTo = (replicas: number): unknown => ({
+  type: "apply",
+  object: expect.objectContaining({ kind: "StatefulSet", spec: expect.objectContaining({ replicas }) }),
+});
+const stopped = observe({ replicas: 0, status: { clusterId: CLUSTER } }, { claims: [claim(4)], configuration: null });
+
+it("stops the members whatever the spec says, keeps the old id, and names the command", () => {
+  const observed = during(observe({}));
+  expect(plan(observed).actions).toContainEqual(scalesTo(0));
+  expect(plan(observed).status?.clusterId).toBe(CLUSTER);
+  expect(condition(observed, "Ready")).toBe("False Recovering");
+  expect(message(observed, "Ready")).toContain("synod recover --kubernetes demo");
+});
+
+it("starts no restore job of its own meanwhile", () => {
+  const unstarted = observe({ spec: { restoreFrom: { claimName: "b" } } }, { ...UNSTARTED, bootstrap: null });
+  expect(planned(unstarted)).toContain("apply Job/demo-restore");
+  expect(planned(during(unstarted))).not.toContain("apply Job/demo-restore");
+});
+
+it("forgets the old cluster, and only then starts a pod on every volume", () => {
+  const written = during(stopped, { written: true });
+  expect(planned(written)).toContain("deleteObject ConfigMap/demo-bootstrap");
+  expect(plan(written).actions).not.toContainEqual(scalesTo(5));
+  const { actions, status } = plan({ ...written, bootstrap: null });
+  expect(actions).toContainEqual(scalesTo(5));
+  expect(status?.clusterId).toBe(NEW_CLUSTER);
+});
+
+it("applies the archive's rules before a member starts, and keeps them in the status", () => {
+  const rules = [{ namespace: "shop", may: "read" }] as const;
+  const written = during(stopped, { written: true, rules });
+  expect(clientRules(written.cluster)).toEqual(rules);
+  expect(plan(written).status?.restoredAccess).toEqual(rules);
+  expect(plan(during(stopped, { rules })).status?.restoredAccess).toBeUndefined();
+});
+
+it.each([{ uid: "of a copied manifest" }, { kept: "../data" }])("ignores a record with %o", (changes) => {
+  expect(planned(during(observe({}), changes))).toEqual([]);
+});
