@@ -24,6 +24,8 @@ export interface BenchOptions {
   readonly timeLimits: boolean;
   /** Measure how a backup of this many MiB affects writes; null to run the other measurements. */
   readonly backupMib: number | null;
+  /** Measure the cost of archiving in this many pairs of rounds; null to run the other measurements. */
+  readonly archivingPairs: number | null;
   /** Measure each attack on a well-behaved client for this many seconds; null to run the other measurements. */
   readonly neighbourSeconds: number | null;
   /** Measure synod through etcd's API, instead of the other measurements. */
@@ -53,6 +55,7 @@ interface Flags {
   readonly join?: true;
   readonly timeLimits?: true;
   readonly backup?: number;
+  readonly archiving?: number;
   readonly neighbour?: number;
   readonly etcdApi?: true;
   readonly kubernetes?: true;
@@ -89,6 +92,15 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       "--stability <minutes>",
       "run 1,000 clients with all cores busy instead, and fail if the leader changes",
       parsePositive,
+    )
+    .addOption(
+      new Option(
+        "--archiving [pairs]",
+        "measure instead the throughput of a plain cluster with and without an archiver",
+      )
+        .preset("7")
+        .argParser(parsePositive)
+        .conflicts("encrypted"),
     )
     .addOption(
       new Option("--backup [MiB]", "measure instead how a backup of a plain cluster slows down writes")
@@ -136,6 +148,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     only: new Set(flags.only ?? ids),
     etcd: flags.etcd,
     stabilityMinutes: flags.stability ?? null,
+    archivingPairs: flags.archiving ?? null,
     backupMib: flags.backup ?? null,
     timeLimits: flags.timeLimits === true,
     join: flags.join === true,

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { KEY_FOLDER } from "../src/local/dev-folder.ts";
+import { runArchiving } from "./archiving.ts";
 import { runBackup } from "./backup.ts";
 import { compareEtcdApi } from "./etcd-api/compare.ts";
 import { runJoin } from "./join.ts";
@@ -55,6 +56,8 @@ try {
   else if (options.timeLimits) process.exitCode = (await checkTimeLimits(say)) ? 0 : 1;
   else if (options.join) say(await runJoin(await startSynod(), load, folder));
   else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
+  else if (options.archivingPairs !== null)
+    say(await runArchiving(await startSynod(), load, folder, options.archivingPairs));
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
   else if (options.neighbourSeconds !== null) say(await compareNeighbours(options.neighbourSeconds));

@@ -22,7 +22,7 @@ const PRUNE_MS = { usual: 3_600_000, failing: 60_000 };
 /** Kubernetes waits 30 s after SIGTERM. */
 const STOP_MS = 15_000;
 const QUICK_RETRY = { firstMs: 100, mostMs: 1_000 };
-const SLOW_RETRY = { firstMs: 1_000, mostMs: 5 * 60_000 };
+const SLOW_RETRY = { firstMs: 1_000, mostMs: 60_000 };
 
 /** Copies a cluster's log to an archive. Its four tasks run side by side, so that none of them delays a segment. */
 export class Archiver {
@@ -51,7 +51,7 @@ export class Archiver {
     const saving = this.#repeat(
       "keep a full backup",
       LOOK_MS,
-      SLOW_RETRY,
+      backups.retry,
       async () => this.#chain && backups.step(this.#chain),
     );
     const reporting = this.#repeat("report to the cluster", LOOK_MS, QUICK_RETRY, () => this.#report());
@@ -171,6 +171,8 @@ export class Archiver {
     const { archive, retentionMs, say } = this.#options;
     const everyMs = Math.min(retentionMs / 4, this.#failures.size > 0 ? PRUNE_MS.failing : PRUNE_MS.usual);
     if (this.#chain === null || performance.now() - this.#prunedMs < everyMs) return;
+    // A missing full backup comes first, unless it finds no room.
+    if (this.#chain.backup === null && this.#failures.size === 0) return;
     const deleted = await runJob(this.#abort.signal, "prune", archive, this.#chain.cluster, retentionMs);
     this.#prunedMs = performance.now();
     if (deleted > 0) say(`Deleted ${count(deleted, "expired piece")}.`);

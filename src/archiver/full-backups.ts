@@ -16,6 +16,9 @@ import { makeScratch, removeScratch } from "./scratch.ts";
 const MAX_LOG = { bytes: 1024 * 1024 * 1024, backups: 2, segments: 10_000, ms: 24 * 3_600_000 };
 /** An archive that is too slow has one gap after another. The pause between their full backups doubles. */
 const SPACING = { firstMs: 1_000, mostMs: 5 * 60_000 };
+/** Failed attempts pause for up to 30 s. Large ones pause longer, so that they take 2 MB a second from a member. */
+const RETRY = { firstMs: 1_000, mostMs: 30_000 };
+const RETRY_BYTES_PER_MS = 2_000;
 /** How often to look for the newest pieces, and for all of them. A bucket charges for each request. */
 const PROBE_MS = 10_000;
 const LIST_MS = 3_600_000;
@@ -45,6 +48,8 @@ export function backupReason(
 
 /** Sees to it that a recent full backup leads to the end of the archive. */
 export class FullBackups {
+  /** The back-off after a failed step. */
+  readonly retry = { ...RETRY };
   readonly #options: ArchiveOptions;
   readonly #signal: AbortSignal;
   #backupBytes = 0;
@@ -109,6 +114,7 @@ export class FullBackups {
     for await (const part of this.#options.members.backup(this.#signal)) {
       received();
       bytes += part.length;
+      this.retry.mostMs = Math.max(RETRY.mostMs, bytes / RETRY_BYTES_PER_MS);
       yield part;
     }
     this.#backupBytes = bytes;

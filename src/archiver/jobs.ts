@@ -30,12 +30,21 @@ export const JOBS = {
 type Jobs = typeof JOBS;
 export type JobOutcome = { readonly result: unknown } | { readonly code: ErrorCode; readonly message: string };
 
+/** Jobs run one at a time, because two may not fit in memory. Each task of the archiver queues at most one. */
+let last: Promise<unknown> = Promise.resolve();
+
 /** Runs a job in a process of its own. So it never delays a segment, and all of its memory is freed afterward. */
 export function runJob<Name extends keyof Jobs>(
   signal: AbortSignal,
   name: Name,
   ...args: Parameters<Jobs[Name]>
 ): Promise<Awaited<ReturnType<Jobs[Name]>>> {
+  const result = last.then(() => inChild(signal, name, args));
+  last = result.catch(() => {});
+  return result as Promise<Awaited<ReturnType<Jobs[Name]>>>;
+}
+
+function inChild(signal: AbortSignal, name: string, args: readonly unknown[]): Promise<unknown> {
   return new Promise((resolve, reject) => {
     let outcome: JobOutcome | undefined;
     fork(MAIN, [name, JSON.stringify(args)], {
@@ -51,7 +60,7 @@ export function runJob<Name extends keyof Jobs>(
           message: `The archiver's job "${name}" ended with ${killed ?? code}. It needs as much memory as a member.`,
         };
         if ("code" in outcome) reject(new SynodError(outcome.code, outcome.message));
-        else resolve(outcome.result as Awaited<ReturnType<Jobs[Name]>>);
+        else resolve(outcome.result);
       });
   });
 }

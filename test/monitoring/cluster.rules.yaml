@@ -697,3 +697,41 @@ tests:
       - { series: 'up{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}', values: "1x4 0 stale" }
     alert_rule_test:
       - { eval_time: 20m, alertname: SynodNoQuorum }
+
+  - name: the archiver stops; another cluster has none, and a third has a member that is cut off
+    interval: 1m
+    input_series:
+      - series: 'synod_unarchived_age_seconds{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}'
+        values: "1x5 60+60x5 0x9"
+      - series: 'synod_archiver_expected{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}'
+        values: "1x20"
+      - series: 'synod_ready{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}'
+        values: "1x20"
+      - series: 'synod_unarchived_age_seconds{namespace="n", app_kubernetes_io_instance="none", pod="none-0"}'
+        values: "999x20"
+      - series: 'synod_archiver_expected{namespace="n", app_kubernetes_io_instance="none", pod="none-0"}'
+        values: "0x20"
+      - series: 'synod_ready{namespace="n", app_kubernetes_io_instance="none", pod="none-0"}'
+        values: "1x20"
+      - series: 'synod_unarchived_age_seconds{namespace="n", app_kubernetes_io_instance="cut", pod="cut-0"}'
+        values: "999x20"
+      - series: 'synod_archiver_expected{namespace="n", app_kubernetes_io_instance="cut", pod="cut-0"}'
+        values: "1x20"
+      - series: 'synod_ready{namespace="n", app_kubernetes_io_instance="cut", pod="cut-0"}'
+        values: "0x20"
+      - series: 'synod_unarchived_age_seconds{namespace="n", app_kubernetes_io_instance="cut", pod="cut-1"}'
+        values: "1x20"
+      - series: 'synod_archiver_expected{namespace="n", app_kubernetes_io_instance="cut", pod="cut-1"}'
+        values: "1x20"
+      - series: 'synod_ready{namespace="n", app_kubernetes_io_instance="cut", pod="cut-1"}'
+        values: "1x20"
+    alert_rule_test:
+      - { eval_time: 8m, alertname: SynodBackupBehind }
+      - eval_time: 10m
+        alertname: SynodBackupBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, app_kubernetes_io_instance: c }
+            exp_annotations:
+              summary: The archive of n/c is behind
+              description: The oldest write that a restore would lack is 5m 0s old.
+      - { eval_time: 13m, alertname: SynodBackupBehind }

@@ -270,6 +270,19 @@ const storage = {
   ],
 };
 
+const archive = {
+  title: "Backup",
+  height: 8,
+  width: 24,
+  panels: [
+    lines(
+      "Oldest write that is not archived",
+      [{ expr: `max(synod_unarchived_age_seconds{${OF}} and synod_ready{${OF}} == 1)`, legend: "age" }],
+      { unit: "s", description: "A restore would lack the writes of this time. Without an archiver, it only grows." },
+    ),
+  ],
+};
+
 const memory = {
   title: "Memory",
   height: 8,
@@ -368,6 +381,7 @@ export const CLUSTER_DASHBOARD = dashboard({
     throughput,
     replication,
     storage,
+    archive,
     memory,
     coordination,
     processes,

@@ -14,6 +14,7 @@ const LASTING = [
   { command: /register instances/, shows: /10\.0\.0\.1/, probe: "synod kv get instances/1" },
   { command: /watch instances/, shows: /instances\/new/, probe: "synod kv put instances/new 1" },
   { command: /watch.*config/, shows: /config\/new/, probe: "synod kv put config/new 1" },
+  { command: /backup run/, shows: /Saved and checked/ },
   { command: /^synod node .*:7499/, shows: /"ready":true/, probe: "curl -s http://127.0.0.1:7499/readyz" },
 ];
 

@@ -225,6 +225,18 @@ groups:
           description: >-
             For five minutes, its client has been missing changes that are more than 30 seconds old, now
             {{ $value | humanizeDuration }}. It acts on stale data.
+      - alert: SynodBackupBehind
+        # A member that is cut off does not hear the archiver's reports.
+        expr: |
+          max by (namespace, app_kubernetes_io_instance) (
+            synod_unarchived_age_seconds and synod_archiver_expected == 1 and synod_ready == 1
+          ) > 60
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The archive of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} is behind"
+          description: The oldest write that a restore would lack is {{ $value | humanizeDuration }} old.
       - alert: SynodCertificateNotRenewed
         # 75 days, because cert-manager renews after 60 by default. Both metrics are 0 without a certificate.
         expr: |
