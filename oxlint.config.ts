@@ -63,7 +63,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   etcd: `${BASICS} ${FAIRNESS} base/input base/system engine store security/certificates ${API} net/grpc
     paxos server/metrics server/http api/calls engine/founding etcd/snapshot net net/listener`,
   "etcd/peer-port": "base/errors security/certificates security/credentials net",
-  "etcd/process": `base/errors base/input ${TIME} engine/storage engine/member engine/founding ${KEYS} ${RULES}
+  "etcd/process": `base/text base/errors base/input ${TIME} engine/storage engine/member engine/founding ${KEYS} ${RULES}
     ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port net`,
   node: "base/codec store engine/storage engine/member server/service server/process etcd/process",
   client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
@@ -85,6 +85,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     dev pods`,
   "child-command": "base/time net net/ledger security/credentials client",
   "export-file": `base/input base/text store/backup ${API} server/http client`,
+  revert: `base/errors base/input base/text engine/storage store store/backup ${API} server/recovery client export-file`,
   "etcd/import": `${BASICS} base/input base/system base/text store engine/storage store/backup net/grpc etcd
     etcd/snapshot server/recovery`,
   "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
@@ -100,7 +101,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
     server/http etcd/snapshot engine/founding server/process server/recovery client controller replica
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
-    pods/recovery export-file archiver node etcd/process net etcd`,
+    pods/recovery export-file revert archiver node etcd/process net etcd`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

@@ -1,5 +1,6 @@
 import type { SynodError } from "../base/errors/synod-error.ts";
 import { SynodClient } from "../client/client.ts";
+import { RawClient } from "../client/raw-client.ts";
 
 /** A client for a command. It says on standard error why it waits. */
 export function connect(endpoints: readonly string[]): SynodClient {
@@ -16,4 +17,11 @@ export function reportOnce(): (error: SynodError) => void {
     if (!reported.has(code)) process.stderr.write(`synod: still trying. ${code}: ${message}\n`);
     reported.add(code);
   };
+}
+
+/** The same for a command that works with bytes and whole records. */
+export function connectRaw(endpoints: readonly string[]): RawClient & AsyncDisposable {
+  const client = new RawClient({ endpoints });
+  client.calls.events.on("warning", reportOnce());
+  return Object.assign(client, { [Symbol.asyncDispose]: () => client.calls.close() });
 }

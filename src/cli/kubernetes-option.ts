@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
 import { takesEndpoint } from "./early-endpoint.ts";
+import type { EndpointFlags } from "./shared-options.ts";
 import { parseKubernetesName } from "./value-parsers.ts";
 
 export function kubeconfigOptions(): readonly Option[] {
@@ -22,21 +23,30 @@ export function withKubernetesOptions(command: Command): Command {
   );
 }
 
+/** The commands that take --kubernetes after their name too, and need only an endpoint from it. */
+const tunneled = new WeakSet<Command>();
+
+/** For the commands of an emergency, which all take --kubernetes in the same place. */
+export function withCluster(command: Command): Command {
+  tunneled.add(command);
+  const description = "connect to this PaxosCluster; your kubeconfig requests the token";
+  return withKubernetesOptions(command.option("--kubernetes <name>", description, parseKubernetesName));
+}
+
 /** Lets every command with --endpoint reach a cluster on Kubernetes, as in `synod --kubernetes demo kv get x`. */
 export function acceptKubernetes(program: Command, finished: AbortSignal | undefined): void {
-  program.option(
-    "--kubernetes <name>",
-    "connect to this PaxosCluster; your kubeconfig requests the token",
-    parseKubernetesName,
-  );
-  withKubernetesOptions(program).hook("preAction", async (_program, command) => {
-    const { kubernetes, ...flags } = program.opts<Partial<KubernetesFlags>>();
+  withCluster(program).hook("preAction", async (_program, command) => {
+    const isTunneled = tunneled.has(command);
+    const { endpoint: _, ...early } = program.opts<Partial<KubernetesFlags> & EndpointFlags>();
+    if (isTunneled) handDown(early, command);
+    const { kubernetes, ...flags } = (isTunneled ? command : program).opts<Partial<KubernetesFlags>>();
     if (kubernetes === undefined) {
       if ((flags.namespace ?? flags.context ?? flags.serviceAccount) !== undefined)
         program.error("error: --namespace, --context and --service-account need --kubernetes before the command");
       return;
     }
-    if (command.options.some(({ long }) => long === "--kubernetes")) return handDown({ kubernetes, ...flags }, command);
+    if (!isTunneled && command.options.some(({ long }) => long === "--kubernetes"))
+      return handDown({ kubernetes, ...flags }, command);
     if (!takesEndpoint(command)) command.error(`error: '${command.name()}' does not work with --kubernetes`);
     if (["cli", "early"].includes(command.getOptionValueSource("endpoint") ?? ""))
       command.error("error: give either --kubernetes or --endpoint, not both");
@@ -47,8 +57,8 @@ export function acceptKubernetes(program: Command, finished: AbortSignal | undef
   });
 }
 
-/** For a command that connects to the pods itself. */
-function handDown(flags: KubernetesFlags, command: Command): void {
+/** For a command that has these options itself. */
+function handDown(flags: Partial<KubernetesFlags>, command: Command): void {
   for (const [name, value] of Object.entries(flags)) {
     if (command.getOptionValue(name) !== undefined)
       command.error("error: give an option either before or after the command, not both");

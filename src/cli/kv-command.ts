@@ -4,6 +4,8 @@ import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get, list } from "./kv/read.ts";
 import { txn } from "./kv/transaction.ts";
 import { del, put } from "./kv/write.ts";
+import { withCluster } from "./kubernetes-option.ts";
+import { yesOption } from "./question.ts";
 import { withEndpoint } from "./shared-options.ts";
 import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
@@ -17,7 +19,7 @@ Example: take a seat if it is free, or else see who has it
 
 export function kvCommand(): Command {
   const kv = new Command("kv")
-    .description("read, write, list, export and import keys")
+    .description("read, write, list, export, import and revert keys")
     .addHelpText("afterAll", EXIT_CODES_HELP);
   const commands = [
     readCommand("get").description("print the value of a key").argument("<key>").action(get),
@@ -54,9 +56,39 @@ export function kvCommand(): Command {
       .description("write the keys of an export; other keys stay")
       .argument("[file]", "a file from `synod kv export`; - stands for standard input", "-")
       .action(async (text, flags) => (await import("./kv/import.ts")).importKeys(text, flags)),
+    withCluster(withEndpoint(new Command("history")))
+      .description("list the latest and the largest writes to a prefix, to find a mistake")
+      .argument("[prefix]", "list only writes to keys with this prefix", "")
+      .option("--limit <count>", "list this many of each", parsePositive, 10)
+      .action(async (text, flags, command) => (await import("./kv/history.ts")).history(text, flags, command)),
+    revertCommand(),
   ];
   for (const command of commands) kv.addCommand(command);
   return kv;
+}
+
+function revertCommand(): Command {
+  return withCluster(guardedCommand("revert"))
+    .summary("put the keys of a prefix back as they were")
+    .description(
+      "put the keys of a prefix back as they were\n\n" +
+        "It shows the difference and asks first. It leaves locks and keys with a lease alone, and stops at a key that changed after the preview. You can interrupt and repeat it.",
+    )
+    .argument("<prefix>", 'revert the keys with this prefix; "" needs --all-keys')
+    .option("--revision <revision>", "go back to this revision; see `synod kv history`", parsePositive)
+    .addOption(
+      new Option("--undo <file>", "put back what an earlier revert has replaced").conflicts([
+        "revision",
+        "time",
+        "archive",
+      ]),
+    )
+    .option("--only-deleted", "only bring back keys that are missing now")
+    .option("--all-keys", "allow the empty prefix")
+    .option("--limit <count>", "show this many keys for each kind of difference", parsePositive, 10)
+    .option("--folder <folder>", "where to keep the replaced values", ".synod/reverts")
+    .addOption(yesOption())
+    .action(async (text, flags, command) => (await import("./kv/revert.ts")).revert(text, flags, command));
 }
 
 function revisionCommand(name: string): Command {

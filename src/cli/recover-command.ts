@@ -82,6 +82,7 @@ function describe(plan: RecoveryPlan): string {
     keys === null
       ? `Its folder holds the log up to slot ${slot}.`
       : `Its folder holds ${keys} keys at revision ${revision}, from the log up to slot ${slot}. Each lease runs for one more TTL. New revisions start far above the old ones.`,
+    "The old data stays in a subfolder. You can interrupt this command, and run it again.",
     "",
     "At risk:",
     ...risksOf(plan).map((risk) => `- ${risk}`),

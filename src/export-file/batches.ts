@@ -7,7 +7,7 @@ import { badRequest } from "../base/input/checks.ts";
 import { keyText } from "../client/values/key-text.ts";
 import { writing } from "../store/backup/local-files.ts";
 import { countBytes, type Progress } from "../base/text/progress.ts";
-import { type Pair, readExport } from "./format.ts";
+import { type KeyLine, type Pair, readExport } from "./format.ts";
 
 /** Well within the limits of a transaction. A larger value gets a transaction of its own. */
 const BATCH_KEYS = 100;
@@ -36,7 +36,7 @@ export function copyOf(pipe: AsyncIterable<Buffer>, progress: Progress): Promise
   });
 }
 
-function pairsIn(file: FileHandle): AsyncIterable<Pair> {
+export function pairsIn(file: FileHandle): AsyncIterable<Pair> {
   return readExport(file.createReadStream({ start: 0, autoClose: false, highWaterMark: BATCH_BYTES }));
 }
 
@@ -50,12 +50,12 @@ export function checkExport(file: FileHandle, progress: Progress): Promise<numbe
 }
 
 /** An edited export can have a key twice, which one transaction would refuse. */
-export async function* batchesOf(file: FileHandle): AsyncGenerator<Pair[], void> {
-  const batch = new Map<string, Pair>();
+export async function* inBatches<T extends KeyLine>(pairs: AsyncIterable<T>): AsyncGenerator<T[], void> {
+  const batch = new Map<string, T>();
   let bytes = 0;
-  for await (const pair of pairsIn(file)) {
+  for await (const pair of pairs) {
     const name = keyText(pair.key);
-    const size = pair.key.length + pair.value.length;
+    const size = pair.key.length + (pair.value?.length ?? 0);
     const fits = batch.size < BATCH_KEYS && bytes + size <= BATCH_BYTES && !batch.has(name);
     if (!fits && batch.size > 0) {
       yield [...batch.values()];

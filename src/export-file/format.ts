@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { keyOf, valueOf } from "../api/bytes.ts";
 import { MAX_VALUE_BYTES } from "../api/numbers.ts";
-import { anyObject, badRequest, integer, object } from "../base/input/checks.ts";
+import { anyObject, badRequest, integer, mapped, object } from "../base/input/checks.ts";
 import { parseJson } from "../base/input/json.ts";
 import { JSON_NOTATION } from "../server/http/json-body.ts";
 import { count, printableJson } from "../base/text/printable.ts";
@@ -16,16 +16,23 @@ export interface Pair {
   readonly value: Uint8Array;
 }
 
+export type KeyLine = Pick<Pair, "key"> & Partial<Pair>;
+
 interface End {
   readonly exportedKeys: number;
   readonly revision: number;
 }
 
-const pairCheck = object<Pair>({ key: JSON_NOTATION.bytes, value: JSON_NOTATION.bytes }, ["key", "value"]);
+export const PAIR_FIELDS = {
+  key: mapped(JSON_NOTATION.bytes, (key) => keyOf(key)),
+  value: mapped(JSON_NOTATION.bytes, (value) => valueOf(value)),
+};
+const pairCheck = object<Pair>(PAIR_FIELDS, ["key", "value"]);
 const endCheck = object<End>({ exportedKeys: integer, revision: integer });
 
-export function pairLine({ key, value }: Pair): string {
-  return `${printableJson({ key: toJson(key), value: toJson(value) })}\n`;
+/** Further fields go into the line as they are. */
+export function pairLine({ key, value, ...more }: KeyLine): string {
+  return `${printableJson({ key: toJson(key), value: value && toJson(value), ...more })}\n`;
 }
 
 export function endLine(end: End): string {
@@ -37,7 +44,15 @@ function toJson(bytes: Uint8Array): string | { readonly base64: string } {
 }
 
 /** Yields the keys of an export. Throws `SYNOD_ERR_BAD_REQUEST` at an invalid line, and at the end of a cut file. */
-export async function* readExport(parts: AsyncIterable<Buffer>): AsyncGenerator<Pair, void> {
+export function readExport(parts: AsyncIterable<Buffer>): AsyncGenerator<Pair, number> {
+  return readLines(parts, (line) => pairCheck(line, "line"));
+}
+
+/** The same for lines with other fields. Returns the revision of the keys. */
+export async function* readLines<T extends KeyLine>(
+  parts: AsyncIterable<Buffer>,
+  check: (line: object) => T,
+): AsyncGenerator<T, number> {
   let keys = 0;
   let number = 0;
   let end: End | null = null;
@@ -45,7 +60,7 @@ export async function* readExport(parts: AsyncIterable<Buffer>): AsyncGenerator<
     number += 1;
     if (line.toString().trim() === "") continue;
     if (end !== null) throw badRequest(`The export goes on after its end, in line ${number}.`);
-    const parsed = parseLine(line, number);
+    const parsed = parseLine(line, number, check);
     if ("key" in parsed) {
       keys += 1;
       yield parsed;
@@ -54,15 +69,14 @@ export async function* readExport(parts: AsyncIterable<Buffer>): AsyncGenerator<
   if (end === null) throw badRequest("The export is incomplete: its last line is missing.");
   if (end.exportedKeys !== keys)
     throw badRequest(`The export has ${count(keys, "key")}, but its last line says ${end.exportedKeys}.`);
+  return end.revision;
 }
 
-function parseLine(line: Buffer, number: number): Pair | End {
+function parseLine<T>(line: Buffer, number: number, check: (line: object) => T): T | End {
   try {
     if (!isUtf8(line)) throw badRequest("It is not UTF-8.");
     const document = anyObject(parseJson(line.toString()), "line");
-    if ("exportedKeys" in document) return endCheck(document, "line");
-    const { key, value } = pairCheck(document, "line");
-    return { key: keyOf(key), value: valueOf(value) };
+    return "exportedKeys" in document ? endCheck(document, "line") : check(document);
   } catch (error) {
     // The parser sees each line alone, so its own line number would mislead.
     const reason = (error as Error).message.replace("at line 1, column", "at column");

@@ -29,3 +29,11 @@ export function showBytes(bytes: Uint8Array): string {
 export function count(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? "" : "s"}`;
 }
+
+/** Quotes a word for a shell, if it needs that. Control characters become escapes that bash and zsh understand. */
+export function shellWord(word: string): string {
+  if (/^[\w./:@,-]+$/.test(word)) return word;
+  if (printable(word) === word) return `'${word.replaceAll("'", "'\\''")}'`;
+  const escape = (character: string): string => Buffer.from(character).toString("hex").replace(/../g, "\\x$&");
+  return `$'${word.replace(/['\\]/g, "\\$&").replace(CONTROL, escape)}'`;
+}

@@ -26,8 +26,8 @@ export async function exportFolder(flags: { data: string; machine?: string; leas
 
 async function exportKeys(state: StoreState, leased: boolean): Promise<void> {
   let exportedKeys = 0;
-  for (const item of allKeys(state, leased)) {
-    await writeExport(pairLine(item));
+  for (const { key, value } of allKeys(state, leased)) {
+    await writeExport(pairLine({ key, value }));
     exportedKeys += 1;
   }
   await finishExport(exportedKeys, state.counts.keys, state.revision);

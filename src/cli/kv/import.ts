@@ -5,7 +5,7 @@ import { reportPartialFailure } from "../exit-codes.ts";
 import { withProgress } from "../progress.ts";
 import { type GuardFlags, guardOf } from "./calls.ts";
 import { count } from "../../base/text/printable.ts";
-import { batchesOf, checkExport, copyOf, openExport } from "../../export-file/batches.ts";
+import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../export-file/batches.ts";
 import { standardInput } from "./input.ts";
 
 /** Reads the export twice, so that an invalid one changes nothing and a large one needs little memory. */
@@ -20,7 +20,7 @@ export async function importKeys(path: string, flags: GuardFlags): Promise<void>
   let written = 0;
   try {
     await withProgress("importing", async (report) => {
-      for await (const batch of batchesOf(file)) {
+      for await (const batch of inBatches(pairsIn(file))) {
         await writer.transaction({ then: batch.map(({ key, value }) => ({ put: key, value })) }, { ownKeys: true });
         report(`${(written += batch.length)} of ${total} keys`);
       }

@@ -1,3 +1,4 @@
+import type { Command } from "commander";
 import { leaseToText } from "../../api/lease-text.ts";
 import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
 import type { LeaseId } from "../../api/types.ts";
@@ -8,6 +9,7 @@ import { count } from "../../base/text/printable.ts";
 import { toMs } from "../../base/time/clock.ts";
 import { callForJson, guardOf, keyPath, type WriteFlags } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
+import { revertLine } from "./revert-line.ts";
 import { sendTransaction } from "./transaction.ts";
 
 interface KeyFlags extends WriteFlags {
@@ -48,16 +50,20 @@ async function readValue(): Promise<Buffer<ArrayBuffer>> {
   return value;
 }
 
-export async function del(key: string, flags: KeyFlags & { readonly prefix?: true }): Promise<void> {
-  if (flags.prefix === true) return await deletePrefix(key, flags);
+export async function del(key: string, flags: KeyFlags & { readonly prefix?: true }, command: Command): Promise<void> {
+  if (flags.prefix === true) return await deletePrefix(key, flags, command);
   const written = await callForJson<Written>(flags, { method: "DELETE", path: keyPath(key), query: queryOf(flags) });
   print(written, flags, written.deleted === 0 ? " (the key did not exist)" : "");
 }
 
-async function deletePrefix(prefix: string, flags: WriteFlags): Promise<void> {
+async function deletePrefix(prefix: string, flags: WriteFlags, command: Command): Promise<void> {
   const { results } = await sendTransaction({ then: [{ delete: { prefix } }] }, flags);
   const { revision, deleted } = results[0] as Required<Written>;
   print({ revision, deleted }, flags, ` (deleted ${count(deleted, "key")})`);
+  if (deleted === 0 || flags.json === true) return;
+  process.stderr.write(
+    `To undo this: ${revertLine(command, prefix, "--revision", String(revision - 1), "--only-deleted")}\n`,
+  );
 }
 
 function queryOf({

@@ -3,6 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { shellWord } from "../../base/text/printable.ts";
 import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/folder/folder-layout.ts";
 
 /** Where the import goes. A folder beside etcd's could be outside of the container's volume. */
@@ -55,14 +56,14 @@ export function etcdDataError(found: string, successor: Successor): SynodError {
       `${found} has data of both synod and etcd. Nothing was changed. etcd cannot read synod's data, so it has other keys. ` +
         `To go on with synod's keys, move etcd's files (usually ${join(found, "member")}) out of this folder.`,
     );
-  const target = quote(join(data, IMPORTED));
+  const target = shellWord(join(data, IMPORTED));
   return new SynodError(
     "SYNOD_ERR_ETCD_DATA",
     `${found} has etcd's data. Nothing was changed. etcd's database file can lack acknowledged writes, so synod needs a snapshot.
 Unless you have one, start etcd again, stop its clients, and run this with your options for TLS and passwords:
-  etcdctl --endpoints ${quote(endpoint)} snapshot save etcd.db
+  etcdctl --endpoints ${shellWord(endpoint)} snapshot save etcd.db
 Stop all members of etcd. On one machine, run:
-  synod import --from-etcd etcd.db --data ${target} --name ${quote(name)} --address ${quote(address)}
+  synod import --from-etcd etcd.db --data ${target} --name ${shellWord(name)} --address ${shellWord(address)}
 Start synod etcd there with etcd's options, but with this data folder:
   --data-dir ${target}
 Add each other member with etcdctl member add. Replace its options with the printed ones, and give it an empty folder.
@@ -80,7 +81,7 @@ export function refuseFolderAboveData(data: string, flag: string): void {
   if (name === undefined || hasSynodData(data)) return;
   const lines = [
     `synod's data is in ${join(data, name)}, not in ${data}. Nothing was changed. Start with this data folder:`,
-    `  ${flag} ${quote(join(data, name))}`,
+    `  ${flag} ${shellWord(join(data, name))}`,
   ];
   if (name === IMPORTED)
     lines.push("If etcd has served clients since the import, move that folder away, and import a new snapshot.");
@@ -97,8 +98,4 @@ export async function keepEtcdOut(data: string, log: Logger): Promise<void> {
     // A member must start on a full disk too.
     if (error.code !== "EEXIST") log.warn({ err: error }, "cannot write the file that keeps etcd out of this folder");
   });
-}
-
-function quote(word: string): string {
-  return /^[\w./:@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -2,7 +2,8 @@ import { type Block, BLOCKS } from "./blocks.ts";
 
 const GUIDES = /^(README|site\/home|docs\/(tutorials|how-to|reference|explanation)|tools)/;
 /** These pages have tests of their own, and so have the examples. */
-const TESTED_ELSEWHERE = /\/(client|spread-work|http-api|testing|embedded|bank|state-machines)\.md$/;
+const TESTED_ELSEWHERE =
+  /\/(client|spread-work|http-api|testing|embedded|bank|state-machines|when-things-go-wrong)\.md$/;
 /** These pages are about members that the reader starts on other machines. */
 const OTHER_CLUSTERS =
   /\/(run-members|membership|replace-etcd|etcd-(discovery|migration)|kubernetes.*|chaos|monitoring|nodes|operations|platforms)\.md$/;

@@ -1,0 +1,122 @@
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import type { Command } from "commander";
+import { bytesOf, rangeOf } from "../../api/bytes.ts";
+import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
+import type { Status } from "../../api/types.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { count, printableJson } from "../../base/text/printable.ts";
+import type { RawClient } from "../../client/raw-client.ts";
+import { keysToReplace } from "../../revert/difference.ts";
+import { encodeKeys, readKeys, saveKeys } from "../../revert/key-file.ts";
+import { Preview } from "../../revert/preview.ts";
+import { RevertFolder } from "../../revert/revert-folder.ts";
+import { keysInCluster } from "../../revert/sources.ts";
+import { type RevertFiles, writeBack } from "../../revert/write-back.ts";
+import { connectRaw } from "../connect.ts";
+import { clientEndpoints } from "../endpoint.ts";
+import { reportPartialFailure } from "../exit-codes.ts";
+import { narrator, withProgress } from "../progress.ts";
+import { confirm } from "../question.ts";
+import { type GuardFlags, guardOf } from "./calls.ts";
+import { revertLine } from "./revert-line.ts";
+import { type PastFlags, savePast } from "./save-past.ts";
+
+const { say } = narrator;
+
+interface RevertFlags extends GuardFlags, PastFlags {
+  readonly undo?: string;
+  readonly onlyDeleted?: true;
+  readonly allKeys?: true;
+  readonly limit: number;
+  readonly folder: string;
+  readonly yes?: true;
+}
+
+export async function revert(prefix: string, flags: RevertFlags, command: Command): Promise<void> {
+  checkUsage(prefix, flags, command);
+  const { revision, time, archive, undo } = flags;
+  const guard = guardOf(flags);
+  const guards = guard === null ? [] : [guardCheck(bytesOf)(guard, "guard")];
+  await using client = connectRaw(clientEndpoints(flags.endpoint));
+  // This read finds a member that serves, and a missing right, before the long work begins.
+  await client.read({ ...rangeOf(prefix), type: "range", revision: 0, limit: 1, only: "count" }, {});
+  const { clusterLeft } = client;
+  const status = (await client.calls.run({ op: "status" }, {})) as Status;
+  await using folder = await RevertFolder.open(flags.folder, [status.cluster, prefix, revision, time, archive, undo]);
+  // A time can mean a later revision once the archive has grown.
+  if (undo === undefined && (time !== undefined || !existsSync(folder.past)))
+    await savePast(folder.past, { client, status, prefix }, flags);
+  const past = undo ?? folder.past;
+  const preview = await compare(client, prefix, { past, replaced: folder.preview }, flags);
+  const keys = prefix === "" ? "all keys" : `the keys with the prefix ${printableJson(prefix)}`;
+  say(
+    `This puts ${undo === undefined ? keys : "the replaced keys"} back as they were at revision ${preview.revisions.past}, in cluster ${status.cluster}.`,
+  );
+  for (const line of preview.lines()) say(line);
+  if (preview.writes === 0) say("There is nothing to revert.");
+  else {
+    say(
+      `Clients see the keys change in several steps. The folder ${flags.folder} keeps the values that this replaces.`,
+    );
+    await confirm(`Revert ${count(preview.writes, "key")}?`, flags);
+    const replaced = await folder.keepPreview(preview.revisions.now);
+    const folderFlag = command.getOptionValueSource("folder") === "cli" ? ["--folder", flags.folder] : [];
+    for (const file of await folder.replaced())
+      say(
+        `To undo ${file === replaced ? "this" : "an earlier run"}: ${revertLine(command, prefix, "--undo", file, ...folderFlag)}`,
+      );
+    if (!(await write(client, { past, replaced }, { total: preview.writes, guards, clusterLeft }))) return;
+  }
+  await rm(folder.past, { force: true });
+}
+
+function checkUsage(prefix: string, { revision, time, undo, allKeys }: RevertFlags, command: Command): void {
+  // An unset variable makes an empty prefix.
+  if ((prefix === "") !== (allKeys === true))
+    command.error('error: to revert every key, give both the empty prefix "" and --all-keys');
+  if ((revision ?? time ?? undo) === undefined)
+    command.error("error: give --revision or --time. `synod kv history PREFIX` finds the revision of a mistake");
+}
+
+async function compare(client: RawClient, prefix: string, files: RevertFiles, flags: RevertFlags): Promise<Preview> {
+  const preview = new Preview(flags.limit);
+  const scope = {
+    range: rangeOf(prefix),
+    onlyDeleted: flags.onlyDeleted === true,
+    onlyListed: flags.undo !== undefined,
+  };
+  await withProgress("comparing", (report) => {
+    const now = keysInCluster(client, scope.range, 0, report);
+    return saveKeys(files.replaced, encodeKeys(keysToReplace(now, readKeys(files.past), scope, preview)));
+  });
+  return preview;
+}
+
+interface Writing {
+  readonly total: number;
+  readonly guards: readonly LockGuard[];
+  /** The preview means nothing in another cluster. */
+  readonly clusterLeft: AbortSignal;
+}
+
+/** Says how far it got, and resolves with whether it wrote all keys. */
+async function write(client: RawClient, files: RevertFiles, { total, guards, clusterLeft }: Writing): Promise<boolean> {
+  let written = 0;
+  const state = (isExact: boolean): string =>
+    `The revert stopped after ${isExact ? "" : "at least "}${written} of ${count(total, "key")}. Run the same command again to see and write the rest.`;
+  const interrupt = (signal: string): void =>
+    void process.stderr.write(`\n${state(false)}\n`, () => process.kill(process.pid, signal));
+  process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
+  try {
+    await withProgress("reverting", async (report) => {
+      for await (const keys of writeBack(client, files, { guards, signal: clusterLeft }))
+        report(`${(written += keys)} of ${total} keys`);
+    });
+    say(`Reverted ${count(written, "key")}.`);
+    return true;
+  } catch (error) {
+    process.exitCode = reportPartialFailure(error, state(error instanceof SynodError && !error.kind.outcomeUnknown));
+    return false;
+  }
+}
