@@ -73,6 +73,14 @@ export function backupCommand(): Command {
       .action((archive: string, flags: PointFlags) => refuseStaleRestore(archive, pointOf(flags))),
     { hidden: true },
   );
+  backup.addCommand(
+    withPoint(new Command("keys"))
+      .description("print the keys of a prefix; for `synod kv revert --kubernetes`")
+      .argument("<archive>", SOURCE)
+      .argument("<prefix>", "print only keys with this prefix")
+      .action(async (archive, prefix, flags) => (await import("./kv/save-past.ts")).printPast(archive, prefix, flags)),
+    { hidden: true },
+  );
   return backup.addCommand(restoreCommand()).addCommand(jobCommand(), { hidden: true });
 }
 

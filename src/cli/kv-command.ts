@@ -6,6 +6,7 @@ import { txn } from "./kv/transaction.ts";
 import { del, put } from "./kv/write.ts";
 import { withCluster } from "./kubernetes-option.ts";
 import { yesOption } from "./question.ts";
+import { withPoint } from "./restore-point.ts";
 import { withEndpoint } from "./shared-options.ts";
 import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
@@ -68,18 +69,19 @@ export function kvCommand(): Command {
 }
 
 function revertCommand(): Command {
-  return withCluster(guardedCommand("revert"))
+  return withPoint(withCluster(guardedCommand("revert")), "see `synod kv history`")
     .summary("put the keys of a prefix back as they were")
     .description(
       "put the keys of a prefix back as they were\n\n" +
         "It shows the difference and asks first. It leaves locks and keys with a lease alone, and stops at a key that changed after the preview. You can interrupt and repeat it.",
     )
     .argument("<prefix>", 'revert the keys with this prefix; "" needs --all-keys')
-    .option("--revision <revision>", "go back to this revision; see `synod kv history`", parsePositive)
+    .option("--archive <archive>", "read the old keys from this folder, backup or s3:// URL")
     .addOption(
       new Option("--undo <file>", "put back what an earlier revert has replaced").conflicts([
         "revision",
         "time",
+        "cluster",
         "archive",
       ]),
     )

@@ -44,13 +44,13 @@ function toJson(bytes: Uint8Array): string | { readonly base64: string } {
 }
 
 /** Yields the keys of an export. Throws `SYNOD_ERR_BAD_REQUEST` at an invalid line, and at the end of a cut file. */
-export function readExport(parts: AsyncIterable<Buffer>): AsyncGenerator<Pair, number> {
+export function readExport(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Pair, number> {
   return readLines(parts, (line) => pairCheck(line, "line"));
 }
 
 /** The same for lines with other fields. Returns the revision of the keys. */
 export async function* readLines<T extends KeyLine>(
-  parts: AsyncIterable<Buffer>,
+  parts: AsyncIterable<Uint8Array>,
   check: (line: object) => T,
 ): AsyncGenerator<T, number> {
   let keys = 0;
@@ -85,7 +85,7 @@ function parseLine<T>(line: Buffer, number: number, check: (line: object) => T):
 }
 
 /** `readline` has no limit on a line, and replaces bytes that are not UTF-8. */
-async function* linesOf(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+async function* linesOf(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
   let rest = Buffer.alloc(0);
   for await (const part of parts) {
     rest = Buffer.concat([rest, part]);

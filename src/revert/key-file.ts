@@ -32,18 +32,23 @@ export function stateOf({ key, value, modRevision, lease }: RangeItem): KeyState
 
 export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
   let part = "";
-  for (let exportedKeys = 0; ; exportedKeys++) {
-    const next = await keys.next();
-    if (next.done === true) return yield Buffer.from(part + endLine({ exportedKeys, revision: next.value }));
-    part += pairLine(next.value);
-    if (part.length < PART_BYTES) continue;
-    yield Buffer.from(part);
-    part = "";
+  try {
+    for (let exportedKeys = 0; ; exportedKeys++) {
+      const next = await keys.next();
+      if (next.done === true) return yield Buffer.from(part + endLine({ exportedKeys, revision: next.value }));
+      part += pairLine(next.value);
+      if (part.length < PART_BYTES) continue;
+      yield Buffer.from(part);
+      part = "";
+    }
+  } finally {
+    // The source may have a job to delete.
+    await keys.return(0);
   }
 }
 
 /** Throws `SYNOD_ERR_BAD_REQUEST` if the keys are invalid, incomplete or out of order. */
-export function decodeKeys(parts: AsyncIterable<Buffer>): Keys {
+export function decodeKeys(parts: AsyncIterable<Uint8Array>): Keys {
   let last: Uint8Array = new Uint8Array();
   return readLines(parts, (line) => {
     const state = stateCheck(line, "line");
@@ -62,9 +67,9 @@ export async function* readKeys(path: string): Keys {
 }
 
 /** The file is either complete and durable, or missing. Only its owner can read it. */
-export function saveKeys(path: string, parts: AsyncIterable<Uint8Array>): Promise<void> {
+export function saveKeys(path: string, keys: Keys): Promise<void> {
   const partial = `${path}.${randomUUID()}.tmp`;
-  return writeParts(partial, parts)
+  return writeParts(partial, encodeKeys(keys))
     .then(() => moveFile(partial, path))
     .finally(() => rm(partial, { force: true }));
 }

@@ -1,6 +1,9 @@
-import type { Report } from "../base/text/progress.ts";
+import type { Narrator, Report } from "../base/text/progress.ts";
 import type { RawClient } from "../client/raw-client.ts";
 import { pagesOf } from "../client/values/pages.ts";
+import { allKeys } from "../server/recovery/all-keys.ts";
+import { readBackup } from "../store/backup/backup-location.ts";
+import type { Point } from "../store/backup/choose-point.ts";
 import type { KeyRange } from "../store/key-range.ts";
 import { type Keys, stateOf } from "./key-file.ts";
 
@@ -14,4 +17,11 @@ export async function* keysInCluster(client: RawClient, range: KeyRange, revisio
     report(`${(keys += page.items.length)} keys`);
   }
   return first;
+}
+
+/** Holds the whole state in memory. Throws as `readBackup` does. */
+export async function* keysInArchive(archive: string, range: KeyRange, point: Point, narrator: Narrator): Keys {
+  const { state } = await readBackup(archive, point, narrator);
+  for (const item of allKeys(state, true, range)) yield stateOf(item);
+  return state.revision;
 }

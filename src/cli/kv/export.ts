@@ -34,7 +34,7 @@ export async function finishExport(exportedKeys: number, allKeys: number, revisi
   process.stderr.write(`Exported ${count(exportedKeys, "key")} at revision ${revision}.${note}\n`);
 }
 
-export async function writeExport(line: string): Promise<void> {
+export async function writeExport(line: string | Uint8Array): Promise<void> {
   if (!(await writeOutput(line)))
     throw new SynodError("SYNOD_ERR_DISK", "The output was closed before the export was complete.");
 }

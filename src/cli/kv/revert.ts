@@ -8,7 +8,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { keysToReplace } from "../../revert/difference.ts";
-import { encodeKeys, readKeys, saveKeys } from "../../revert/key-file.ts";
+import { readKeys, saveKeys } from "../../revert/key-file.ts";
 import { Preview } from "../../revert/preview.ts";
 import { RevertFolder } from "../../revert/revert-folder.ts";
 import { keysInCluster } from "../../revert/sources.ts";
@@ -42,16 +42,17 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   // This read finds a member that serves, and a missing right, before the long work begins.
   await client.read({ ...rangeOf(prefix), type: "range", revision: 0, limit: 1, only: "count" }, {});
   const { clusterLeft } = client;
-  const status = (await client.calls.run({ op: "status" }, {})) as Status;
-  await using folder = await RevertFolder.open(flags.folder, [status.cluster, prefix, revision, time, archive, undo]);
+  const cluster = ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
+  const request = [cluster, prefix, revision, time, archive, flags.cluster, undo];
+  await using folder = await RevertFolder.open(flags.folder, request);
   // A time can mean a later revision once the archive has grown.
   if (undo === undefined && (time !== undefined || !existsSync(folder.past)))
-    await savePast(folder.past, { client, status, prefix }, flags);
+    await savePast(folder.past, { client, cluster, prefix }, flags);
   const past = undo ?? folder.past;
   const preview = await compare(client, prefix, { past, replaced: folder.preview }, flags);
   const keys = prefix === "" ? "all keys" : `the keys with the prefix ${printableJson(prefix)}`;
   say(
-    `This puts ${undo === undefined ? keys : "the replaced keys"} back as they were at revision ${preview.revisions.past}, in cluster ${status.cluster}.`,
+    `This puts ${undo === undefined ? keys : "the replaced keys"} back as they were at revision ${preview.revisions.past}, in cluster ${cluster}.`,
   );
   for (const line of preview.lines()) say(line);
   if (preview.writes === 0) say("There is nothing to revert.");
@@ -88,7 +89,7 @@ async function compare(client: RawClient, prefix: string, files: RevertFiles, fl
   };
   await withProgress("comparing", (report) => {
     const now = keysInCluster(client, scope.range, 0, report);
-    return saveKeys(files.replaced, encodeKeys(keysToReplace(now, readKeys(files.past), scope, preview)));
+    return saveKeys(files.replaced, keysToReplace(now, readKeys(files.past), scope, preview));
   });
   return preview;
 }

@@ -1,0 +1,80 @@
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { SynodClient } from "../../src/index.ts";
+import { STEP_TIMEOUT_MS } from "../../tools/harness/process/cluster.ts";
+import { freePorts } from "../../tools/harness/process/separate-members.ts";
+import { end } from "../archiver/archiving.ts";
+import { Person } from "../revert/person.ts";
+import { BLOCKS } from "./snippets/blocks.ts";
+
+const blocks = BLOCKS.filter(({ page }) => page === "docs/how-to/when-things-go-wrong.md");
+const NAMES = ["a", "b", "c"];
+const KEYS = 40;
+
+it("the local commands of the page lead through all three disasters", { timeout: 240_000 }, async () => {
+  const commands = blocks
+    .filter(({ language, code }) => language === "sh" && !/--kubernetes|kubectl|helm /.test(code))
+    .flatMap(({ code }) => code.replaceAll("\\\n", "").trim().split("\n"));
+  const endpoints = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const peers = `--peers ${NAMES.map((name, index) => `${name}=${endpoints[index]}`).join()}`;
+  /** All members share this machine, so only their addresses and folders differ from the page. */
+  const on = (name: string, command = `${commands.shift()}`): string =>
+    command
+      .replace(/--peers \S+/, peers)
+      .replace("/var/lib/synod/member", name)
+      .replace("--name a", `--name ${name}`);
+  const person = new Person({ SYNOD_ENDPOINT: endpoints.join() });
+  mkdirSync(join(person.folder, "key"));
+  writeFileSync(join(person.folder, "key/current"), "7a".repeat(32), { mode: 0o600 });
+  const start = () =>
+    NAMES.map((name) => person.start(`synod node --name ${name} --data ${name} --key-folder key ${peers}`));
+  let running = start();
+  const lose = async (names: readonly string[]): Promise<void> => {
+    await Promise.all(running.map((program) => end(program, "SIGKILL")));
+    for (const name of names) rmSync(join(person.folder, name), { recursive: true });
+  };
+  const connect = (): SynodClient => new SynodClient({ endpoints, timeoutMs: STEP_TIMEOUT_MS });
+  const expectKeys = async (): Promise<void> => {
+    await using fresh = connect();
+    expect((await fresh.range("config/")).count).toBe(KEYS);
+  };
+  await using client = connect();
+  const archived = async (): Promise<void> => {
+    const { revision } = await client.range("config/");
+    await expect
+      .poll(async () => (await client.status()).archive?.revision, { timeout: STEP_TIMEOUT_MS })
+      .toBe(revision);
+  };
+  for (let key = 1; key <= KEYS; key++) await client.put(`config/${key}`, "value");
+  running.push(person.start("synod backup run backups/demo --key-folder key"));
+  await archived();
+
+  await client.delete({ prefix: "config/" });
+  const table = blocks.find(({ code }) => code.startsWith("REVISION"))?.code;
+  expect((await person.run(on("a"))).split("\n")).toEqual(expect.arrayContaining(`${table}`.split("\n")));
+  await person.answer(on("a"));
+  await expectKeys();
+  await client.compact((await client.delete({ prefix: "config/" })).revision);
+  await person.answer(on("a"));
+  await expectKeys();
+  await archived();
+  await person.run(`synod kv get config/1 --endpoint ${endpoints[0]}`);
+
+  await lose(["b", "c"]);
+  const recover = on("a");
+  await person.answer(recover, undefined, 1, "n");
+  expect(await person.answer(recover)).toMatch(/At risk:.*\[y\/N\].*a\/replaced-/s);
+  // Somebody who has interrupted it cannot know how far it got.
+  await person.answer(recover);
+  running = start();
+  await expectKeys();
+
+  await lose(NAMES);
+  await person.run(on("a"));
+  const restore = commands.shift();
+  for (const name of NAMES) await person.run(on(name, restore));
+  running = start();
+  await expectKeys();
+  expect(commands).toEqual([]);
+});

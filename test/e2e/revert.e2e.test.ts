@@ -1,0 +1,71 @@
+import { randomBytes } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { Person, undoLines } from "../revert/person.ts";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
+import { needs, scene } from "./support/scene.ts";
+
+const PATIENCE = { timeout: 180_000, interval: 1_000 };
+/** Together they are larger than the log that Kubernetes keeps of a pod. */
+const LINES = Array.from(
+  { length: 150 },
+  (_, n) => `{"key":"p/${100 + n}","value":"${randomBytes(50_000).toString("hex")}"}\n`,
+).join("");
+
+describe("a kubeconfig is enough to undo a delete whose history is gone", () => {
+  const here = scene("revert");
+  let release: Release;
+  beforeAll(async () => {
+    release = await Release.apply(here().place, { cluster: { replicas: 1 } });
+    await release.cluster.untilFullStrength(PATIENCE.timeout);
+  });
+
+  /** `object` is what the archive needs in the namespace. */
+  async function deleteAndRevert(object: object, backup: object): Promise<void> {
+    const person = new Person({});
+    const { cluster } = release;
+    const kubectl = (words: string) => person.run(`kubectl -n ${here().place.namespace} ${words}`);
+    const where = `--kubernetes ${cluster.name} -n ${here().place.namespace}`;
+    const archivers = () => kubectl("get pods -o name -l synod.dev/role=archiver");
+    const earlier = (await archivers()).trim() || "none";
+    await kubectl(`apply -f - <<< '${JSON.stringify({ apiVersion: "v1", metadata: { name: "archive" }, ...object })}'`);
+    await kubectl(`patch synod/${cluster.name} --type merge -p '${JSON.stringify({ spec: { backup } })}'`);
+    await expect.poll(archivers, PATIENCE).not.toContain(earlier);
+    writeFileSync(join(person.folder, "keys"), `${LINES}{"exportedKeys":150,"revision":1}`);
+    await person.run(`synod ${where} kv import keys`);
+    const isArchived = async () =>
+      (await cluster.statuses()).some((status) => status?.archive?.revision === status?.revision);
+    await expect.poll(isArchived, PATIENCE).toBe(true);
+
+    const [undo = ""] = undoLines(await person.run(`synod ${where} kv del --prefix p/`));
+    expect(await person.run(`synod kv history p/ ${where}`)).toMatch(/ 150 +0 +0 +p\/100/);
+    await person.run(`synod ${where} compact`);
+    expect(await person.run(undo)).toMatch(/no longer has.*Chose revision.*Reverted 150 keys/s);
+    await person.run(`synod ${where} kv export > reverted`);
+    expect(readFileSync(join(person.folder, "reverted"), "utf8").startsWith(LINES)).toBe(true);
+    expect(await person.run(`synod ${where} kv revert p/ --time 2001-01-01T00:00Z`, 1)).toMatch(
+      /^SYNOD_ERR_NO_RESTORE_POINT/m,
+    );
+    expect(await kubectl("get jobs -o name")).toBe("");
+  }
+
+  test("from a claim", () => {
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    return deleteAndRevert({ kind: "PersistentVolumeClaim", spec }, { claimName: "archive" });
+  });
+
+  test("from a bucket", async ({ skip }) => {
+    needs("pod addresses", skip);
+    skip(MINIO === null, "minio is not installed");
+    const server = await S3Server.start(release.cluster.pod("synod-0").status?.hostIP);
+    onTestFinished(() => server.stop());
+    const stringData = {
+      AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: CREDENTIALS.secretAccessKey,
+    };
+    const s3 = { bucket: BUCKET, endpoint: server.endpoint, credentialsSecret: "archive" };
+    await deleteAndRevert({ kind: "Secret", stringData }, { claimName: null, s3 });
+  });
+});
