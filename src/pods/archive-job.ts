@@ -13,6 +13,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { type ErrorCode, ERRORS } from "../base/errors/table.ts";
 import { KubeClient } from "../controller/kube/client.ts";
 import { connectionFromEnvironment } from "../controller/kube/kube-config.ts";
+import { archiverLabels, textOf } from "../controller/manifests/labels.ts";
 import { namesOf, ROLE_LABEL } from "../controller/resource/names.ts";
 import type { KubernetesFlags } from "./connect-to-pods.ts";
 
@@ -46,7 +47,8 @@ export async function* runAtArchive(
       "SYNOD_ERR_NO_RESTORE_POINT",
       `${cluster} has no archive, because it has no spec.backup. If you have a backup, name it with --archive.`,
     );
-  const name = (await client.create(idleCopy(archiver))).metadata?.name ?? "";
+  const name =
+    (await client.create(idleCopy(archiver, await nodeOfClaim(client, namespace, cluster)))).metadata?.name ?? "";
   const remove = (): Promise<void> => client.delete({ kind: "Job", namespace, name }).catch(() => {});
   const interrupt = (signal: string): void => void remove().then(() => process.kill(process.pid, signal));
   process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
@@ -60,10 +62,21 @@ export async function* runAtArchive(
   }
 }
 
-function idleCopy({ metadata: { name, namespace = "" } = {}, spec }: V1Deployment): V1Job {
+/** Most volumes can be mounted on only one node. */
+async function nodeOfClaim(client: KubeClient, namespace: string, cluster: string): Promise<string | undefined> {
+  const query = { labelSelector: textOf(archiverLabels(cluster)), fieldSelector: "status.phase=Running" };
+  const { items } = await client.list<V1Pod>({ kind: "Pod", namespace }, query);
+  const spec = items.find(({ metadata }) => metadata?.deletionTimestamp === undefined)?.spec;
+  return spec?.volumes?.some((volume) => volume.persistentVolumeClaim) ? spec.nodeName : undefined;
+}
+
+function idleCopy(
+  { metadata: { name, namespace = "" } = {}, spec }: V1Deployment,
+  nodeName: string | undefined,
+): V1Job {
   const template = structuredClone(spec?.template ?? {});
   delete template.metadata?.labels?.[ROLE_LABEL];
-  Object.assign(template.spec ?? {}, { restartPolicy: "Never", terminationGracePeriodSeconds: 1 });
+  Object.assign(template.spec ?? {}, { nodeName, restartPolicy: "Never", terminationGracePeriodSeconds: 1 });
   Object.assign(template.spec?.containers[0] ?? {}, {
     command: ["sleep"],
     args: [String(LIFETIME_SECONDS)],

@@ -15,5 +15,11 @@ ask synod backup save ""
 it("completes commands and options in bash, and leaves files to the shell", () => {
   const SCRIPT = execFileSync(process.execPath, [MAIN, "completion", "bash"], { encoding: "utf8" });
   const answers = execFileSync("bash", ["-c", ASK], { encoding: "utf8", env: { ...process.env, SCRIPT } });
-  expect(answers.split("\n")).toEqual(["kv", "get put del list txn export import", "--lock-key --lease", "", ""]);
+  expect(answers.split("\n")).toEqual([
+    "kv",
+    "get put del list txn export import history revert",
+    "--lock-key --lease",
+    "",
+    "",
+  ]);
 });
