@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { afterAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { withCredentials } from "../../tools/harness/kubernetes/client-pod.ts";
 import { apply, kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
 import { loadPod, loadProgram } from "../../tools/harness/kubernetes/load/pod.ts";
@@ -70,8 +70,9 @@ describe("a cluster whose namespace is deleted", { timeout: 600_000 }, () => {
     const before = await acknowledged();
     await here().place.create();
     const startMs = Date.now();
-    await reinstall();
-    const installMs = Date.now() - startMs;
+    const elapsed = (): number => Date.now() - startMs;
+    const probe = () => cluster.ask("synod-0", "/v1/kv/probe", { method: "PUT", body: Buffer.from("x") });
+    const [installMs, writeMs] = await Promise.all([reinstall().then(elapsed), vi.waitFor(probe, POLL).then(elapsed)]);
     await untilWrites(before.length);
 
     const { origin } = cluster.resource.status ?? {};
@@ -86,7 +87,7 @@ describe("a cluster whose namespace is deleted", { timeout: 600_000 }, () => {
     const ageMs = last.atMs - (before.findLast(({ key }) => !lost.has(key))?.atMs ?? 0);
     process.stdout.write(
       `The state was ${ageMs} ms old, and lacked ${missed.length} of ${before.length} writes. Helm took ` +
-        `${installMs} ms. The running client wrote ${first.atMs - startMs} ms after Helm began.\n`,
+        `${installMs} ms. From its start, the first write took ${writeMs} ms, and the running client's ${first.atMs - startMs} ms.\n`,
     );
     expect(ageMs).toBeLessThanOrEqual(MAX_LOSS_MS);
   }

@@ -1,4 +1,4 @@
-import type { V1Deployment, V1EnvVar, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
+import type { V1Deployment, V1EnvVar, V1ResourceRequirements, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
 import { MEMBER_PORT } from "../../base/defaults.ts";
 import { clientHost, memberAddress, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
@@ -7,6 +7,8 @@ import { locationIn } from "./backup-place.ts";
 import { backupPod } from "./backup-pod.ts";
 import { archiverLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";
+import { resourcesOf } from "./pod-parts.ts";
+import { quantity } from "./quantity.ts";
 import type { Given } from "./stateful-set.ts";
 
 export const CREDENTIALS_MOUNT: Readonly<V1VolumeMount> = {
@@ -23,6 +25,8 @@ const SCRATCH_MOUNT = { name: "scratch", mountPath: "/tmp" };
  * goes on for this long. That also covers the start of its successor.
  */
 const LINGER_SECONDS = 10;
+/** The archiver's own process runs beside the scratch member that checks a full backup. */
+const OWN_MEMORY_MIB = 160;
 
 /** The Deployment that archives the cluster. Its token allows nothing else. Null without `spec.backup`. */
 export function archiver(
@@ -51,6 +55,7 @@ export function archiver(
         args: [locationIn(spec.backup, cluster), ...(retention === undefined ? [] : ["--retention", retention])],
         env: [{ name: "SYNOD_ENDPOINT", value: endpoints.join(",") }, CREDENTIALS_ENV],
         labels,
+        resources: archiverResources(cluster),
         restartPolicy: "Always",
         lifecycle: { preStop: { sleep: { seconds: LINGER_SECONDS } } },
         place: spec.backup,
@@ -60,6 +65,13 @@ export function archiver(
       }),
     },
   };
+}
+
+function archiverResources(cluster: PaxosCluster): V1ResourceRequirements {
+  const resources = resourcesOf(cluster);
+  const limit = quantity(resources.limits?.["memory"] ?? "");
+  if (limit === null) return resources;
+  return { ...resources, limits: { ...resources.limits, memory: `${Math.ceil(limit / 2 ** 20) + OWN_MEMORY_MIB}Mi` } };
 }
 
 /**

@@ -13,6 +13,7 @@ export interface BackupPod {
   readonly env?: V1Container["env"];
   /** By default, a failed pod stays, so that its log can be read. */
   readonly restartPolicy?: "Always" | "OnFailure";
+  readonly resources?: V1Container["resources"];
   readonly labels?: Readonly<Record<string, string>>;
   readonly lifecycle?: V1Container["lifecycle"];
   /** Undefined for a pod that needs no archive. */
@@ -55,7 +56,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
           env: [...env, ...place.env],
           ...(lifecycle && { lifecycle }),
           // Like a member, this container holds the whole state in memory.
-          resources: resourcesOf(cluster),
+          resources: pod.resources ?? resourcesOf(cluster),
           terminationMessagePolicy: "FallbackToLogsOnError",
           securityContext: containerSecurity(cluster),
           volumeMounts: [...mounts, ...place.mounts],

@@ -78,6 +78,8 @@ export type Action =
   | { readonly type: "removeMember"; readonly id: string; readonly name: string; readonly configuration: number }
   /** `to` is the id of a voter. */
   | { readonly type: "transferLeadership"; readonly to: string }
+  /** Ends the alert about writes that are not archived. An archiver that still runs undoes this. */
+  | { readonly type: "forgetArchive" }
   /**
    * Makes the member in that pod delete its data and come back as a new member. The member refuses unless it was
    * removed, is fenced as corrupt or copied, or belongs to no cluster (it was removed before it had joined

@@ -2,7 +2,7 @@ import type { V1Deployment } from "@kubernetes/client-node";
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { namesOf } from "../resource/names.ts";
 import type { Situation } from "./situation.ts";
-import type { Verdict } from "./step.ts";
+import { act, type Step, type Verdict } from "./step.ts";
 
 /** Each new message is a write to the API server. So the condition gives an age only in these steps, in seconds. */
 const AGES = [
@@ -16,11 +16,12 @@ const AGES = [
 ] as const;
 const MAX_ERROR_CHARS = 500;
 
-/** Whether the archive keeps up with the writes. Null without `spec.backup`. */
+/** Whether the archive keeps up with the writes. Null if the cluster has no archive. */
 export function backedUp(situation: Situation): Verdict | null {
   const { observed, desired, name } = situation;
   const { cluster, objects, missing = [], backupFaults } = observed;
-  if (cluster.spec.backup === undefined) return null;
+  if (cluster.spec.backup === undefined)
+    return wasRemoved(situation) ? unknown("Removed", "spec.backup was removed.") : null;
   const archive = archiveOf(situation);
   const [, age] = AGES.findLast(([seconds]) => (archive?.unarchivedMs ?? 0) > seconds * 1_000) ?? [];
   const failing = (reason: string, cause: string): Verdict => ({
@@ -44,6 +45,20 @@ export function backedUp(situation: Situation): Verdict | null {
   if (!runs) return unknown("Starting", `The archiver does not run yet. ${see}`);
   if (archive.revision === null) return unknown("Starting", "The archiver takes the first full backup.");
   return { status: "True", reason: "Archived", message: `The archive has every write older than ${AGES[0][1]}.` };
+}
+
+/** Tells the members that `spec.backup` was removed. A write that waits shows that the last archiver has ended. */
+export function forgetArchive(situation: Situation): Step | null {
+  const hasEnded = (archiveOf(situation)?.unarchivedMs ?? 0) > AGES[0][0] * 1_000;
+  if (!hasEnded || !wasRemoved(situation) || situation.stable === null) return null;
+  return act([{ type: "forgetArchive" }], "EndingBackup", "Telling the members that spec.backup was removed.");
+}
+
+/** The condition stays until the members know. Without it, they expect an archiver that somebody else runs. */
+function wasRemoved(situation: Situation): boolean {
+  const { spec, status } = situation.observed.cluster;
+  const had = status?.conditions?.some(({ type }) => type === "BackedUp") === true;
+  return spec.backup === undefined && had && archiveOf(situation)?.expected !== false;
 }
 
 /** What the member with the newest state says. */

@@ -2,6 +2,7 @@ import { podName } from "../resource/names.ts";
 import type { Action, Notice, Plan } from "./actions.ts";
 import { changeAddress } from "./addresses.ts";
 import { adoptedCluster } from "./adoption.ts";
+import { forgetArchive } from "./backups.ts";
 import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.ts";
 import { replaceOutdatedPod, restartFenced } from "./broken-pods.ts";
 import { doomedPods } from "./doomed-volumes.ts";
@@ -160,7 +161,7 @@ function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }:
   const members =
     situation.observed.secret === null
       ? []
-      : [...PARTS, ...rollout, resetUnlisted, awaitKey, awaitCredentials, awaitReadyPods];
+      : [...PARTS, ...rollout, resetUnlisted, awaitKey, awaitCredentials, forgetArchive, awaitReadyPods];
   for (const part of [...(templateUnchanged ? [replaceOutdatedPod] : []), ...members]) {
     const step = doomed && DELETING_PODS.has(part) ? null : part(situation);
     if (step !== null) steps.push(step);

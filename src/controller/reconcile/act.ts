@@ -128,6 +128,8 @@ export class Actor {
         return this.#announceKey(action);
       case "labelLeader":
         return this.#labelLeader(action);
+      case "forgetArchive":
+        return this.#options.calls.changes(this.#contactUrl()).forgetArchive();
       default:
         return this.#actOnMember(action);
     }

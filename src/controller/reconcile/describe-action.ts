@@ -78,6 +78,8 @@ function describe(action: Action, observed: Observed): Description | null {
       return event("RemovedMember", `Removed ${action.name} (${action.id}) from the cluster`);
     case "transferLeadership":
       return event("TransferredLeadership", `Transferred leadership to ${memberName(observed, action.to)}`);
+    case "forgetArchive":
+      return event("ForgotArchive", "spec.backup was removed, so the members no longer expect an archiver");
     case "resetMember":
       return event("ResetMember", `${podName(action.ordinal)} deletes its data and comes back as a new member`);
     case "deletePod":

@@ -316,7 +316,7 @@ describe("the archiver", () => {
     expect(pod?.spec?.volumes).toContainEqual({ name: "backups", persistentVolumeClaim: { claimName: "backups" } });
     expect(pod?.spec?.containers[0]).toMatchObject({
       args: ["backup", "run", "/var/lib/synod-backups/demo"],
-      resources: { limits: { memory: "512Mi" } },
+      resources: { limits: { memory: "672Mi" } },
     });
   });
 

@@ -62,3 +62,13 @@ it.each([
   const applied = plan(observed).actions.flatMap((action) => (action.type === "apply" ? [action.object] : []));
   expect((applied.find(({ kind }) => kind === "Deployment") as V1Deployment).spec?.replicas).toBe(replicas);
 });
+
+it("makes the members forget a removed archiver, but not one that somebody else runs", () => {
+  const cluster = { ...later(archiving({}), 1).cluster, spec: resource().spec };
+  const removed = later({ ...archiving({}), cluster }, 1);
+  const behind = { ...removed, members: archiving({ unarchivedMs: 31_000 }).members };
+  expect(planned(removed)).not.toContain("forgetArchive");
+  expect(planned(behind)).toContain("forgetArchive");
+  expect(planned({ ...behind, cluster: resource() })).not.toContain("forgetArchive");
+  expect(message({ ...removed, members: archiving({ expected: false }).members }, "BackedUp")).toBeUndefined();
+});

@@ -267,6 +267,7 @@ function short(action: Action): string {
     case "rotateKey":
       return `rotateKey ${action.rotatedAt}`;
     case "recreateStatefulSet":
+    case "forgetArchive":
     case "writeCredentials":
     case "createKey":
     case "dropPreviousKey":

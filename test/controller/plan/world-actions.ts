@@ -51,6 +51,7 @@ export function perform(world: World, action: Action): void {
     case "recordNode":
     case "touchStatefulSet":
     case "touchClaim":
+    case "forgetArchive":
     case "writeCredentials":
     case "protect":
       return;

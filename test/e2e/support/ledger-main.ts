@@ -21,7 +21,8 @@ const writes: Write[] = [];
 
 async function entries(): Promise<object[]> {
   const all = [];
-  for await (const { key, value, revision } of client.list(prefix)) all.push({ key, token: Number(value), revision });
+  for await (const { key, value, modRevision: revision } of client.list(prefix))
+    all.push({ key, token: Number(value), revision });
   return all;
 }
 
