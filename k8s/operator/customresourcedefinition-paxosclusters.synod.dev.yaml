@@ -1737,7 +1737,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     retention:
-                      description: How far back a restore can go, in minutes, hours or days, such as 36h. The default is 7d.
+                      description: The period that stays restorable, in minutes, hours or days, such as 36h. The default is 7d.
                       type: string
                       pattern: ^[1-9][0-9]{0,3}[mhd]$
                 restoreFrom:

@@ -103,6 +103,11 @@ export const CASES: readonly Case[] = [
     gives: { cluster: { backup: { s3: { bucket: "backups", credentialsSecret: "s3" } } } },
   },
   {
+    name: "a restore to a revision of a restored cluster",
+    values: { cluster: { restoreFrom: { claimName: "backups", revision: 1_798_603_200_000_007 } } },
+    gives: { cluster: { restoreFrom: { claimName: "backups", revision: 1_798_603_200_000_007 } } },
+  },
+  {
     name: "a backup to a volume",
     values: { cluster: { backup: { claimName: "backups" } } },
     gives: { cluster: { backup: { claimName: "backups" } } },

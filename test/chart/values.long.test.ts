@@ -21,6 +21,11 @@ describe.skipIf(!HAS_HELM)("the chart refuses invalid values before it installs 
     [{ cluster: { timings: { heartbeatMs: 0 } } }, "/cluster/timings/heartbeatMs"],
     [{ cluster: { security: { access: [{ namespace: "a", may: "read", prefx: "a/" }] } } }, "prefx"],
     [{ cluster: { backup: { s3: { bucket: "s3://a" } } } }, "/cluster/backup/s3/bucket"],
+    [{ cluster: { backup: { retention: "7d" } } }, "/cluster/backup"],
+    [
+      { cluster: { restoreFrom: { claimName: "a", revision: 7, time: "2030-01-01T00:00:00Z" } } },
+      "/cluster/restoreFrom",
+    ],
     [{ cluster: { logLevel: "loud" } }, "/cluster/logLevel"],
     [{ cluster: { podLabels: { a: 1 } } }, "/cluster/podLabels/a"],
     [{ cluster: { podLabels: { "synod.dev/role": "leader" } } }, "/cluster/podLabels"],

@@ -61,7 +61,7 @@ function wasRemoved(situation: Situation): boolean {
   return spec.backup === undefined && had && archiveOf(situation)?.expected !== false;
 }
 
-/** What the member with the newest state says. */
+/** The report of the member with the newest state. */
 function archiveOf({ members, clusterId }: Situation) {
   const own = [...members.values()].filter(({ cluster, fence }) => cluster !== null && cluster === clusterId && !fence);
   return (own.find(({ role }) => role === "leader") ?? own.toSorted((a, b) => b.chosen - a.chosen)[0])?.archive;

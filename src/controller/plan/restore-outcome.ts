@@ -1,4 +1,4 @@
-// What the status says about the cluster's beginning, and about `spec.restoreFrom`.
+// Reports the cluster's beginning, and the effect of `spec.restoreFrom`.
 import { pointFlags, SOURCE_ANNOTATION, sourceText } from "../manifests/restore-job.ts";
 import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { restoreCommand } from "./disaster-commands.ts";
@@ -34,7 +34,7 @@ export function restoredOf(situation: Situation): Verdict | null {
   const origin = originOf(situation);
   const done = restoredFrom(situation);
   const hasPoint = pointFlags(restoreFrom).length > 0;
-  // Whoever removes the point or the path after a restore asks for no new one.
+  // People remove the point or the path after a restore. That asks for no new one.
   const isDone =
     hasPoint || restoreFrom.path !== undefined ? done === sourceText(cluster, restoreFrom) : done !== undefined;
   if (clusterId !== null && !isDone) {

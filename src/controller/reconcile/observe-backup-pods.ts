@@ -34,12 +34,19 @@ export async function observeBackupPods(
   const job: V1Job | undefined = objects.get(`Job/${namesOf(name).restoreJob}`);
   if (job === undefined || controllerOf(job)?.uid !== cluster.metadata.uid) return {};
   const pods = (await list(backupLabels(name))).filter((pod) => controllerOf(pod)?.uid === job.metadata?.uid);
-  if ((job.status?.succeeded ?? 0) === 0) return { backupFaults: { restore: faultOf(pods, nowMs) } };
+  if ((job.status?.succeeded ?? 0) === 0)
+    return { backupFaults: { restore: faultOf(pods, nowMs) ?? missingPod(job, pods, nowMs) } };
   if (cluster.spec.security?.access !== undefined) return {};
   const container = pods
     .flatMap(({ status }) => status?.containerStatuses ?? [])
     .find((each) => each.name === "backup" && each.state?.terminated?.exitCode === 0);
   return { backupRules: unpackRules(container?.state?.terminated?.message ?? "") };
+}
+
+/** A quota or an admission policy refuses the pod. Only the job's events say which. */
+function missingPod({ metadata }: V1Job, pods: readonly V1Pod[], nowMs: number): string | undefined {
+  if (pods.length > 0 || nowMs - Date.parse(String(metadata?.creationTimestamp)) < UNSTARTED_MS) return undefined;
+  return `The job has no pod. "kubectl describe job -n ${metadata?.namespace} ${metadata?.name}" says why.`;
 }
 
 /** Why the newest pod fails. The last error stays during the next attempt, so that the status does not flap. */

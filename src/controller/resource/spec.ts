@@ -313,7 +313,7 @@ const backup = object(
       OBJECT_NAME,
     ),
     retention: string(
-      `How far back a restore can go, in minutes, hours or days, such as 36h. The default is ${DEFAULT_BACKUP_RETENTION}.`,
+      `The period that stays restorable, in minutes, hours or days, such as 36h. The default is ${DEFAULT_BACKUP_RETENTION}.`,
       {
         pattern: "^[1-9][0-9]{0,3}[mhd]$",
       },
