@@ -177,7 +177,7 @@ cluster:
   # Heartbeat interval and election timeout in milliseconds: {heartbeatMs: 80, electionTimeoutMs: 400}
   timings: {}
   # Memory of each process if there is no memory limit, and how long old revisions of keys are kept:
-  # {processMib: 1024, historyMinutes: 10}
+  # {processMib: 1024, historyMinutes: 60}
   memory: {}
   # One of fatal, error, warn, info, debug, trace, silent. Null: info.
   logLevel: null

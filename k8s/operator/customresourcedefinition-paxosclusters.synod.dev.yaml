@@ -1309,7 +1309,7 @@ spec:
                       minimum: 192
                       maximum: 1048576
                     historyMinutes:
-                      description: How long old revisions of keys can be read, in minutes, unless memory is short. Watches need them to continue after an interruption. The default is 10.
+                      description: How long old revisions of keys can be read, in minutes, unless memory is short. Watches need them to continue after an interruption. The default is 60.
                       type: integer
                       format: int32
                       minimum: 1

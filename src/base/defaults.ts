@@ -30,10 +30,9 @@ export const DEFAULT_TTL_MS = 10_000;
 export const DEFAULT_RANGE_LIMIT = 100;
 
 /**
- * Watchers reconnect within seconds. Every five minutes, the Kubernetes API server compacts history older than five
- * minutes. Its requests fail if history is compacted sooner.
+ * A person needs time to notice a wrong write and to undo it. The Kubernetes API server needs at least five minutes.
  */
-export const DEFAULT_KEEP_HISTORY_MS = 10 * 60 * 1_000;
+export const DEFAULT_KEEP_HISTORY_MS = 60 * 60 * 1_000;
 /** How far back an archive can be restored. */
 export const DEFAULT_BACKUP_RETENTION = "7d";
 /** The growth of the log between two snapshots. A large state raises it, and little memory lowers it. */

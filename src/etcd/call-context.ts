@@ -42,6 +42,7 @@ export class CallContext {
   #ending: AbortController | null = null;
   #closed = false;
   #reservedBytes = 0;
+  #endHold: (() => void) | undefined;
 
   constructor(member: EtcdMember, service: Service, call: Call) {
     this.member = member;
@@ -150,7 +151,18 @@ export class CallContext {
     this.#reservedBytes = 0;
   }
 
+  /** Holds the history from `revision` on, until `releaseHistory` or the end of the call. */
+  holdHistory(revision: number): void {
+    this.releaseHistory();
+    if (!this.#closed) this.#endHold = this.member.host.holdHistory(revision);
+  }
+
+  releaseHistory(): void {
+    this.#endHold?.();
+  }
+
   close(): void {
+    this.releaseHistory();
     this.#closed = true;
     this.job.end();
     this.release();

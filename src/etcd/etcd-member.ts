@@ -32,6 +32,8 @@ export interface EtcdHost {
   replaying(): boolean;
   /** The oldest revision that this member can read. */
   compactRevision(): number;
+  /** See `StoreMember.holdHistory`. */
+  holdHistory(revision: number): (() => void) | undefined;
   /** The users and tokens that this member has applied. Undefined until it has a state. */
   auth(): AuthState | undefined;
   readonly metrics: Pick<MemberMetrics, "sample" | "listener">;

@@ -28,12 +28,17 @@ export interface Stream<Request> extends Partial<Omit<CallListener, "message">> 
   request(request: Request, bytes: Buffer): void;
 }
 
-/** A message that is produced only as fast as the client reads it. Its call must be safe to retry. */
+/** No library for protobuf reads a longer message. */
+export const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
+
+/** A message that is produced only as fast as the client reads it. Its call keeps the memory that it has reserved. */
 export class LongResponse {
   readonly length: number;
   readonly parts: AsyncIterable<Uint8Array[]>;
+  readonly isSafeToRetry: boolean;
 
-  constructor(length: number, parts: AsyncIterable<Uint8Array[]>) {
+  constructor(length: number, parts: AsyncIterable<Uint8Array[]>, { isSafeToRetry }: { isSafeToRetry: boolean }) {
+    this.isSafeToRetry = isSafeToRetry;
     this.length = length;
     this.parts = parts;
   }
@@ -49,12 +54,12 @@ export function unary<Request>(signature: Signature, handler: Handler<Request>):
   const method = define<Request>(signature, "unary", (context) => new OneRequest(context, respond));
   function respond(request: Request, context: CallContext, stream: OneRequest<Request>): Promise<void> {
     return handler(request, context).then((response) => {
-      context.release();
       if (response instanceof LongResponse) {
         context.job.freeSeat();
-        context.call.beginMessage(response.length);
+        context.call.beginMessage(response.length, response.isSafeToRetry);
         return stream.sendAll(method.response, response.parts);
       }
+      context.release();
       send(context.call, method.response, response);
       return context.call.end(Code.ok);
     });

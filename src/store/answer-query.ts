@@ -53,16 +53,17 @@ function keysOfLease(keyspace: Keyspace, id: LeaseId, after?: Uint8Array): { key
 
 function* answerRange({ store }: Keyspace, query: RangeQuery): Steps<Omit<RangeResult, "revision">> {
   const revision = query.revision === 0 ? store.revision : query.revision;
-  checkRevision(store, revision);
+  checkRevision(store, revision, query);
   const answer = yield* readRange(store, query, revision);
   // The revision may have been compacted in the meantime.
-  checkRevision(store, revision);
+  checkRevision(store, revision, query);
   return answer;
 }
 
-function checkRevision(store: Keyspace["store"], asked: number): void {
+function checkRevision(store: Keyspace["store"], asked: number, { readsHeld }: RangeQuery): void {
   const error = revisionError(store, asked);
   if (error === null) return;
+  if (error === "SYNOD_ERR_COMPACTED" && readsHeld && asked >= store.history.heldRevision) return;
   const { revision, compactRevision } = store;
   throw new SynodError(error, undefined, { revision, compactRevision });
 }

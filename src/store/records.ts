@@ -54,6 +54,8 @@ export interface RangeQuery extends DataRange {
    * only inside a member: neither the client protocol nor a command carries it.
    */
   readonly skipsCount?: true;
+  /** Also reads a compacted revision that this member still holds. It needs `skipsCount`, and is as internal. */
+  readonly readsHeld?: true;
 }
 
 export interface RangeResult {

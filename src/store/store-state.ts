@@ -96,6 +96,15 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#store.compactRevision;
   }
 
+  /** The oldest revision that open watches can still get from this member. At most `compactRevision`. */
+  get heldRevision(): number {
+    return this.history.heldRevision;
+  }
+
+  get history(): KeyStore["history"] {
+    return this.#store.history;
+  }
+
   /** Estimates the weight of an encoded command in this state; see `weightOf`. Small, simple writes have none. */
   override weigh(bytes: Uint8Array): number {
     return weightOfCommand(this.#store, bytes);
@@ -139,8 +148,8 @@ export class StoreState extends ReplicatedState<StoreResult> {
   }
 
   override get memory(): StateMemory {
-    const { heap, store, leftOver, deletions } = this.bytes;
-    return { heap, buffers: store, leftOver, deletions };
+    const { heap, store, history, leftOver, deletions } = this.bytes;
+    return { heap, buffers: store, expendable: history, leftOver, deletions };
   }
 
   protected override get ownTables(): readonly StateTable[] {
@@ -191,7 +200,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
   }
 
   /**
-   * The changes from revision `from` onward, in execution order. `from` must be at least `compactRevision`; at that
+   * The changes from revision `from` onward, in execution order. `from` must be at least `heldRevision`; at that
    * revision itself, deletes may be all that remains. Skips the first `skip` changes.
    */
   changes(from: number, skip = 0): Iterable<Change> {

@@ -32,6 +32,7 @@ describe("a transaction", () => {
       { get: "a" },
       { put: "a", value: "new", returnPrevious: true },
       { get: "a" },
+      { range: { prefix: "" } },
       { transaction: { then: [{ delete: { prefix: "b" }, returnPrevious: true }] } },
       { range: { prefix: "" }, limit: 1 },
     ];
@@ -46,11 +47,9 @@ describe("a transaction", () => {
   });
 
   it("says that it was executed, if it cannot return what it read", async () => {
-    const { client, service } = await start();
+    const { client } = await start();
     const lost = { code: "SYNOD_ERR_RESULT_LOST", retryable: false, details: { succeeded: true } };
-    service.mislay = (request) => unknownOnce(request - 1);
-    const then = [{ put: "a", value: "x" }, { range: { prefix: "" } }, { put: "b", value: "x" }];
-    await expect(client.transaction({ then })).rejects.toMatchObject(lost);
+    await client.put("a", "x");
     await expect(client.json().transaction({ then: [{ get: "a" }] })).rejects.toMatchObject(lost);
   });
 

@@ -9,8 +9,8 @@ export const CLIENTS: readonly Plant[] = [
     patches: [
       {
         file: "engine/member/writes/write-router.ts",
-        replace: "      if (this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);",
-        by: "      if (write.command.length > 0 || this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);",
+        replace: "    if (this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);",
+        by: "    if (write.command.length > 0 || this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);",
       },
     ],
   },

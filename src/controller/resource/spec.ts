@@ -126,7 +126,7 @@ const memory = object("How the members use their memory.", {
   ),
   historyMinutes: int32(
     `How long old revisions of keys can be read, in minutes, unless memory is short. Watches need them to continue
-    after an interruption. The default is 10.`,
+    after an interruption. The default is 60.`,
     { minimum: 1, maximum: 10_080 },
   ),
 });

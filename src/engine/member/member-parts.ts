@@ -64,7 +64,7 @@ export interface MemberObserver<R extends Result = Result> {
   /** The member stopped voting and serving. */
   fenced(fence: Fence): void;
   /** Something failed that an operator may want to know about. The member keeps running. */
-  warning(message: string, error: unknown): void;
+  warning(message: string, error?: unknown): void;
 }
 
 /** Follows the state of a member, on leaders and followers alike. No method may throw. */

@@ -110,6 +110,11 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#components.snapshots.readers = slots;
   }
 
+  /** Lets the state free memory that became obsolete without a command. */
+  reclaim(): void {
+    this.#context.schedule();
+  }
+
   /** Adds a listener for the rest of this member's life. */
   listen(listener: StateListener<ResultOf<S>>): void {
     this.#context.listeners.push(listener);
@@ -476,7 +481,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#context.applier.freeing;
   }
 
-  get memory(): Pick<MemoryGuard, "own" | "counted" | "full" | "tight"> {
+  get memory(): Pick<MemoryGuard, "own" | "counted" | "full" | "exhausted" | "smallestQuota"> {
     return this.#components.memory;
   }
 

@@ -25,7 +25,9 @@ export interface StateMemory {
   /** Objects on the JavaScript heap. */
   readonly heap: number;
   readonly buffers: number;
-  /** The part of `buffers` that only a later write can free. */
+  /** The part of `buffers` that the machine gives up by itself when memory is short. */
+  readonly expendable: number;
+  /** The part of `expendable` that stays until later writes need its room. */
   readonly leftOver: number;
   /** The memory that deleting everything would add for a while. */
   readonly deletions: number;
@@ -98,7 +100,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
 
   /** An override must add `super.memory.heap`, which counts the sessions. */
   get memory(): StateMemory {
-    return { heap: this.#sessions.bytes, buffers: 0, leftOver: 0, deletions: 0 };
+    return { heap: this.#sessions.bytes, buffers: 0, expendable: 0, leftOver: 0, deletions: 0 };
   }
 
   /** Estimates the work that a command causes beyond an ordinary write. The leader paces writes by it. */

@@ -9,11 +9,13 @@ import { type Method, serverStream, unary } from "../method.ts";
 import { toCount } from "../proto/integers.ts";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "../proto/kv.ts";
 import type { CallContext } from "../call-context.ts";
+import { findRecords } from "./missing-records.ts";
 import { range, rangeStream } from "./range.ts";
 import { isReadOnly, runReadOnly } from "./read-only.ts";
 import { toDelete, toPut, toTransaction } from "./requests.ts";
 import { responseOfAnySize } from "./responses.ts";
-import { only, transact } from "./transact.ts";
+import { streamedResult } from "./streamed-result.ts";
+import { execute, failAfter, only } from "./transact.ts";
 
 /** A decoded step or compare takes this much memory while its call waits, although it may arrive as a few bytes. */
 const PART_BYTES = 1024;
@@ -51,25 +53,27 @@ function deleteRange(request: DeleteRangeRequest, context: CallContext): Promise
 
 async function run(context: CallContext, operation: Operation): Promise<object> {
   context.job.keepSeat();
-  const { revision, results } = await transact(context, only(operation));
-  return responseOfAnySize(context.job, context.member.header(revision), operation, results[0] as OperationResult);
+  const isTransaction = operation.type === "transaction";
+  const transaction = isTransaction ? operation : only(operation);
+  const { outcome, isWhole } = await execute(context, transaction);
+  const header = context.member.header(outcome.revision);
+  const result = (isTransaction ? { ...outcome, type: "transaction" } : outcome.results[0]) as OperationResult;
+  if (isWhole) return responseOfAnySize(context.job, header, operation, result);
+  return findRecords(context, transaction, outcome)
+    .then((records) => streamedResult(context, header, result, records))
+    .catch(failAfter(outcome));
 }
 
 async function txn(request: TxnRequest, context: CallContext): Promise<object> {
   const transaction = toTransaction(request, context.member.host.limits.transaction.branchSteps);
   const parts = countOperations(transaction) + countCompares(transaction);
   if (parts > FREE_PARTS) context.reserve(parts * PART_BYTES, () => etcdError("too many requests"));
+  const operation = { ...transaction, type: "transaction" } as const;
+  if (!isReadOnly(transaction)) return run(context, operation);
   context.job.keepSeat();
-  const result = await (isReadOnly(transaction)
-    ? runReadOnly(context, transaction, isSerializable(request))
-    : transact(context, transaction));
+  const result = await runReadOnly(context, transaction, isSerializable(request));
   const header = context.member.header(result.revision);
-  return responseOfAnySize(
-    context.job,
-    header,
-    { ...transaction, type: "transaction" },
-    { ...result, type: "transaction" },
-  );
+  return responseOfAnySize(context.job, header, operation, { ...result, type: "transaction" });
 }
 
 function isSerializable({ success, failure }: TxnRequest): boolean {

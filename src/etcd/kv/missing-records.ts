@@ -1,19 +1,21 @@
-import { includesKey, type KeyRange, oneKey } from "../../store/key-range.ts";
-import type { RangeItem } from "../../store/records.ts";
-import type { Steps } from "../../store/steps.ts";
+import { type KeyRange, oneKey } from "../../store/key-range.ts";
+import { best, withoutValue } from "../../store/read-range.ts";
+import type { RangeItem, RangeOrder } from "../../store/records.ts";
+import { type SeenPart, seenParts } from "../../store/transactions/seen-parts.ts";
 import type {
   Operation,
   OperationResult,
   Transaction,
   TransactionResult,
 } from "../../store/transactions/transaction.ts";
-import { etcdError } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
 import { overlap, type Span, spansOf } from "./overlaps.ts";
-import { isCutShort, readWholeRange } from "./whole-range.ts";
+import { type Chunk, type Convert, type Cursor, FIRST_CHUNK_ITEMS, readChunk } from "./range-chunks.ts";
+import type { RangeOperation } from "./requests.ts";
+import { isCutShort, reserveItems } from "./whole-range.ts";
 
 // The state returns at most 1 MiB of records for a transaction, and none for a retry. etcd's clients expect all of
-// them, so the member reads the missing ones from the history.
+// them, so the member reads them from the history.
 
 interface Step {
   readonly operation: Exclude<Operation, { type: "transaction" }>;
@@ -25,69 +27,105 @@ export function lacksRecords(transaction: Transaction, outcome: TransactionResul
   return stepsOf(transaction, outcome).some(isIncomplete);
 }
 
-/** Adds the missing records to a result. With `all`, reads every record again. */
-export async function addRecords(
+/** The records of each step that asked for some, by its result. */
+export async function findRecords(
   context: CallContext,
   transaction: Transaction,
   outcome: TransactionResult,
-  all: boolean,
-): Promise<TransactionResult> {
+): Promise<ReadonlyMap<OperationResult, StepRecords>> {
   const steps = stepsOf(transaction, outcome);
   const spans = await context.job.compute(spansOf(steps.map(rangeOf)));
   const changes = steps.flatMap((step, index) =>
     hasChanged(step) ? { index, range: rangeOf(step), span: spans[index] as Span } : [],
   );
-  const before = changes.length > 0 ? outcome.revision - 1 : outcome.revision;
-  const placeOf = (index: number): Place => {
+  const partsOf = async (query: RangeOperation, index: number): Promise<SeenPart[]> => {
+    if (query.revision !== 0) return [query];
     const near = changes.filter(({ span }) => overlap(span, spans[index] as Span));
     const earlier = near.filter((change) => change.index < index).map(({ range }) => range);
-    return { before, earlier, changesLater: near.some((change) => change.index > index) };
+    return context.job.compute(seenParts(query, { earlier, later: earlier.length < near.length }, outcome.revision));
   };
-  const results: OperationResult[] = [];
+  const records = new Map<OperationResult, StepRecords>();
   for (const [index, step] of steps.entries()) {
-    const lacks = all ? wantsRecords(step) : isIncomplete(step);
-    results.push(lacks ? await reread(context, step, placeOf(index)) : step.result);
+    const query = queryOf(step);
+    if (query !== null) records.set(step.result, new StepRecords(context, query, () => partsOf(query, index)));
   }
-  return withResults(outcome, results);
+  return records;
 }
 
-/** The revision before the transaction, and the changes of other steps that touch the keys of one step. */
-interface Place {
-  readonly before: number;
-  readonly earlier: readonly KeyRange[];
-  readonly changesLater: boolean;
-}
-
-async function reread(context: CallContext, { operation, result }: Step, place: Place): Promise<OperationResult> {
-  if (operation.type === "put" && result.type === "put")
-    return { ...result, previous: (await previousItems(context, oneKey(operation.key), place))[0] ?? null };
-  if (operation.type === "delete" && result.type === "delete")
-    return { ...result, previous: await previousItems(context, operation, place) };
-  if (operation.type !== "range" || result.type !== "range") return result;
-  const revision = operation.revision === 0 ? revisionSeenBy(place) : operation.revision;
-  return { ...result, ...(await readWholeRange(context, { ...operation, revision })) };
-}
-
-/** Only deletes may overlap in a transaction, so any key here that an earlier step changed is already deleted. */
-async function previousItems(context: CallContext, { start, end }: KeyRange, place: Place): Promise<RangeItem[]> {
-  const { items } = await readWholeRange(context, { start, end, revision: place.before, limit: 0 });
-  return context.job.compute(without(items, place.earlier));
-}
-
-function* without(items: readonly RangeItem[], earlier: readonly KeyRange[]): Steps<RangeItem[]> {
-  const kept: RangeItem[] = [];
-  for (const item of items) {
-    if (!earlier.some((changed) => includesKey(changed, item.key))) kept.push(item);
-    if (earlier.length > 0) yield;
+/** Adds all records to a result. They must fit into the memory for clients. */
+export async function addRecords(
+  context: CallContext,
+  transaction: Transaction,
+  outcome: TransactionResult,
+): Promise<TransactionResult> {
+  const whole = structuredClone(outcome);
+  for (const [result, records] of await findRecords(context, transaction, whole)) {
+    const items = await records.collect();
+    if (result.type === "range") Object.assign(result, { items, more: records.more });
+    else Object.assign(result, { previous: result.type === "put" ? (items[0] ?? null) : items });
   }
-  return kept;
+  return whole;
 }
 
-/** Throws if the range changed both before and after the read, because no revision holds that state. */
-function revisionSeenBy({ before, earlier, changesLater }: Place): number {
-  if (earlier.length === 0) return before;
-  if (!changesLater) return before + 1;
-  throw etcdError("request timed out");
+/** The records that one step saw. They can be read several times, for as long as the call holds their history. */
+export class StepRecords {
+  /** Whether the step's limit has cut off records. It is known after the first reading. */
+  more = false;
+  readonly #context: CallContext;
+  readonly #query: RangeOperation;
+  readonly #findParts: () => Promise<SeenPart[]>;
+  #sorted: SeenPart[] | null = null;
+
+  constructor(context: CallContext, query: RangeOperation, findParts: () => Promise<SeenPart[]>) {
+    this.#context = context;
+    this.#query = query;
+    this.#findParts = findParts;
+  }
+
+  /** Yields the `parts` of each chunk. */
+  async *chunks<T extends { readonly length: number }>(convert: Convert<T>): AsyncGenerator<T[], void, undefined> {
+    const { order, ...unsorted } = this.#query;
+    const parts = order === undefined ? await this.#findParts() : (this.#sorted ??= await this.#sort(order));
+    let left = unsorted.limit || Infinity;
+    for (const { start, end, revision } of parts) {
+      // At the limit, one further record shows that there are more.
+      const limit = left === Infinity ? 0 : Math.max(left, 1);
+      const query = { ...unsorted, start, end, revision, limit, readsHeld: true } as const;
+      for (let cursor: Cursor | null = { query, chunkItems: FIRST_CHUNK_ITEMS }; cursor !== null;) {
+        const chunk: Chunk<T> = await readChunk(this.#context, cursor, convert);
+        left -= chunk.count;
+        if (left >= 0 && chunk.count > 0) yield chunk.parts;
+        this.more = left < 0 || (left === 0 && chunk.more);
+        if (this.more) return;
+        cursor = chunk.next;
+      }
+    }
+  }
+
+  /** Reads all records, and reserves memory for what `keep` makes of them. */
+  async collect(keep = (item: RangeItem): RangeItem => item): Promise<RangeItem[]> {
+    const all: RangeItem[] = [];
+    for await (const [items = []] of this.chunks((chunk) => chunk.map(keep))) {
+      reserveItems(this.#context, items);
+      all.push(...items);
+    }
+    return all;
+  }
+
+  /** One part for each key, so that the values need not fit in memory. The cost of a transaction bounds the keys. */
+  async #sort(order: RangeOrder): Promise<SeenPart[]> {
+    const { order: _order, only: _only, limit, ...query } = this.#query;
+    // A view of a key would keep its value in memory.
+    const keep = (item: RangeItem): RangeItem => ({
+      ...(order.by === "value" ? item : withoutValue(item)),
+      key: new Uint8Array(item.key),
+    });
+    const parts = await this.#findParts();
+    const all = await new StepRecords(this.#context, { ...query, limit: 0 }, async () => parts).collect(keep);
+    const oldest = parts.reduce((least, { revision }) => Math.min(least, revision), Infinity);
+    const sorted = await this.#context.job.compute(best(all, order, (limit || Infinity) + 1));
+    return sorted.map(({ key, modRevision }) => ({ ...oneKey(key), revision: Math.max(oldest, modRevision) }));
+  }
 }
 
 function rangeOf({ operation }: Step): KeyRange {
@@ -98,8 +136,12 @@ function hasChanged({ result }: Step): boolean {
   return result.type === "put" || (result.type === "delete" && result.deleted > 0);
 }
 
-function wantsRecords({ operation }: Step): boolean {
-  return operation.type === "range" || operation.returnPrevious;
+/** The query for the records of a step; null if it wants none. */
+function queryOf(step: Step): RangeOperation | null {
+  const { operation } = step;
+  if (operation.type === "range") return operation.only === "count" ? null : operation;
+  const { start, end } = rangeOf(step);
+  return operation.returnPrevious ? { type: "range", start, end, revision: 0, limit: 0 } : null;
 }
 
 function isIncomplete({ operation, result }: Step): boolean {
@@ -117,10 +159,4 @@ function stepsOf(transaction: Transaction, { succeeded, results }: TransactionRe
     else steps.push({ operation, result });
   });
   return steps;
-}
-
-/** The reverse of `stepsOf`. It empties `flat`. */
-function withResults<T extends TransactionResult>(outcome: T, flat: OperationResult[]): T {
-  const results = outcome.results.map((each) => (each.type === "transaction" ? withResults(each, flat) : flat.shift()));
-  return { ...outcome, results };
 }

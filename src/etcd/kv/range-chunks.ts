@@ -4,7 +4,6 @@ import { cut, sizeOf } from "../../store/read-range.ts";
 import type { RangeItem } from "../../store/records.ts";
 import type { CallContext } from "../call-context.ts";
 import type { RangeOperation } from "./requests.ts";
-import { encodeRecords } from "./responses.ts";
 
 /** The size of the records is unknown at first, so chunks start small, as in etcd. */
 export const FIRST_CHUNK_ITEMS = 10;
@@ -21,9 +20,14 @@ export interface Cursor {
   readonly chunkItems: number;
 }
 
-export interface Chunk {
-  /** A `RangeResponse` that has only records. Empty this list before you wait, because no ledger counts it. */
-  readonly parts: Uint8Array[];
+/** Turns the records of a chunk into what the caller needs, such as their bytes in a response. */
+export type Convert<T> = (items: readonly RangeItem[]) => T;
+
+export interface Chunk<T = Uint8Array> {
+  /** The converted records. Empty this list before you wait, because no ledger counts it. */
+  readonly parts: T[];
+  /** The number of records. */
+  readonly count: number;
   readonly length: number;
   /** Null after the last chunk. */
   readonly next: Cursor | null;
@@ -32,15 +36,19 @@ export interface Chunk {
 }
 
 /** Checks the caller's rights again. Fails if the revision has been compacted since the previous chunk. */
-export function readChunk(context: CallContext, { query, chunkItems }: Cursor): Promise<Chunk> {
+export function readChunk<T extends { readonly length: number }>(
+  context: CallContext,
+  { query, chunkItems }: Cursor,
+  convert: Convert<T>,
+): Promise<Chunk<T>> {
   const limit = Math.min(chunkItems, query.limit || Infinity);
   return context.readAndConvert({ ...query, limit, skipsCount: true }, "local", (page) => {
     const items = context.call.account.ledger.tight ? cut(page.items, limit, TIGHT_CHUNK_BYTES) : page.items;
     const more = page.more || items.length < page.items.length;
     if (more) scheduler.markAsHeavy(context.job.lane);
     const next = more && items.length !== query.limit ? cursorAfter(query, items) : null;
-    const bytes = encodeRecords(items);
-    return { parts: [bytes], length: bytes.length, next, more };
+    const part = convert(items);
+    return { parts: [part], count: items.length, length: part.length, next, more };
   });
 }
 

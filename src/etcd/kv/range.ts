@@ -2,12 +2,12 @@ import type { RangeResult } from "../../store/records.ts";
 import { Code } from "../../net/grpc/call.ts";
 import type { CallContext } from "../call-context.ts";
 import { EtcdError, hasCode } from "../errors.ts";
-import { LongResponse } from "../method.ts";
+import { LongResponse, MAX_RESPONSE_BYTES } from "../method.ts";
 import type { RangeRequest } from "../proto/kv.ts";
 import { encode, messageType } from "../proto/schema.ts";
 import { type Chunk, type Cursor, FIRST_CHUNK_ITEMS, readChunk } from "./range-chunks.ts";
 import { type RangeOperation, toRange } from "./requests.ts";
-import { asField, RANGE_RESPONSE, responseOfAnySize } from "./responses.ts";
+import { asField, encodeRecords, RANGE_RESPONSE, responseOfAnySize } from "./responses.ts";
 import { isCutShort, readWholeRange } from "./whole-range.ts";
 
 const STREAM_RESPONSE = messageType("RangeStreamResponse");
@@ -19,8 +19,6 @@ const REVISION_FILTERS = [
 ] as const;
 /** This much of a long response is read only once, unless memory is short. */
 const KEPT_BYTES = 8 * 1024 * 1024;
-/** No library for protobuf reads a longer message. */
-const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
 /** A range in one response. Only a sorted one is held in memory as a whole. */
 export async function range(request: RangeRequest, context: CallContext): Promise<object> {
@@ -51,7 +49,7 @@ export async function* rangeStream(request: RangeRequest, context: CallContext):
     chunkItems: FIRST_CHUNK_ITEMS,
   };
   while (cursor !== null) {
-    const { parts, next, more }: Chunk = await readChunk(context, cursor);
+    const { parts, next, more }: Chunk = await readChunk(context, cursor, encodeRecords);
     if (next === null) parts.push(encode(RANGE_RESPONSE, { header: context.member.header(revision), more, count }));
     yield takeAsChunk(parts);
     cursor = next;
@@ -104,7 +102,7 @@ async function longResponse(
   let rest: Cursor | null = null;
   let more = false;
   for (let cursor: Cursor | null = { query, chunkItems: FIRST_CHUNK_ITEMS }; cursor !== null;) {
-    const chunk: Chunk = await readChunk(context, cursor);
+    const chunk: Chunk = await readChunk(context, cursor, encodeRecords);
     length += chunk.length;
     if (length > MAX_RESPONSE_BYTES)
       throw new EtcdError(Code.resourceExhausted, "The response exceeds 2 GiB. Use RangeStream, or a limit.");
@@ -118,7 +116,8 @@ async function longResponse(
   }
   const tail = encode(RANGE_RESPONSE, { more, count });
   if (rest === null) return [...kept, tail];
-  return new LongResponse(length + tail.length, partsOf(context, kept, rest, tail));
+  context.release();
+  return new LongResponse(length + tail.length, partsOf(context, kept, rest, tail), { isSafeToRetry: true });
 }
 
 async function* partsOf(
@@ -129,7 +128,7 @@ async function* partsOf(
 ): AsyncIterable<Uint8Array[]> {
   yield kept.splice(0);
   while (rest !== null) {
-    const { parts, next }: Chunk = await readChunk(context, rest);
+    const { parts, next }: Chunk = await readChunk(context, rest, encodeRecords);
     yield parts;
     rest = next;
   }

@@ -13,14 +13,14 @@ import { fromLeaseId } from "../proto/integers.ts";
 import { encode, messageType } from "../proto/schema.ts";
 
 export const RANGE_RESPONSE = messageType("RangeResponse");
-const DELETE_RESPONSE = messageType("DeleteRangeResponse");
-const TXN_RESPONSE = messageType("TxnResponse");
-const RESPONSE_OP = messageType("ResponseOp");
+export const DELETE_RESPONSE = messageType("DeleteRangeResponse");
+export const TXN_RESPONSE = messageType("TxnResponse");
+export const RESPONSE_OP = messageType("ResponseOp");
 const ITEMS_PER_STEP = 512;
 const LENGTH_DELIMITED = 2;
 
 /** The field of `ResponseOp` for each type of result. */
-const NESTED_FIELDS = {
+export const NESTED_FIELDS = {
   range: "response_range",
   put: "response_put",
   delete: "response_delete_range",
@@ -32,16 +32,16 @@ export function keyValue(key: Uint8Array, { createRevision, modRevision, version
   return { key, create_revision: createRevision, mod_revision: modRevision, version, value, lease: fromLeaseId(lease) };
 }
 
-function keyValues(items: readonly RangeItem[]): object[] {
+export function keyValues(items: readonly RangeItem[]): object[] {
   return items.map((item) => keyValue(item.key, item));
 }
 
 /** A new writer doubles its buffer many times, which leaves several times the size of a range as garbage. */
 const recordWriter = protobuf.Writer.create();
 
-/** A `RangeResponse` that has only these records. They are at most one page. */
-export function encodeRecords(items: readonly RangeItem[]): Uint8Array {
-  return RANGE_RESPONSE.encode({ kvs: keyValues(items) }, recordWriter.reset()).finish();
+/** A response that has only these records, in its list `field`. They are at most one page. */
+export function encodeRecords(items: readonly RangeItem[], type = RANGE_RESPONSE, field = "kvs"): Uint8Array {
+  return type.encode({ [field]: keyValues(items) }, recordWriter.reset()).finish();
 }
 
 function rangeResponse(header: object, { items, more, count }: RangeResult): object {
@@ -73,7 +73,7 @@ function nestedResponse(operation: Operation, result: OperationResult): object {
   return { [NESTED_FIELDS[result.type]]: operationResponse(nestedHeader(result), operation, result) };
 }
 
-function nestedHeader(result: OperationResult): object {
+export function nestedHeader(result: OperationResult): object {
   return { revision: result.type === "transaction" ? 0 : result.revision };
 }
 
@@ -127,7 +127,11 @@ function* encodeItems(type: Type, head: object, field: string, items: readonly R
 }
 
 /** Makes an encoded message a field of another. */
-export function asField(type: Type, field: string, parts: readonly Uint8Array[]): Uint8Array[] {
+export function asField<Part extends { readonly length: number }>(
+  type: Type,
+  field: string,
+  parts: readonly Part[],
+): (Part | Uint8Array)[] {
   const tag = ((type.fields[field] as protobuf.Field).id << 3) | LENGTH_DELIMITED;
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   return [protobuf.Writer.create().uint32(tag).uint32(length).finish(), ...parts];

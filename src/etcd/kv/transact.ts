@@ -1,3 +1,4 @@
+import { Code } from "../../net/grpc/call.ts";
 import { NO_RETRY } from "../../store/commands.ts";
 import {
   checkTransaction,
@@ -5,8 +6,9 @@ import {
   countOperations,
   type TransactionLimits,
 } from "../../store/transactions/check.ts";
+import { withoutRecords } from "../../store/transactions/result-codec.ts";
 import type { Operation, Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
-import { etcdError, hasCode, toEtcdError } from "../errors.ts";
+import { EtcdError, etcdError, hasCode, toEtcdError } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
 import { addRecords, lacksRecords } from "./missing-records.ts";
 
@@ -15,25 +17,54 @@ export function only(operation: Operation): Transaction {
   return { compares: [], success: [operation], failure: [] };
 }
 
-/** Checks and runs a transaction. Its result has all records that were asked for, whatever their size. */
+/** Checks and runs a transaction. Its result has all records that were asked for, so they must fit in memory. */
 export async function transact(context: CallContext, transaction: Transaction): Promise<TransactionResult> {
+  try {
+    const { outcome, isWhole } = await execute(context, transaction);
+    return isWhole ? outcome : await addRecords(context, transaction, outcome).catch(failAfter(outcome));
+  } finally {
+    context.releaseHistory();
+  }
+}
+
+/** Checks and runs a transaction. Unless `isWhole`, the outcome has no records. The call holds their history. */
+export async function execute(
+  context: CallContext,
+  transaction: Transaction,
+): Promise<{ readonly outcome: TransactionResult; readonly isWhole: boolean }> {
+  const { host } = context.member;
   // `toTransaction` has checked the branches of a client's transaction. A low limit must not refuse those of locks.
-  check(transaction, { ...context.member.host.limits.transaction, branchSteps: Infinity });
+  check(transaction, { ...host.limits.transaction, branchSteps: Infinity });
+  // A compaction can follow in the same slot, so the hold must come first.
+  context.holdHistory(Math.max(host.compactRevision(), oldestRead(transaction, host.revision())));
   let outcome;
   try {
     outcome = await context.write({ type: "transaction", transaction, retry: NO_RETRY });
+    if (!outcome.repeated && !lacksRecords(transaction, outcome)) return { outcome, isWhole: true };
   } catch (error) {
     if (!hasCode(error, "SYNOD_ERR_ANSWER_TOO_LARGE")) throw error;
     outcome = await context.write({ type: "transaction", transaction: withoutPrevious(transaction), retry: NO_RETRY });
-    return addRecords(context, transaction, outcome, true).catch(failAfterWrite);
   }
-  if (!outcome.repeated && !lacksRecords(transaction, outcome)) return outcome;
-  return addRecords(context, transaction, outcome, outcome.repeated).catch(failAfterWrite);
+  return { outcome: withoutRecords(outcome), isWhole: false };
 }
 
-/** The transaction has already run. Report a timeout, because any other etcd error would imply that it did not. */
-function failAfterWrite(error: unknown): never {
-  throw toEtcdError(error) === null ? error : etcdError("request timed out");
+/** Handles an error after the transaction has run. Each of etcd's own errors would invite a retry. */
+export function failAfter({ revision, succeeded }: TransactionResult): (error: unknown) => never {
+  return (error) => {
+    const cause = toEtcdError(error);
+    if (cause === null) throw error;
+    const executed = `The request was executed (revision ${revision}, succeeded: ${succeeded})`;
+    throw new EtcdError(Code.dataLoss, `${executed}, but its records cannot be returned. ${cause.message}`);
+  };
+}
+
+/** The oldest revision that a step may read, at most `oldest`. */
+function oldestRead({ success, failure }: Transaction, oldest: number): number {
+  for (const step of [...success, ...failure]) {
+    if (step.type === "transaction") oldest = oldestRead(step, oldest);
+    else if (step.type === "range" && step.revision > 0) oldest = Math.min(oldest, step.revision);
+  }
+  return oldest;
 }
 
 function check(transaction: Transaction, limits: TransactionLimits): void {

@@ -119,12 +119,13 @@ export class EtcdEndpoint {
       revision: () => service.member?.state.revision ?? 0,
       replaying: () => service.replaying,
       compactRevision: () => service.member?.state.compactRevision ?? 0,
+      holdHistory: (revision) => service.member?.holdHistory(revision),
       auth: () => service.member?.state,
       metrics: service.memberMetrics,
       storeSample: () => sampleStore(service.member),
       keyWrites: () => service.member?.state.keyWrites ?? { puts: 0, deletes: 0 },
       alarms: () => service.member?.state.alarms ?? [],
-      isFull: () => service.member !== null && (service.member.memory.full || service.member.diskFull),
+      isFull: () => service.member !== null && (service.member.memory.exhausted || service.member.diskFull),
       storedBytes: () => {
         const { current = 0, uncompacted = 0 } = service.member?.state.bytes ?? {};
         return current + uncompacted;

@@ -42,9 +42,9 @@ export interface Call {
   send(...parts: Uint8Array[]): void;
   /**
    * Makes the next calls of `send` continue one message, until it has `length` bytes. If the call ends before that, the
-   * client gets no status, and may retry it.
+   * client gets no status, and is told to retry only if `isSafeToRetry`.
    */
-  beginMessage(length: number): void;
+  beginMessage(length: number, isSafeToRetry: boolean): void;
   /** Ends the call once all queued messages have been sent. */
   end(code: Code, message?: string): void;
   /**

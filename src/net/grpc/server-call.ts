@@ -105,12 +105,13 @@ export class ServerCall implements Call, StreamListener {
     this.#context.refused.add(this.#stream);
   }
 
-  beginMessage(length: number): void {
+  beginMessage(length: number, isSafeToRetry: boolean): void {
     if (this.#over) return;
     this.#respond();
     prefix.writeUInt32BE(length, 1);
     this.#stream.write(prefix, [], PREFIX_BYTES);
     this.#stream.owedBytes = length;
+    this.#stream.isSafeToRetry = isSafeToRetry;
   }
 
   end(code: Code, message = ""): void {

@@ -59,6 +59,7 @@ export function sampleStore(member: StoreMember | null, archive?: ArchiveStatus)
 export class StoreMetrics {
   readonly #commands: Readonly<Record<Result["type"], TallySeries>>;
   readonly #watchesEnded: Tally<"code">;
+  readonly #earlyCompactions: TallySeries;
 
   /** `sample` is called once for each scrape. */
   constructor(member: MemberMetrics, sample: () => StoreSample) {
@@ -71,6 +72,12 @@ export class StoreMetrics {
       "Watches that the member ended, by error code.",
       ["code"],
     );
+    this.#earlyCompactions = new Tally(
+      registry,
+      "synod_history_cuts_total",
+      "Compactions that the member proposed for lack of memory, before the retention of that history had ended.",
+      [],
+    ).series();
     const tally = new Tally(
       registry,
       "synod_commands_total",
@@ -84,6 +91,10 @@ export class StoreMetrics {
   /** Commands that this member proposed were applied, with these results. */
   commandsApplied(results: readonly Pick<Result, "type">[]): void {
     for (const { type } of results) this.#commands[type].add();
+  }
+
+  compactedEarly(): void {
+    this.#earlyCompactions.add();
   }
 
   /** The member, not the reader, ended a watch. */

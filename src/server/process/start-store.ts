@@ -9,7 +9,7 @@ import type { Plugin } from "./plugin.ts";
 import { type RunningMember, startMember } from "./start.ts";
 
 export interface StoreOptions extends MemberOptions {
-  /** How long the history of keys is kept, in minutes. Default: 10. */
+  /** How long the history of keys is kept, in minutes. Default: 60. */
   readonly historyMinutes?: number;
   /** Replaces `historyMinutes`. */
   readonly retention?: Retention;

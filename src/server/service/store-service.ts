@@ -20,12 +20,14 @@ import type { RosterContents } from "../../store/roster-table.ts";
 import type { StoreState } from "../../store/store-state.ts";
 import { answerInTurns } from "./answer-in-turns.ts";
 import { takeBackup } from "./take-backup.ts";
-import type { MemberParts } from "../../engine/member/member-parts.ts";
+import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
 import { MemberService, type ServiceParts } from "./member-service.ts";
 import { ArchiveService } from "./archive-service.ts";
 
 const WATCHES_LANE = new Lane("watches");
+/** A busy cluster can compact early many times a second, so the log says it only at this interval. */
+const RETENTION_WARNING_MS = 60_000;
 
 /** Adds the store's calls to those that every member serves: keys, leases, watches and backups. */
 export class StoreService extends MemberService<StoreMember> {
@@ -34,6 +36,7 @@ export class StoreService extends MemberService<StoreMember> {
   readonly #metrics = new StoreMetrics(this.memberMetrics, () => sampleStore(this.member, this.#archive?.status()));
   readonly #stopProtecting = throttle.protect(() => this.revision);
   #archive: ArchiveService | null = null;
+  #warnedAtMs = -Infinity;
 
   constructor(parts: ServiceParts, retention: Retention) {
     super(parts);
@@ -41,11 +44,13 @@ export class StoreService extends MemberService<StoreMember> {
   }
 
   override createMember(parts: MemberParts<StoreState>): StoreMember {
+    const { observer } = parts;
     const applied = (results: readonly Result[]): void => this.#metrics.commandsApplied(separateResults(results));
     const member = new StoreMember(
-      { ...parts, observer: { ...parts.observer, applied } },
+      { ...parts, observer: { ...observer, applied } },
       {
         retention: this.#retention,
+        retentionCut: (revision) => this.#retentionCut(revision, observer),
         deferWatches: (task) => WATCHES_LANE.defer(task),
         watchEnded: (code) => this.#metrics.watchEnded(code),
       },
@@ -62,6 +67,16 @@ export class StoreService extends MemberService<StoreMember> {
   override status(): Status {
     const archive = this.#archive?.status();
     return { ...super.status(), ...(archive && { archive }) };
+  }
+
+  #retentionCut(revision: number, observer: Pick<MemberObserver, "warning">): void {
+    this.#metrics.compactedEarly();
+    const nowMs = performance.now();
+    if (nowMs - this.#warnedAtMs < RETENTION_WARNING_MS) return;
+    this.#warnedAtMs = nowMs;
+    observer.warning(
+      `memory is short, so the history up to revision ${revision} was compacted before its retention ended. Give the members more memory to keep it`,
+    );
   }
 
   override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {

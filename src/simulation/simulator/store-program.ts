@@ -5,7 +5,13 @@ import type { Computer, Program } from "./computer.ts";
 
 export type StoreComputer = Computer<StoreMember>;
 
+/** Shorter than the default, so that long runs reach it. */
+const RETENTION = { ms: 10 * 60_000 };
+
 /** Without `limits`, the store has those of production. */
 export function storeProgram(limits?: StateLimits): Program<StoreMember> {
-  return { loadMachine: () => storeMachine(limits), createMember: (parts) => new StoreMember(parts) };
+  return {
+    loadMachine: () => storeMachine(limits),
+    createMember: (parts) => new StoreMember(parts, { retention: RETENTION }),
+  };
 }

@@ -4,7 +4,7 @@ import type { Versions } from "./versions.ts";
 
 /** Set on log entries that created or deleted their key, as opposed to updating an existing key. */
 const CHANGES_COUNT = 0x80000000;
-/** The log sums its bytes for groups of this many changes, so a compaction counts at most one group again. */
+/** The log sums its bytes for groups of this many changes, so a sum over any part of it is quick. */
 const GROUP_LENGTH = 1_024;
 
 /** The revisions that a frozen store needs: all that were readable when it was frozen. */
@@ -16,9 +16,9 @@ export interface Pin {
 /**
  * Keeps the log of changes since the last compaction, and removes versions that are no longer needed.
  *
- * A change stays in the log while its revision is at or above `compactRevision`. The previous version stays with it,
- * for watches that start there. Once a change leaves the log, that older version is removed, unless a frozen store
- * still needs it. In that case it is kept until the frozen store is released.
+ * A change stays in the log while its revision is at or above `heldRevision`. The previous version stays with it, for
+ * watches that start there. Once a change leaves the log, that older version is removed, unless a frozen store still
+ * needs it. In that case it is kept until the frozen store is released.
  */
 export class History {
   readonly #versions: Versions;
@@ -31,7 +31,9 @@ export class History {
   /** How many entries of `#kept` must be rechecked because a frozen store was released. */
   #toReview = 0;
   #compactRevision = 0;
-  /** The shares of `uncompactedBytes`, by the number of their group. */
+  #heldRevision = 0;
+  #neededRevision = Infinity;
+  /** The memory that the changes of each group have made obsolete, by the group's number. */
   readonly #groupBytes = new Map<number, number>();
   #uncompactedBytes = 0;
 
@@ -44,14 +46,19 @@ export class History {
     return this.#compactRevision;
   }
 
+  /** The oldest revision that is still whole. Only `holdFrom` keeps it below `compactRevision`. */
+  get heldRevision(): number {
+    return this.#heldRevision;
+  }
+
   /** The position of the next change. */
   get end(): number {
     return this.#log.end;
   }
 
-  /** Whether all versions are gone that the last compaction made obsolete. */
+  /** Whether all versions are gone that the last compaction made obsolete, except the held ones. */
   get isReclaimed(): boolean {
-    return this.#kept.length === 0 && this.since(this.#compactRevision) === this.#log.start;
+    return this.#kept.length === 0 && this.since(this.#heldRevision) === this.#log.start;
   }
 
   /**
@@ -69,7 +76,12 @@ export class History {
   /** Adds a change at its position. `changesCount` tells whether it created or deleted the key. */
   add(position: number, id: number, changesCount: boolean): void {
     this.#log.set(position, changesCount ? (id | CHANGES_COUNT) >>> 0 : id);
-    this.#count(position, this.#versions.address(id));
+    const at = this.#versions.address(id);
+    const bytes = this.#obsoleteBytes(at);
+    if (bytes === 0) return;
+    const group = Math.floor(position / GROUP_LENGTH);
+    this.#groupBytes.set(group, (this.#groupBytes.get(group) ?? 0) + bytes);
+    if (this.#versions.revision(at) > this.#compactRevision) this.#uncompactedBytes += bytes;
   }
 
   /** Whether there is a change at this position. */
@@ -99,27 +111,53 @@ export class History {
   }
 
   compact(revision: number): void {
-    this.#compactRevision = Math.max(this.#compactRevision, revision);
-    const first = this.since(this.#compactRevision + 1);
-    const firstGroup = Math.floor(first / GROUP_LENGTH);
-    for (const [group, bytes] of this.#groupBytes) {
-      if (group > firstGroup) continue;
-      this.#groupBytes.delete(group);
-      this.#uncompactedBytes -= bytes;
-    }
-    const end = Math.min(this.end, (firstGroup + 1) * GROUP_LENGTH);
-    for (let position = first; position < end; position++) this.#count(position, this.versionAt(position));
+    if (revision <= this.#compactRevision) return;
+    this.#uncompactedBytes -= this.bytesBetween(this.#compactRevision + 1, revision + 1);
+    this.#compactRevision = revision;
+    this.holdFrom(this.#neededRevision);
   }
 
-  /** Adds a change to `uncompactedBytes`. */
-  #count(position: number, at: number): void {
+  /**
+   * Keeps the history from `revision` on in memory, even if it is compacted. `Infinity` ends the hold. What was let go
+   * never comes back. A hold is local to a member, so no result of a command may depend on it.
+   */
+  holdFrom(revision: number): void {
+    this.#neededRevision = revision;
+    this.#heldRevision = Math.max(this.#heldRevision, Math.min(revision, this.#compactRevision));
+  }
+
+  /** The memory that is freed if the history begins at revision `to` instead of `from`. */
+  bytesBetween(from: number, to: number): number {
+    return this.#sum(this.since(from), this.since(to), Infinity).bytes;
+  }
+
+  /** The last revision that must go to free `bytes`, counted from revision `from`. `Infinity` if all is too little. */
+  revisionReaching(from: number, bytes: number): number {
+    const { position } = this.#sum(this.since(from), this.end, bytes);
+    return position === this.end ? Infinity : this.#versions.revision(this.versionAt(position));
+  }
+
+  /** Adds up obsolete bytes. It stops at `end`, or at the change with which they would reach `limit`. */
+  #sum(position: number, end: number, limit: number): { position: number; bytes: number } {
+    let bytes = 0;
+    while (position < end) {
+      const isWholeGroup = position % GROUP_LENGTH === 0 && position + GROUP_LENGTH <= end;
+      const ofGroup = isWholeGroup ? (this.#groupBytes.get(position / GROUP_LENGTH) ?? 0) : Infinity;
+      const takesGroup = bytes + ofGroup < limit;
+      const added = takesGroup ? ofGroup : this.#obsoleteBytes(this.versionAt(position));
+      if (bytes + added >= limit) break;
+      bytes += added;
+      position += takesGroup ? GROUP_LENGTH : 1;
+    }
+    return { position, bytes };
+  }
+
+  /** The memory that is freed when the change that made this version leaves the log. */
+  #obsoleteBytes(at: number): number {
     const versions = this.#versions;
     const previous = versions.previous(at);
-    if (previous === 0 || versions.isDeletion(previous) || versions.revision(at) <= this.#compactRevision) return;
-    const bytes = versions.size(previous) + (versions.isDeletion(at) ? versions.size(at) : 0);
-    const group = Math.floor(position / GROUP_LENGTH);
-    this.#groupBytes.set(group, (this.#groupBytes.get(group) ?? 0) + bytes);
-    this.#uncompactedBytes += bytes;
+    if (previous === 0 || versions.isDeletion(previous)) return 0;
+    return versions.size(previous) + (versions.isDeletion(at) ? versions.size(at) : 0);
   }
 
   pin(revision: number): Pin {
@@ -137,11 +175,12 @@ export class History {
     return this.#dropOldest() || this.#reviewKept() || this.#versions.moveOne();
   }
 
-  /** Removes the oldest change from the log if it is compacted. */
+  /** Removes the oldest change from the log if it is compacted and not held. */
   #dropOldest(): boolean {
     if (this.#log.length === 0) return false;
     const at = this.versionAt(this.#log.start);
-    if (this.#versions.revision(at) >= this.#compactRevision) return false;
+    if (this.#versions.revision(at) >= this.#heldRevision) return false;
+    if ((this.#log.start + 1) % GROUP_LENGTH === 0) this.#groupBytes.delete(Math.floor(this.#log.start / GROUP_LENGTH));
     this.#log.shift();
     const previous = this.#versions.previous(at);
     if (previous !== 0) this.#discard(previous);

@@ -64,7 +64,7 @@ export interface StoreBytes {
   readonly uncompacted: number;
   /**
    * The rest of `history` once `reclaim` is done, and 0 until then. Watches from the compacted revision need what that
-   * revision replaced, so only a compaction at a later revision frees it.
+   * revision replaced, so only a compaction at a later revision frees it. Held history counts here too.
    */
   readonly leftOver: number;
   /** All memory that the store holds, including the gaps between versions. */
@@ -122,6 +122,11 @@ export class KeyStore implements StateTable {
   /** The oldest revision that can still be read, or 0 if nothing was compacted. */
   get compactRevision(): number {
     return this.#history.compactRevision;
+  }
+
+  /** What a member needs to decide how much history it keeps. */
+  get history(): Pick<History, "heldRevision" | "holdFrom" | "bytesBetween" | "revisionReaching"> {
+    return this.#history;
   }
 
   /** The number of keys that exist at `revision`. */
@@ -304,11 +309,11 @@ export class KeyStore implements StateTable {
   }
 
   /**
-   * The changes from revision `from` to the current one, in execution order. `from` is at least `compactRevision`.
-   * Skips the first `skip` changes. The caller must consume them all before it calls `reclaim`.
+   * The changes from revision `from` to the current one, in execution order. `from` is at least `heldRevision`. Skips
+   * the first `skip` changes. The caller must consume them all before it calls `reclaim`.
    */
   *changes(from: number, skip = 0): Generator<Change, void, undefined> {
-    assert(from >= this.compactRevision, "compacted changes are gone");
+    assert(from >= this.#history.heldRevision, "compacted changes are gone");
     const versions = this.#versions;
     const end = this.#history.since(this.#revision + 1);
     for (let position = this.#history.since(from) + skip; position < end; position++) {

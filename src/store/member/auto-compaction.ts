@@ -3,9 +3,33 @@ import type { MemberClock } from "../../engine/member/member-parts.ts";
 import type { Member } from "../../engine/member/member.ts";
 import type { StoreState } from "../store-state.ts";
 import { encodeCommand, NO_RETRY } from "../commands.ts";
+import { Flood } from "./flood.ts";
 
 /** How much history to keep while it fits in memory. The time can be infinite. */
 export type Retention = { readonly ms: number } | { readonly revisions: number };
+
+export interface HistoryOptions {
+  /** How much history is kept. Default: an hour. */
+  readonly retention?: Retention | undefined;
+  /** This member has compacted to `revision` for lack of memory, although the retention asks for more. */
+  readonly retentionCut?: (revision: number) => void;
+}
+
+// These are shares of the smallest quota.
+/** Old history goes once the state takes this much. The rest is for bursts, and for writes during a snapshot. */
+const ROOMY_SHARE = 0.8;
+/** This much history stays even then. */
+const MIN_HISTORY_SHARE = 0.1;
+/** Once the state takes this much, any history goes. */
+export const TIGHT_SHARE = 0.95;
+/** A compaction frees this much more than it must, so that not every write needs one. */
+const STEP_SHARE = 0.02;
+/**
+ * Once a flood has pushed out `FLOOD_SHARE`, only `FLOODED_HISTORY_SHARE` stays. Each snapshot writes all history, so
+ * more of it would halve the throughput. It would still last too briefly for a person to use it.
+ */
+const FLOOD_SHARE = 0.5;
+const FLOODED_HISTORY_SHARE = 0.2;
 
 /** etcd counts revisions at this interval, so its clients expect that a burst of writes does not end their watches. */
 const COUNT_REVISIONS_MS = 5 * 60 * 1_000;
@@ -14,25 +38,29 @@ const COUNT_REVISIONS_MS = 5 * 60 * 1_000;
 const NOTES = 10;
 
 /**
- * Decides when history is compacted (rule 15a, full memory). It drops expired history, the older half when there is too
- * much of it, and all of it when a member is close to its quota. Only the leader proposes a compaction. All members
- * periodically record the current revision, so a new leader continues where the last one stopped. After a restart, all
- * history is treated as new.
+ * Decides when history is compacted (rule 15a, full memory). It drops expired history, and as much of the oldest as
+ * memory requires. Only the leader proposes a compaction. All members periodically record the current revision, so a
+ * new leader continues where the last one stopped. After a restart, all history is treated as new.
  */
 export class HistoryKeeper {
   readonly #member: Member<StoreState>;
   readonly #clock: Pick<MemberClock, "nowMs">;
-  readonly #maxBytes: number;
+  readonly #retentionCut: HistoryOptions["retentionCut"];
   readonly #retention: Retention;
   /** Revision samples, oldest first. */
   readonly #notes: { readonly atMs: number; readonly revision: number }[] = [];
   #counted: { readonly atMs: number; readonly revision: number } | null = null;
+  readonly #flood = new Flood();
   #compacting = false;
 
-  constructor(member: Member<StoreState>, clock: Pick<MemberClock, "nowMs">, maxBytes: number, retention?: Retention) {
+  constructor(
+    member: Member<StoreState>,
+    clock: Pick<MemberClock, "nowMs">,
+    { retention, retentionCut }: HistoryOptions,
+  ) {
     this.#member = member;
     this.#clock = clock;
-    this.#maxBytes = maxBytes;
+    this.#retentionCut = retentionCut;
     this.#retention = retention ?? { ms: DEFAULT_KEEP_HISTORY_MS };
   }
 
@@ -45,8 +73,19 @@ export class HistoryKeeper {
     const revision = Math.max(expired, this.#surplus(history));
     if (revision <= history.compactRevision) return;
     this.#compacting = true;
+    if (revision > expired) this.#addToFlood(revision);
     const command = encodeCommand({ type: "compact", revision, retry: NO_RETRY });
-    this.#member.writeAsLeader(command, () => (this.#compacting = false));
+    this.#member.writeAsLeader(command, (outcome) => {
+      this.#compacting = false;
+      if (revision > expired && "type" in outcome && outcome.type === "compacted") this.#retentionCut?.(revision);
+    });
+  }
+
+  #addToFlood(revision: number): void {
+    const { state, memory } = this.#member;
+    const bytes = state.history.bytesBetween(state.compactRevision, revision);
+    // One huge delete is no flood.
+    this.#flood.add(Math.min(bytes, (FLOOD_SHARE / 4) * memory.smallestQuota), this.#clock.nowMs());
   }
 
   /** History before the returned revision has expired. Returns 0 if nothing has. */
@@ -70,10 +109,27 @@ export class HistoryKeeper {
     return this.#counted.revision;
   }
 
-  /** The revision to compact to so that history fits its memory budget; 0 if it already fits. */
-  #surplus({ revision, compactRevision, bytes }: StoreState): number {
-    if (bytes.history === 0 || this.#member.freeing) return 0;
-    if (this.#member.memory.tight) return revision;
-    return bytes.history < this.#maxBytes ? 0 : Math.ceil((compactRevision + revision) / 2);
+  /** The revision to compact to so that the state fits in memory; 0 if it already fits. */
+  #surplus({ revision, compactRevision, heldRevision, history, bytes }: StoreState): number {
+    const { own, smallestQuota: quota } = this.#member.memory;
+    const isFlooded = this.#flood.bytesAt(this.#clock.nowMs()) >= FLOOD_SHARE * quota;
+    if ((own.usedBytes < ROOMY_SHARE * quota && !isFlooded) || this.#member.freeing) return 0;
+    const readable = history.bytesBetween(compactRevision, revision + 1);
+    if (readable === 0) return 0;
+    const lastToFree = (excess: number): number =>
+      history.revisionReaching(compactRevision, Math.min(readable, excess + STEP_SHARE * quota));
+
+    // `HistoryHolds` frees what only readers hold, so they cost no retention.
+    const urgent = own.usedBytes - history.bytesBetween(heldRevision, compactRevision) - TIGHT_SHARE * quota;
+    if (urgent >= 0) return Math.min(revision, lastToFree(urgent) + 1);
+
+    // Compacted history does not count here, because a snapshot keeps it only for a while.
+    const rest = own.usedBytes - bytes.history;
+    const room = Math.max(ROOMY_SHARE * quota - rest, MIN_HISTORY_SHARE * quota);
+    const excess = readable - (isFlooded ? Math.min(room, FLOODED_HISTORY_SHARE * quota) : room);
+    if (excess < 0) return 0;
+    // Round down, because that revision may be a huge delete that somebody wants to undo.
+    const target = lastToFree(excess) - 1;
+    return history.bytesBetween(compactRevision, target) > 0 ? target : 0;
   }
 }

@@ -5,15 +5,12 @@ import { fake } from "../../engine/member/fake.ts";
 
 const MINUTE = 60_000;
 
-/** A leader that keeps history for 10 minutes and up to 100 bytes. Each revision takes one byte until it is freed. */
+/** A leader that keeps history for 10 minutes, and has plenty of memory. short-memory.test.ts has the other case. */
 class World {
   nowMs = 0;
   revision = 1;
   compactRevision = 0;
   leads = true;
-  isFreeing = false;
-  isTight = false;
-  historyBytes: number | null = null;
   /** The compactions that were proposed. */
   readonly proposed: number[] = [];
   finish: () => void = () => {};
@@ -25,11 +22,9 @@ class World {
         state: {
           revision: this.revision,
           compactRevision: this.compactRevision,
-          bytes: { history: this.historyBytes ?? this.revision - this.compactRevision },
         },
         mayPropose: this.leads,
-        freeing: this.isFreeing,
-        memory: { tight: this.isTight },
+        memory: { own: { usedBytes: 0 }, smallestQuota: 100 },
         writeAsLeader: (bytes, done) => {
           const command = decodeCommand(bytes);
           if (command.type !== "compact") return;
@@ -41,8 +36,7 @@ class World {
         },
       })),
       { nowMs: () => this.nowMs },
-      100,
-      retention,
+      { retention },
     );
   }
 
@@ -67,12 +61,10 @@ describe("history is compacted", () => {
     expect(world.proposed).toEqual([1, 2, 3, 4]);
   });
 
-  it("only for lack of memory, if the retention has no end", () => {
+  it("not for its age, if the retention has no end", () => {
     const world = new World({ ms: Infinity });
     world.passes(98);
     expect(world.proposed).toEqual([]);
-    world.passes(1);
-    expect(world.proposed).toEqual([50]);
   });
 
   it("every five minutes, if the retention counts revisions", () => {
@@ -93,41 +85,6 @@ describe("history is compacted", () => {
     }
     expect(world.proposed.at(-1)).toBe(revision);
     expect(world.proposed.length).toBeLessThan(14);
-  });
-
-  it("by the older half when it takes too much memory, and again only once that is free", () => {
-    const world = new World();
-    world.revision = 100;
-    world.keeper.tick();
-    expect(world.proposed).toEqual([50]);
-    world.revision = 160;
-    world.keeper.tick();
-    expect(world.proposed).toEqual([50]);
-    world.finish();
-    world.isFreeing = true;
-    world.keeper.tick();
-    expect(world.proposed).toEqual([50]);
-    world.isFreeing = false;
-    world.keeper.tick();
-    expect(world.proposed).toEqual([50, 105]);
-  });
-
-  it("completely when a member is close to its quota, so that deletes free memory at once", () => {
-    const world = new World();
-    world.isTight = true;
-    world.revision = 20;
-    world.keeper.tick();
-    world.finish();
-    world.keeper.tick();
-    expect(world.proposed).toEqual([20]);
-    world.revision = 21;
-    world.keeper.tick();
-    expect(world.proposed).toEqual([20, 21]);
-    world.finish();
-    world.historyBytes = 0;
-    world.revision = 22;
-    world.keeper.tick();
-    expect(world.proposed).toEqual([20, 21]);
   });
 
   it("by the leader only; a new one knows how old the history is", () => {

@@ -9,13 +9,11 @@ export interface MemoryUse {
   readonly quotaBytes: number;
 }
 
-/** Once this share of a quota is in use, the machine should make room. */
-const TIGHT_SHARE = 0.9;
 /**
  * A delete is never refused, but it may take memory for a while. Deleting everything may take the state to this
  * multiple of its quota, and no further.
  */
-const MAX_OVERSHOOT = 1.4;
+export const MAX_OVERSHOOT = 1.4;
 /** Nothing grows beyond this multiple. It adds room for the buffer that a machine allocates at once. */
 const CEILING = 1.5;
 
@@ -54,16 +52,18 @@ export class MemoryGuard {
 
   /** Whether the state has reached any member's quota, as far as this member knows. */
   get full(): boolean {
-    const quota = this.#smallestQuota;
+    const quota = this.smallestQuota;
     return this.counted.usedBytes >= quota || this.own.usedBytes >= CEILING * quota;
   }
 
-  /** Whether the state is so close to the smallest quota that the machine should make room. */
-  get tight(): boolean {
-    return this.own.usedBytes >= this.#smallestQuota * TIGHT_SHARE;
+  /** Whether the state is full, and the machine cannot make room. Only then is growth refused. Otherwise it waits. */
+  get exhausted(): boolean {
+    const { memory } = this.#context.state;
+    const essential = usedBytes({ ...memory, buffers: memory.buffers - memory.expendable });
+    return essential >= this.smallestQuota || usedBytes(memory) >= CEILING * this.smallestQuota;
   }
 
-  get #smallestQuota(): number {
+  get smallestQuota(): number {
     return Math.min(this.#quotaBytes, ...this.#quotas.values());
   }
 
@@ -76,7 +76,7 @@ export class MemoryGuard {
     this.report(this.#context.peers.all());
     const members = new Set(allMembers(this.#context.core.configuration).map(({ id }) => id));
     for (const peer of this.#quotas.keys()) if (!members.has(peer)) this.#quotas.delete(peer);
-    const full = this.#context.core.leads && this.full;
+    const full = this.#context.core.leads && this.exhausted;
     if (full !== this.#wasFull) this.#context.parts.observer.memorySpace?.(full);
     this.#wasFull = full;
   }

@@ -17,8 +17,6 @@ const LOG_SHARE = 1 / 8;
 const AHEAD_SHARE = 1 / 12;
 const WRITES_SHARE = 1 / 16;
 const CLIENTS_SHARE = 1 / 6;
-/** The share of the quota that history may use. */
-const HISTORY_SHARE = 1 / 4;
 
 /** The store can address less than 16 GiB of memory. */
 const MAX_STATE_BYTES = 12 * 1024 * MIB;
@@ -37,8 +35,6 @@ export interface MemoryPlan {
   readonly processBytes: number;
   /** Commands that grow the state are refused once it reaches this size. */
   readonly quotaBytes: number;
-  /** The oldest history is compacted once the total history reaches this size. */
-  readonly historyBytes: number;
   /**
    * A snapshot is taken once the log has grown by this much, because a restart loads it into memory. Writes wait once
    * it reaches 1.5 times this size.
@@ -66,7 +62,6 @@ export function planMemory(processBytes: number, heapBytes: number): MemoryPlan 
   return {
     processBytes,
     quotaBytes,
-    historyBytes: Math.floor(quotaBytes * HISTORY_SHARE),
     logBytes: Math.floor(Math.min(rest * LOG_SHARE, MAX_LOG_BYTES)),
     aheadBytes: Math.floor(Math.min(rest * AHEAD_SHARE, MAX_LOG_BYTES)),
     writesBytes: Math.floor(Math.min(Math.max(rest * WRITES_SHARE, MIN_WRITES_BYTES), MAX_WRITES_BYTES)),

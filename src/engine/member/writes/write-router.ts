@@ -118,7 +118,7 @@ export class WriteRouter {
 
   /** Whether some writes may wait for long, although this member leads. */
   get holdsBack(): boolean {
-    return this.isPacing || (this.#waiting.length > 0 && this.#logIsFull);
+    return this.isPacing || (this.#waiting.length > 0 && (this.#logIsFull || this.#memory.full));
   }
 
   /**
@@ -220,8 +220,9 @@ export class WriteRouter {
 
   #propose(): boolean {
     this.#refuseAbove(this.#context.state.version);
-    if (this.#memory.full) this.#refuseGrowth();
-    const held = this.#logIsFull ? this.#takeGrowing() : [];
+    const { full } = this.#memory;
+    if (full && this.#memory.exhausted) this.#refuseGrowth();
+    const held = full || this.#logIsFull ? this.#takeGrowing() : [];
     const taken = this.#takeTurn(null, this.#context.core.roomBytes - LOG_TIME_BYTES);
     this.#proposeTurn(taken);
     const more = taken.length > 0 && this.#waiting.length > 0;
@@ -457,11 +458,13 @@ export class WriteRouter {
    * outcome.
    */
   #retryOrGiveUp(id: number): void {
-    for (const write of this.#close(id)?.writes ?? []) {
-      write.maybeExecuted = true;
-      if (this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);
-      else this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
-    }
+    for (const write of this.#close(id)?.writes ?? []) this.#retryIfSafe(write);
+  }
+
+  #retryIfSafe(write: Write): void {
+    write.maybeExecuted = true;
+    if (this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);
+    else this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
   }
 
   /** The leader answered some writes of a forwarded batch. */
@@ -477,6 +480,7 @@ export class WriteRouter {
       batch.answered += 1;
       this.#pacerFor(from).remove(write);
       if (outcome instanceof SynodError && NOT_SERVED.has(outcome.code)) this.#waitForAnotherLeader(write, from);
+      else if (outcome instanceof SynodError && outcome.code === "SYNOD_ERR_OUTCOME_UNKNOWN") this.#retryIfSafe(write);
       else this.#answer(write, outcome);
     }
     if (batch.answered < batch.writes.length) return;

@@ -56,6 +56,8 @@ export class Stream {
   receiveWindow = DEFAULT_WINDOW;
   /** The bytes that a begun message still lacks. */
   owedBytes = 0;
+  /** Whether the client may repeat its request if that message breaks off. */
+  isSafeToRetry = false;
   #receivedBytes = 0;
   /** The send window, stored relative to the initial window so that it stays valid when that setting changes. */
   #sendCredit = 0;
@@ -147,7 +149,7 @@ export class Stream {
   end(trailers: Uint8Array): void {
     if (this.#closed) return;
     // Clients take trailers after half a message for a bug in the server, but they retry a refused stream.
-    if (this.owedBytes > 0) return this.reset(ErrorCode.refusedStream);
+    if (this.owedBytes > 0) return this.reset(this.isSafeToRetry ? ErrorCode.refusedStream : ErrorCode.internal);
     if (this.#queuedBytes > 0) {
       this.#trailers = trailers;
       return;

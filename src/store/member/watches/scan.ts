@@ -10,7 +10,10 @@ import type { WaitingWatchers } from "./waiting-watchers.ts";
 /** The history of the store, as `StoreState` keeps it. */
 export interface ChangeSource {
   readonly revision: number;
+  /** No watch can begin before this revision. */
   readonly compactRevision: number;
+  /** No watch can continue before this revision. */
+  readonly heldRevision: number;
   /** The changes from revision `from` on, without the first `skip`; oldest first, in order of execution. */
   changes(from: number, skip?: number): Iterable<Change>;
 }
@@ -26,6 +29,8 @@ export class Watcher {
   /** Both are null while the watcher is paused, or waits for a scan to reach its position. */
   scan: Scan | null = null;
   group: Group | null = null;
+  /** When the watcher was first found paused, since its reader was last ready. */
+  pausedAtMs: number | null = null;
 
   constructor(query: WatchQuery, reader: WatchReader) {
     this.query = query;

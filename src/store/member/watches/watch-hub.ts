@@ -34,6 +34,8 @@ const PROGRESS_MS_PER_WATCHER = 10;
 /** The ceiling of that interval. */
 const MAX_PROGRESS_MS = 1_000;
 const MIN_PROGRESS_MS_PER_WATCHER = 0.05;
+/** A reader that takes nothing for this long no longer holds compacted history. Clients give up a silent link sooner. */
+const STUCK_MS = 60_000;
 
 /**
  * All watches of a member (rule 24, watches without gaps).
@@ -79,6 +81,24 @@ export class WatchHub {
     return this.#ages.ageMs(this.#slowestRevision(), this.#deps.nowMs());
   }
 
+  /** The next revision to match against the watchers that are up to date. No reader can hold it back. */
+  get liveRevision(): number {
+    return this.#live.position.revision;
+  }
+
+  /** The oldest revision that a watcher needs, unless it is stuck or overtaken. `Infinity` if there is none. */
+  neededRevision(): number {
+    const nowMs = this.#deps.nowMs();
+    const { heldRevision } = this.#deps.source();
+    let needed = Infinity;
+    for (const watcher of this.#watchers) {
+      if (this.#isPaused(watcher) && nowMs - (watcher.pausedAtMs ??= nowMs) >= STUCK_MS) continue;
+      const { revision } = watcher.next;
+      if (revision >= heldRevision) needed = Math.min(needed, revision);
+    }
+    return needed;
+  }
+
   /**
    * Begins a watch. Without `from`, it begins with the next change. Throws `SYNOD_ERR_COMPACTED` if the history does
    * not go back that far.
@@ -101,7 +121,7 @@ export class WatchHub {
   changed(): void {
     const source = this.#deps.source();
     const head = this.#head();
-    if (this.#live.position.revision < source.compactRevision) this.#restart(head);
+    if (this.#live.position.revision < source.heldRevision) this.#restart(head);
     const limit = new TimeLimit(this.#deps, LIVE_BUDGET_MS);
     if (!this.#doChores(limit) || !this.#live.run(source, head, limit)) this.#schedule();
   }
@@ -161,14 +181,19 @@ export class WatchHub {
 
   /** Resumes a watcher that left its scan because of backpressure from its reader. */
   #resume(watcher: Watcher): void {
-    if (watcher.scan === null && !this.#behind.has(watcher) && !this.#ahead.has(watcher)) this.#place(watcher);
+    if (this.#isPaused(watcher)) this.#place(watcher);
+  }
+
+  #isPaused(watcher: Watcher): boolean {
+    return watcher.scan === null && !this.#behind.has(watcher) && !this.#ahead.has(watcher);
   }
 
   /** Lets a watcher wait for the scan that will reach its position next. */
   #place(watcher: Watcher): void {
     const { position } = watcher;
+    watcher.pausedAtMs = null;
     if (!this.#watchers.has(watcher)) return;
-    if (position.revision < this.#deps.source().compactRevision) return this.#end(watcher, this.#compacted());
+    if (position.revision < this.#deps.source().heldRevision) return this.#end(watcher, this.#compacted());
     (isBefore(position, this.#live.position) ? this.#behind : this.#ahead).add(watcher);
     this.#schedule();
   }
@@ -191,7 +216,7 @@ export class WatchHub {
     watcher.reader.ended(error);
   }
 
-  /** History was compacted before the live scan read it. Watchers that have missed nothing continue. */
+  /** History was freed before the live scan read it. Watchers that have missed nothing continue. */
   #restart(head: HistoryPosition): void {
     this.#chores.push(this.#placePassed(), this.#placeEach(this.#live));
     this.#live = this.#startScan(head, this.#ahead);
@@ -223,7 +248,7 @@ export class WatchHub {
     const limit = new TimeLimit(this.#deps, HISTORY_BUDGET_MS);
     const scan = this.#history ?? this.#startHistory(limit);
     if (scan !== null) {
-      const isDone = scan.position.revision < source.compactRevision || scan.run(source, this.#live.position, limit);
+      const isDone = scan.position.revision < source.heldRevision || scan.run(source, this.#live.position, limit);
       this.#wasCutShort = !isDone && this.#behind.size > 0 && this.#isPastShare(scan);
       if (isDone || this.#wasCutShort) {
         this.#history = null;
@@ -244,7 +269,7 @@ export class WatchHub {
     for (;;) {
       const first = this.#behind.size > CROWD.value && !this.#wasCutShort ? this.#behind.first() : this.#behind.oldest;
       if (first === undefined) return null;
-      if (first.position.revision >= this.#deps.source().compactRevision) {
+      if (first.position.revision >= this.#deps.source().heldRevision) {
         this.#historyUntilMs = this.#deps.nowMs() + SCAN_SHARE_MS;
         return (this.#history = this.#startScan(first.position, this.#behind));
       }

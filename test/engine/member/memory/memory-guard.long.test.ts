@@ -12,6 +12,7 @@ const [SECOND, THIRD] = [2, 3].map(memberIdOf) as [MemberId, MemberId];
 /** The leader of three members, with a quota of 100 bytes. */
 class World {
   store = 10;
+  expendable = 0;
   heap = 0;
   leads = true;
   members = 3;
@@ -21,7 +22,9 @@ class World {
     fake(() => ({
       plan: { quotaBytes: 100 },
       core: { configuration: scenarioConfiguration(this.members), leads: this.leads },
-      state: { memory: { deletions: 0, leftOver: 0, buffers: this.store, heap: this.heap } },
+      state: {
+        memory: { deletions: 0, expendable: this.expendable, leftOver: 0, buffers: this.store, heap: this.heap },
+      },
       peers: { all: () => [SECOND, THIRD], send: (...sent) => this.sent.push(sent) > 0 },
       parts: { observer: { memorySpace: (full) => this.changes.push(full) } },
     })),
@@ -31,13 +34,14 @@ class World {
 describe("the leader refuses growth", () => {
   it("while its own state takes as much as its quota, and accepts it again once there is room", () => {
     const world = new World();
-    expect([world.guard.tight, world.guard.full]).toEqual([false, false]);
-    world.store = 90;
-    expect([world.guard.tight, world.guard.full]).toEqual([true, false]);
+    world.store = 99;
+    expect([world.guard.full, world.guard.exhausted]).toEqual([false, false]);
     world.store = 100;
-    expect([world.guard.tight, world.guard.full]).toEqual([true, true]);
+    expect([world.guard.full, world.guard.exhausted]).toEqual([true, true]);
+    world.expendable = 20;
+    expect([world.guard.full, world.guard.exhausted]).toEqual([true, false]);
     world.store = 80;
-    expect([world.guard.tight, world.guard.full]).toEqual([false, false]);
+    expect([world.guard.full, world.guard.exhausted]).toEqual([false, false]);
   });
 
   it("and counts objects on the JavaScript heap twice", () => {

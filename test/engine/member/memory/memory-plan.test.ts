@@ -7,9 +7,8 @@ const MIB = 1024 * 1024;
 
 describe("the division of a member's memory", () => {
   it("has room for a million keys of 40 bytes with values of 100 in a container of 512 MiB", () => {
-    const { quotaBytes, historyBytes } = planMemory(512 * MIB, 256 * MIB);
+    const { quotaBytes } = planMemory(512 * MIB, 256 * MIB);
     expect(quotaBytes).toBeGreaterThanOrEqual(240 * MIB);
-    expect(historyBytes).toBeLessThan(quotaBytes / 2);
   });
 
   it("never allocates more than the process may use", () => {

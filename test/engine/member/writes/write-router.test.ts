@@ -276,6 +276,17 @@ describe("a follower's writes", () => {
     expect(world.sent).toHaveLength(2);
   });
 
+  it("are sent again if the leader gave up their answers, but only those that the log recognizes", () => {
+    const world = new WriteWorld();
+    world.submit(put("a", "", { retry: { kind: "session", session: 1, sequence: 1, acknowledged: 0 } }));
+    const answers = world.submit(put("b", ""));
+    world.router.route();
+    const unknown = new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN");
+    world.forwarded(memberIdOf(1), world.lastId, [unknown, unknown]);
+    world.router.route();
+    expect([world.sentKeys, answers]).toEqual([[["a", "b"], ["a"]], [unknown.code]]);
+  });
+
   it("go to the new leader as soon as it is known", () => {
     const world = new WriteWorld();
     submitAll(world, "a");

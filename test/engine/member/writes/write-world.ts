@@ -98,7 +98,7 @@ export class WriteWorld {
         },
       })),
       fake(() => ({ refusesGrowth: this.full })),
-      fake(() => ({ full: this.memoryFull })),
+      fake(() => ({ full: this.memoryFull, exhausted: this.memoryFull })),
       limits,
     );
   }

@@ -9,6 +9,10 @@ export class FakeHistory implements ChangeSource {
   readonly all: Change[] = [];
   readonly #records = new Map<string, KeyRecord>();
 
+  get heldRevision(): number {
+    return this.compactRevision;
+  }
+
   /** Writes all keys at one revision. */
   write(keys: readonly string[], value = "v"): void {
     this.revision += 1;

@@ -1,0 +1,73 @@
+import type { Member } from "../../engine/member/member.ts";
+import { MAX_OVERSHOOT } from "../../engine/member/memory/memory-guard.ts";
+import type { StoreState } from "../store-state.ts";
+import { TIGHT_SHARE } from "./auto-compaction.ts";
+import type { WatchHub } from "./watches/watch-hub.ts";
+
+/** However full a state is, it may grow by this share of the quota before a reader is overtaken. */
+const GRACE_SHARE = 0.05;
+
+/**
+ * Keeps compacted history in this member's memory while open watches and responses need it (rule 24, watches without
+ * gaps). So the leader needs to know nothing about readers, and no reader delays a compaction or a write. When memory
+ * is short, the readers that are furthest behind lose their history.
+ */
+export class HistoryHolds {
+  readonly #member: Member<StoreState>;
+  readonly #watches: WatchHub;
+  readonly #responses = new Set<{ readonly revision: number }>();
+  /** The smallest size of the state since it began to hold history. */
+  #lowestBytes = Infinity;
+
+  constructor(member: Member<StoreState>, watches: WatchHub) {
+    this.#member = member;
+    this.#watches = watches;
+  }
+
+  get isHolding(): boolean {
+    const { heldRevision, compactRevision } = this.#member.state;
+    return heldRevision < compactRevision;
+  }
+
+  /** Holds the history from `revision` on, until the returned function is called. */
+  add(revision: number): () => void {
+    const hold = { revision };
+    this.#responses.add(hold);
+    return () => void this.#responses.delete(hold);
+  }
+
+  /** Holds everything if there are readers. The next tick finds out what they need. */
+  beforeCompaction(): void {
+    this.#member.state.history.holdFrom(this.#watches.size + this.#responses.size > 0 ? 0 : Infinity);
+  }
+
+  /** Call this often: the shorter the interval, the sooner memory is freed. */
+  tick(): void {
+    if (this.isHolding) {
+      this.#member.state.history.holdFrom(Math.max(this.#needed(), this.#affordable()));
+      this.#member.reclaim();
+    }
+    if (!this.isHolding) this.#lowestBytes = Infinity;
+  }
+
+  #needed(): number {
+    const { heldRevision } = this.#member.state;
+    let needed = this.#watches.neededRevision();
+    for (const { revision } of this.#responses) if (revision >= heldRevision) needed = Math.min(needed, revision);
+    return needed;
+  }
+
+  /** The oldest revision for which there is memory. */
+  #affordable(): number {
+    const { state, memory, freeing } = this.#member;
+    const { usedBytes } = memory.own;
+    const quotaBytes = memory.smallestQuota;
+    const grace = GRACE_SHARE * quotaBytes;
+    this.#lowestBytes = Math.min(this.#lowestBytes, usedBytes, MAX_OVERSHOOT * quotaBytes);
+    const excess = usedBytes - Math.max(TIGHT_SHARE * quotaBytes, this.#lowestBytes + grace);
+    if (excess <= 0 || freeing) return 0;
+    const revision = state.history.revisionReaching(state.heldRevision, excess) + 1;
+    // To overtake the live scan would end all watches, even the idle ones. So it gets more room.
+    return excess < grace ? Math.min(revision, this.#watches.liveRevision) : revision;
+  }
+}
