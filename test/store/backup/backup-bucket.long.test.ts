@@ -1,14 +1,17 @@
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BackupBucket } from "../../../src/store/backup/backup-bucket.ts";
+import { isEmptyArchive } from "../../../src/store/backup/backup-location.ts";
+import { prune } from "../../../src/store/backup/prune.ts";
+import { serve } from "../../support/serve.ts";
 import { readParts } from "../../../src/store/backup/backup-reader.ts";
 import { Scratch } from "../../../tools/harness/program.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
-import { BUCKET, CREDENTIALS, type Fault, MINIO, S3Server } from "./s3-server.ts";
-import { namesIn } from "./archived-cluster.ts";
+import { BUCKET, type Fault, MINIO, S3Server } from "./s3-server.ts";
+import { ArchivedCluster, namesIn } from "./archived-cluster.ts";
 
 const BACKUP = sampleBackup();
 const NAME = "a.backup";
@@ -21,10 +24,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
   beforeAll(async () => {
     server = await S3Server.start();
     scratch.onClean(() => server.stop());
-    vi.stubEnv("AWS_ENDPOINT_URL_S3", server.endpoint);
-    vi.stubEnv("AWS_ACCESS_KEY_ID", CREDENTIALS.accessKeyId);
-    vi.stubEnv("AWS_SECRET_ACCESS_KEY", CREDENTIALS.secretAccessKey);
-    for (const name of ["AWS_PROFILE", "AWS_SESSION_TOKEN"]) vi.stubEnv(name, undefined);
+    server.stubEnvironment();
   });
   beforeEach(() => {
     server.faults = {};
@@ -59,6 +59,28 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     expect(denied).toEqual({ code: 1, output: expect.stringContaining("HTTP 403 SignatureDoesNotMatch") });
     expect(denied.output).not.toContain("needle");
     expect(await namesIn(bucket())).toEqual([]);
+  });
+
+  it("replays and prunes an archive of more than one page", { timeout: 300_000 }, async () => {
+    const a = new ArchivedCluster(bucket());
+    await a.archive(`B${"s".repeat(1_010)}Bss`);
+    server.faults = { GET: [500, "cut response"], DELETE: ["lose response"] };
+    expect((await a.read({ revision: 2_020 })).revision).toBe(2_020);
+    expect(await prune(a.store, { cluster: a.cluster, nowMs: a.nowMs, retentionMs: 1 })).toBe(1_011);
+    expect((await a.read()).state.checksum).toBe(a.state.checksum);
+  });
+
+  it("takes no wrong bucket, refusal, parent folder or other server for an empty archive", async () => {
+    const url = bucket().locate("");
+    expect(await isEmptyArchive(url)).toBe(true);
+    await expect(isEmptyArchive("s3://misspelled/a")).rejects.toThrow("NoSuchBucket");
+    server.faults = { GET: [403] };
+    await expect(isEmptyArchive(url)).rejects.toThrow("HTTP 403");
+    await bucket().put("demo/a.backup", BACKUP);
+    expect(await isEmptyArchive(url)).toBe(false);
+    onTestFinished(() => server.stubEnvironment());
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", await serve((_, response) => response.end("<html><p>Welcome</p></html>")));
+    await expect(isEmptyArchive(url)).rejects.toThrow("is no list");
   });
 
   it("never overwrites or deletes another backup of the same name", async () => {

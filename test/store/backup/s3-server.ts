@@ -63,6 +63,14 @@ export class S3Server {
     return `http://${address}:${port}`;
   }
 
+  /** Points this process and its children at the server. */
+  stubEnvironment(): void {
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", this.endpoint);
+    vi.stubEnv("AWS_ACCESS_KEY_ID", CREDENTIALS.accessKeyId);
+    vi.stubEnv("AWS_SECRET_ACCESS_KEY", CREDENTIALS.secretAccessKey);
+    for (const name of ["AWS_PROFILE", "AWS_SESSION_TOKEN"]) vi.stubEnv(name, undefined);
+  }
+
   async upload(name: string, bytes: Buffer): Promise<void> {
     await this.#direct.putObject({ Bucket: BUCKET, Key: name, Body: bytes });
   }
