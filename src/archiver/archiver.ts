@@ -8,6 +8,7 @@ import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
 import { JOBS, runJob } from "./jobs.ts";
 import { continues } from "./members.ts";
 import { OpenChain } from "./open-chain.ts";
+import { removeLeftovers } from "./scratch.ts";
 
 /** One segment a second leaves four of the promised five seconds for an election and an upload. */
 const SEGMENT_MS = 1_000;
@@ -45,6 +46,7 @@ export class Archiver {
 
   /** Retries every failure until it is stopped. It then stores the rest of the log, and throws if it cannot. */
   async run(): Promise<void> {
+    await removeLeftovers(this.#options.scratch);
     const { signal } = this.#abort;
     const backups = new FullBackups(this.#options, signal);
     const copying = this.#repeat("archive the log", SEGMENT_MS, QUICK_RETRY, () => this.#copy());

@@ -3,18 +3,23 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { writing } from "../store/backup/local-files.ts";
 
-/** Creates a private folder. It first deletes those of killed archivers, so that a crash loop fills no disk. */
+const PREFIX = `synod-archiver-${hostname()}+`;
+
+/** Creates a private folder, whose name says which process owns it. */
 export function makeScratch(parent = tmpdir()): Promise<string> {
-  const prefix = `synod-archiver-${hostname()}+`;
-  return writing(`temporary files to ${parent} (see --scratch)`, async () => {
-    for (const name of await readdir(parent))
-      if (name.startsWith(prefix) && hasEnded(Number.parseInt(name.slice(prefix.length))))
-        await removeScratch(join(parent, name));
-    return mkdtemp(join(parent, `${prefix}${process.pid}-`));
-  });
+  return writing(`temporary files to ${parent} (see --scratch)`, () =>
+    mkdtemp(join(parent, `${PREFIX}${process.pid}-`)),
+  );
 }
 
-/** The folder may belong to another user, or a killed job may still write to it. The next backup tries again. */
+/** Deletes the folders of killed archivers, so that a crash loop fills no disk. Call it before `makeScratch`. */
+export async function removeLeftovers(parent = tmpdir()): Promise<void> {
+  for (const name of await readdir(parent).catch(() => []))
+    if (name.startsWith(PREFIX) && hasEnded(Number.parseInt(name.slice(PREFIX.length))))
+      await removeScratch(join(parent, name));
+}
+
+/** The folder may belong to another user, or a killed job may still write to it. The next start tries again. */
 export function removeScratch(folder: string): Promise<void> {
   return rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch(() => {});
 }
