@@ -67,7 +67,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port net`,
   node: "base/codec store engine/storage engine/member server/service server/process etcd/process",
   client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
-  archiver: `base/errors base/time base/text store store/backup ${KEYS} api api/calls server/recovery client`,
+  archiver: `base/errors base/time base/text store store/backup ${KEYS} api api/calls server/process
+    server/recovery client`,
   local: `base/errors base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
   controller: `base/errors base/input ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net`,
   "simulation/linearizability": "base/codec",

@@ -1,4 +1,4 @@
-// What members and archivers say to each other.
+// The messages between members and archivers.
 import { ByteReader } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import type { Position } from "../store/position.ts";

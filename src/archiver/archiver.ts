@@ -110,7 +110,7 @@ export class Archiver {
     }
   }
 
-  /** Reads up to the end of the log, or for one segment. What was read is stored, also if the cluster is gone. */
+  /** Reads up to the end of the log, or for one segment. It stores those entries even if the cluster is gone. */
   async #copy(): Promise<"behind" | "done"> {
     const { members, store } = this.#options;
     const chain = (this.#chain ??= await this.#open());

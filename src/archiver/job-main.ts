@@ -1,10 +1,16 @@
 // The process of `runJob`. It ends with its parent, which alone decides what a signal to their group means.
 import { SynodError } from "../base/errors/synod-error.ts";
 import { type JobOutcome, JOBS } from "./jobs.ts";
+import { collectUnderPressure } from "../server/process/collect-under-pressure.ts";
+import { availableBytes } from "../server/process/process-memory.ts";
 
 process.on("disconnect", () => process.exit(1));
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
 if (!process.connected) process.exit(1);
+
+/** The parent shares the memory limit of a container. */
+const PARENT_BYTES = 150 * 1024 * 1024;
+collectUnderPressure(Math.max(PARENT_BYTES, availableBytes() - PARENT_BYTES));
 
 const [name, args = ""] = process.argv.slice(2);
 const job = JOBS[name as keyof typeof JOBS] as (...args: unknown[]) => Promise<unknown>;

@@ -2,7 +2,7 @@ import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 
-/** What an archiver has last reported. It is replicated, so it outlives that archiver and any member. */
+/** The last report of an archiver. It is replicated, so it outlives that archiver and any member. */
 export interface ArchiveMark {
   /** Grows by one with each change. */
   readonly version: number;
