@@ -14,7 +14,7 @@ const SIGNS = { create: "+", change: "~", delete: "-" };
 
 const WRITES = ["create", "change", "delete"] as const;
 
-/** What a revert does about a key that differs. It leaves `leased` and `newer` keys alone. */
+/** The treatment of a key that differs. A revert leaves `leased` and `newer` keys alone. */
 export type Kind = (typeof WRITES)[number] | "leased" | "newer";
 
 /** Counts the keys that differ, and describes up to `limit` of each kind. */

@@ -8,7 +8,7 @@ import { type Change, NO_LEASE } from "../store/records.ts";
 /** A watch retries forever. Members report its progress at least once a second. */
 const SILENCE_MS = 30_000;
 
-/** What one revision did to the keys that a revert can put back. */
+/** The effect of one revision on the keys that a revert can put back. */
 export interface RevisionSummary {
   readonly revision: number;
   readonly firstKey: Uint8Array;

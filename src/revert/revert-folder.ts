@@ -30,7 +30,7 @@ export class RevertFolder implements AsyncDisposable {
     this.preview = join(path, `preview-${randomUUID()}.tmp`);
   }
 
-  /** What each run has replaced, newest first. */
+  /** The files with the replaced values of each run, newest first. */
   async replaced(): Promise<string[]> {
     return (await this.#files(/^replaced-\d+\.jsonl$/)).sort((a, b) => b.localeCompare(a, "en", { numeric: true }));
   }

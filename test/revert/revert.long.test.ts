@@ -6,6 +6,8 @@ import { MAX_VALUE_BYTES } from "../../src/api/numbers.ts";
 import { shellWord } from "../../src/base/text/printable.ts";
 import type { Entry } from "../../src/index.ts";
 import { startCluster } from "../../src/testing/index.ts";
+import { freePorts } from "../../tools/harness/process/separate-members.ts";
+import { end } from "../archiver/archiving.ts";
 import { holdRecipes } from "../console/recipes.ts";
 import { ca, FILES, secret, SecureCluster } from "../security/access/secure-cluster.ts";
 import { Person, undoLines } from "./person.ts";
@@ -155,6 +157,21 @@ it("does not claim to know the outcome of a write that got no answer", async () 
   await now();
   await person.run(line);
   expect(await pairs()).toEqual(before);
+});
+
+it("writes nothing to a cluster that replaces the one of its preview", async () => {
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const person = new Person({ SYNOD_ENDPOINT: address });
+  const found = async (data: string) => {
+    const member = person.start(`synod node --name a --data ${data} --without-key --peers a=${address}`);
+    await using writer = cluster.connect({ endpoints: [address], timeoutMs: 60_000 });
+    await writer.put("p/a", data);
+    return member;
+  };
+  const first = await found("first");
+  const replace = () => end(first, "SIGKILL").then(() => found("second"));
+  expect(await person.answer("synod kv revert p/ --revision 1", replace, 1)).toContain("SYNOD_ERR_OTHER_CLUSTER");
+  expect(await person.run("synod kv get p/a")).toBe("second");
 });
 
 it("needs only the rights for its prefix, and frees its quota before it uses it", async () => {
