@@ -8,7 +8,7 @@ import { PieceTable } from "./piece-table.ts";
 
 const MAX_OTHERS = 10_000;
 
-/** What an archive has of one branch of one cluster. */
+/** The pieces of one branch of one cluster. */
 export interface History extends Pick<Piece, "cluster" | "branch"> {
   /** The value for `--cluster`. It includes the branch if the cluster has several. */
   readonly id: string;

@@ -8,7 +8,7 @@ import { isBackup, type Piece, stampOf } from "./piece.ts";
 /** Two healthy archivers stamp the same write at times that differ by less than this. */
 const STAMP_TOLERANCE_MS = 60_000;
 
-/** What a person asks for. Without a revision or a time, it is the end. */
+/** The point that a person asks for. Without a revision or a time, it is the end. */
 export interface Point {
   readonly revision?: number | undefined;
   /** Milliseconds since 1970, by the archiver's clock. */

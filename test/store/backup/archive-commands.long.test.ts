@@ -70,7 +70,11 @@ it("founds a cluster from an empty archive only if it may, and the same flag res
   SeparateMembers.use(async (members) => {
     const a = new ArchivedCluster();
     const ports = await freePorts(1);
-    const command = restore(a.store.locate(""), join(members.folder, "a")).with(-1, `--address=127.0.0.1:${ports[0]}`);
+    const command = restore(a.store.locate(""), join(members.folder, "a")).toSpliced(
+      -1,
+      1,
+      `--address=127.0.0.1:${ports[0]}`,
+    );
     for (const flags of [[], ["--allow-empty", "--revision=1"]])
       expect((await synod([...command, ...flags])).output).toMatch(/^SYNOD_ERR_NO_RESTORE_POINT.*is empty/);
     expect(await synod([...command, "--allow-empty"])).toMatchObject({ code: 0 });
