@@ -37,7 +37,7 @@ export function archiveRoutes(service: Service): readonly Route[] {
       handler: async ({ slot, revision, checksum }, _request, reply) => {
         const isGiven = slot !== undefined && revision !== undefined && checksum !== undefined;
         if (!isGiven && (slot ?? revision ?? checksum) !== undefined)
-          throw badRequest("Give all of slot, revision and checksum, or none.");
+          throw badRequest("Give either all of slot, revision and checksum, or none.");
         const page = await service.archiving().readLog(isGiven ? { slot, revision, checksum } : null);
         void reply.type("application/octet-stream");
         return encodePage(page);

@@ -74,7 +74,7 @@ export class ArchiveService implements Archiving {
     const old = this.#mark;
     const { slot, revision, sinceMs } = archived ?? old;
     if (slot > this.#member.appliedSlot || revision > this.#written.revision)
-      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The report is ahead of this cluster. Nothing was changed.");
+      throw new SynodError("SYNOD_ERR_FUTURE_REVISION", "The report is ahead of this cluster. Nothing was changed.");
     const known = Math.max(sinceMs, slot >= old.slot ? old.sinceMs : 0);
     return { ...old, ...report, expected: true, slot, revision, sinceMs: Math.min(known, Date.now()) };
   }
