@@ -118,7 +118,7 @@ export class History {
   }
 
   /**
-   * Keeps the history from `revision` on in memory, even if it is compacted. `Infinity` ends the hold. What was let go
+   * Keeps the history from `revision` on in memory, even if it is compacted. `Infinity` ends the hold. Freed history
    * never comes back. A hold is local to a member, so no result of a command may depend on it.
    */
   holdFrom(revision: number): void {

@@ -124,7 +124,7 @@ export class KeyStore implements StateTable {
     return this.#history.compactRevision;
   }
 
-  /** What a member needs to decide how much history it keeps. */
+  /** With this, a member decides how much history it keeps. */
   get history(): Pick<History, "heldRevision" | "holdFrom" | "bytesBetween" | "revisionReaching"> {
     return this.#history;
   }

@@ -25,11 +25,10 @@ export const TIGHT_SHARE = 0.95;
 /** A compaction frees this much more than it must, so that not every write needs one. */
 const STEP_SHARE = 0.02;
 /**
- * Once a flood has pushed out `FLOOD_SHARE`, only `FLOODED_HISTORY_SHARE` stays. Each snapshot writes all history, so
- * more of it would halve the throughput. It would still last too briefly for a person to use it.
+ * Once a flood has pushed out this much, only `MIN_HISTORY_SHARE` stays. Each snapshot writes all history, so more of
+ * it would halve the throughput. It would still last too briefly for a person to use it.
  */
 const FLOOD_SHARE = 0.5;
-const FLOODED_HISTORY_SHARE = 0.2;
 
 /** etcd counts revisions at this interval, so its clients expect that a burst of writes does not end their watches. */
 const COUNT_REVISIONS_MS = 5 * 60 * 1_000;
@@ -125,8 +124,8 @@ export class HistoryKeeper {
 
     // Compacted history does not count here, because a snapshot keeps it only for a while.
     const rest = own.usedBytes - bytes.history;
-    const room = Math.max(ROOMY_SHARE * quota - rest, MIN_HISTORY_SHARE * quota);
-    const excess = readable - (isFlooded ? Math.min(room, FLOODED_HISTORY_SHARE * quota) : room);
+    const room = isFlooded ? 0 : ROOMY_SHARE * quota - rest;
+    const excess = readable - Math.max(room, MIN_HISTORY_SHARE * quota);
     if (excess < 0) return 0;
     // Round down, because that revision may be a huge delete that somebody wants to undo.
     const target = lastToFree(excess) - 1;

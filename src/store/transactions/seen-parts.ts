@@ -6,7 +6,7 @@ export interface SeenPart extends KeyRange {
   readonly revision: number;
 }
 
-/** What a transaction changed in the range of one of its steps. */
+/** A transaction's changes in the range of one of its steps. */
 export interface Changes {
   /** The ranges of the earlier steps that wrote. Each overlaps the step's range. */
   readonly earlier: readonly KeyRange[];
