@@ -25,6 +25,12 @@ const STOP_MS = 15_000;
 const QUICK_RETRY = { firstMs: 100, mostMs: 1_000 };
 const SLOW_RETRY = { firstMs: 1_000, mostMs: 60_000 };
 
+const COPY = "archive the log";
+const SAVE = "keep a full backup";
+const PRUNE = "delete expired pieces";
+/** The cluster hears the error of the first of these tasks that fails. */
+const REPORTED = [COPY, SAVE, PRUNE];
+
 /** Copies a cluster's log to an archive. Its four tasks run side by side, so that none of them delays a segment. */
 export class Archiver {
   readonly #options: ArchiveOptions;
@@ -49,15 +55,10 @@ export class Archiver {
     await removeLeftovers(this.#options.scratch);
     const { signal } = this.#abort;
     const backups = new FullBackups(this.#options, signal);
-    const copying = this.#repeat("archive the log", SEGMENT_MS, QUICK_RETRY, () => this.#copy());
-    const saving = this.#repeat(
-      "keep a full backup",
-      LOOK_MS,
-      backups.retry,
-      async () => this.#chain && backups.step(this.#chain),
-    );
+    const copying = this.#repeat(COPY, SEGMENT_MS, QUICK_RETRY, () => this.#copy());
+    const saving = this.#repeat(SAVE, LOOK_MS, backups.retry, async () => this.#chain && backups.step(this.#chain));
     const reporting = this.#repeat("report to the cluster", LOOK_MS, QUICK_RETRY, () => this.#report());
-    void this.#repeat("delete expired pieces", SEGMENT_MS, SLOW_RETRY, () => this.#prune());
+    void this.#repeat(PRUNE, SEGMENT_MS, SLOW_RETRY, () => this.#prune());
     await untilAborted(this.#stop);
     const late = new SynodError("SYNOD_ERR_TIMEOUT", "The archiver stopped before it had stored the last writes.");
     const timer = setTimeout(() => this.#abort.abort(late), STOP_MS);
@@ -156,10 +157,10 @@ export class Archiver {
 
   async #report(): Promise<void> {
     const atMs = performance.now();
-    const lasting = [...this.#failures].find(
-      ([task, { sinceMs }]) => !task.startsWith("report") && atMs - sinceMs >= LASTING_MS,
+    const lasting = REPORTED.map((task) => this.#failures.get(task)).find(
+      (failure) => failure !== undefined && atMs - failure.sinceMs >= LASTING_MS,
     );
-    const error = (lasting?.[1].text ?? "").replaceAll(/[^ -~]/g, "?").slice(0, MAX_REPORTED_CHARS);
+    const error = (lasting?.text ?? "").replaceAll(/[^ -~]/g, "?").slice(0, MAX_REPORTED_CHARS);
     // A restart must not clear the last error before it has seen the archive.
     if (this.#cluster === null || (this.#chain === null && error === "")) return;
     const report = { ...this.#chain?.progress, error };

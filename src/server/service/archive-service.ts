@@ -16,7 +16,7 @@ import type { ServiceParts } from "./member-service.ts";
 const OVERDUE_MS = 3_000;
 /** The log stays for the marks of this many seconds, because a second archiver may be a little behind the first. */
 const KEPT_MARKS = 3;
-/** A disk needs this much free space, and room for two snapshots, to keep any log for an archiver. */
+/** A disk needs this much free space, and room for a snapshot, to keep any log for an archiver. */
 const SPARE_BYTES = 128 * 1024 * 1024;
 
 /** A member's side of archiving. It serves the log, keeps it for a while, and knows what is not archived yet. */
@@ -123,7 +123,7 @@ export class ArchiveService implements Archiving {
   #keepLog(): void {
     const { expected, neededAbove } = this.#mark;
     this.#needed = expected ? [neededAbove, ...this.#needed].slice(0, KEPT_MARKS) : [];
-    const hasRoom = this.#freeBytes > SPARE_BYTES + 2 * this.#parts.storage.stats().snapshotBytes;
+    const hasRoom = this.#freeBytes > SPARE_BYTES + this.#parts.storage.stats().snapshotBytes;
     this.#member.keepLogAbove(hasRoom ? this.#needed : []);
     if (expected && !this.#measuring) void this.#measureDisk();
   }
