@@ -109,6 +109,8 @@ function allVolumesLost(situation: Situation): Reason | null {
   const count = Math.max(desired, statefulSet?.replicas ?? 0, claimedOrdinals(situation));
   const lost = ordinalsBelow(count).every((ordinal) => {
     const member = members.get(ordinal);
+    // A volume that a scale-down has retained never votes again, so it must not hide the loss.
+    if (ordinal >= desired && member?.role === "removed") return true;
     return (
       member !== undefined && member.cluster === null && member.fence === null && !isInitialMember(situation, member.id)
     );

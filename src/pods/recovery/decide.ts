@@ -10,7 +10,7 @@ import type { PaxosCluster, RestoreSpec } from "../../controller/resource/paxos-
 import { type Recovery, recoveryOf } from "../../controller/resource/recovery.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
 import type { ArchiveReport, FolderReport } from "../../server/recovery/volume-jobs.ts";
-import type { Survey, SurveyedClaim } from "./survey.ts";
+import type { Answer, Survey, SurveyedClaim } from "./survey.ts";
 import { repeatCommand, restoreCommand } from "../../controller/plan/disaster-commands.ts";
 import { sourceText } from "../../controller/manifests/restore-job.ts";
 
@@ -57,12 +57,16 @@ export function repeated({ cluster, bootstrap, pods, answers }: Survey, request:
     return null;
   const isStarting = bootstrap?.cluster !== recovery.cluster;
   // A cluster that only elects a leader, or that no tunnel reaches, has had no second disaster.
-  const own = answers.filter((answer) => answer.cluster === recovery.cluster && answer.fence === null);
+  const own = answers.filter((answer) => answer.cluster === recovery.cluster && isSound(answer));
   const lives = own.some(
     ({ health, configuration }) => health.ready || own.length >= majorityOf(configuration.voters.length),
   );
   const mayLive = pods.some(({ name, ready }) => ready && answers.every((answer) => answer.name !== name));
   return isSame && (isStarting || lives || mayLive) ? recovery : null;
+}
+
+function isSound({ cluster, fence, role }: Answer): boolean {
+  return cluster !== null && fence === null && role !== "removed";
 }
 
 export function requireController({ spec, status }: PaxosCluster): void {
@@ -111,7 +115,7 @@ export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff
     .filter(({ running, node }) => running && !nodesOff.includes(node ?? ""))
     .map(({ name }) => name)
     .filter((name) => answers.every((answer) => answer.name !== name));
-  const sound = answers.filter((answer) => answer.cluster !== null && answer.fence === null);
+  const sound = answers.filter(isSound);
   const voters = sound.toSorted((a, b) => b.chosen - a.chosen)[0]?.configuration.voters;
   const needed = majorityOf(
     voters?.length ?? cluster.status?.members?.filter(({ role }) => role === "voter").length ?? 1,

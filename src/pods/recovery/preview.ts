@@ -4,6 +4,7 @@ import { count } from "../../base/text/printable.ts";
 import type { Narrator } from "../../base/text/progress.ts";
 import { isOutcome } from "../../controller/kube/kube-error.ts";
 import { DATA_MOUNT } from "../../controller/manifests/member-container.ts";
+import { podName } from "../../controller/resource/names.ts";
 import type { Recovery } from "../../controller/resource/recovery.ts";
 import { allDone } from "./carry-out.ts";
 import {
@@ -118,6 +119,9 @@ async function fromArchive({ target, found, request, id, say, progress }: Previe
   const point = await progress("trying the restore", (report) => checkArchive(target, id, asked, report));
   say(`A trial restore of ${point.location} gave ${describe(point)}, archived at ${point.takenAt}.`);
   say("This stops all members, and creates a new cluster from that state.");
+  const first = firstOrdinal(volumes, asked.claimName === undefined ? null : point.node);
+  if (first > 0 && first >= cluster.spec.replicas)
+    say(`${podName(target.name, first)} gets the state first. It leaves again if spec.replicas has no room for it.`);
   const rules = rulesToAdopt(cluster, point.rules);
   if (rules !== undefined) say("The archive's access rules replace the defaults, until you set spec.security.access.");
   say("At risk:");
@@ -125,10 +129,10 @@ async function fromArchive({ target, found, request, id, say, progress }: Previe
   for (const warning of point.warnings) say(`- ${warning}`);
   if (answers.some(({ health }) => health.ready) || found.pods.some(({ ready }) => ready))
     say('- The cluster still serves, and takes writes. "synod kv revert" undoes a mistake without a stop.');
-  else if (answers.some((answer) => answer.cluster !== null))
+  else if (answers.some((answer) => answer.cluster !== null && answer.role !== "removed"))
     say(`- Some members still have data. ${recoverCommand(cluster)} may lose less.`);
   return {
-    first: firstOrdinal(volumes, asked.claimName === undefined ? null : point.node),
+    first,
     // The archive may grow, but the person confirms this point.
     archive: archiveFor(cluster, { ...request, point: { revision: point.revision, cluster: point.cluster } }),
     ...(cluster.spec.restoreFrom && { restoreFrom: sourceText(cluster, cluster.spec.restoreFrom) }),

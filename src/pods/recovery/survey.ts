@@ -9,7 +9,7 @@ import { NodeReader } from "../../controller/reconcile/observe-nodes.ts";
 import { observeObjects } from "../../controller/reconcile/observe-objects.ts";
 import type { Target } from "./target.ts";
 
-export type Answer = Pick<Status, "id" | "name" | "cluster" | "fence" | "chosen" | "health" | "configuration">;
+export type Answer = Pick<Status, "id" | "name" | "cluster" | "role" | "fence" | "chosen" | "health" | "configuration">;
 
 export interface SurveyedClaim extends ObservedClaim {
   /** Whether its volume is known to follow a pod to another node. */

@@ -63,6 +63,9 @@ async function read(data: string): Promise<Reports["read"]> {
     await requireMemberData(fileSystem, data);
     const folder = await readFolder(fileSystem, data, STORE);
     const { bootstrap, state, handle, missing, knownChosen, fence, damage } = folder;
+    const risks = risksOf({ ...folder, slot: handle.slot, damage: damage.slice(0, MAX_NOTES) });
+    if (handle.configuration.removed.includes(folder.identity.id))
+      risks.push("This member was removed from its cluster, so its data may be very old.");
     return {
       cluster: bootstrap.cluster,
       revision: state.revision,
@@ -71,7 +74,7 @@ async function read(data: string): Promise<Reports["read"]> {
       knownChosen,
       round: handle.leaderBallot.round,
       forked: fence?.kind === "forked",
-      risks: risksOf({ ...folder, slot: handle.slot, damage: damage.slice(0, MAX_NOTES) }),
+      risks,
     };
   } catch (error) {
     if (!(error instanceof SynodError)) throw error;

@@ -3,7 +3,7 @@ import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import { clientRules } from "../../../src/controller/resource/access.ts";
 import type { Recovery } from "../../../src/controller/resource/recovery.ts";
-import { claim, CLUSTER, condition, message, observe, planned, UNSTARTED } from "./observation.ts";
+import { blank, claim, CLUSTER, condition, member, message, observe, planned, UNSTARTED } from "./observation.ts";
 import { NEW_CLUSTER, withRecovery } from "./resource.ts";
 
 const during = (observed: Observed, changes: Partial<Recovery> = {}): Observed => ({
@@ -49,4 +49,9 @@ it("applies the archive's rules before a member starts, and keeps them in the st
 
 it.each([{ uid: "of a copied manifest" }, { kept: "../data" }])("ignores a record with %o", (changes) => {
   expect(planned(during(observe({}), changes))).toEqual([]);
+});
+
+it("reports the loss of all volumes although a removed member has left one behind", () => {
+  const members = [blank(0), blank(1), blank(2), member(3, { role: "removed" })];
+  expect(condition(observe({ replicas: 4 }, { members, configuration: null }), "Degraded")).toBe("True AllVolumesLost");
 });

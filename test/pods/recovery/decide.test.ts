@@ -132,6 +132,7 @@ describe("a second run", () => {
     ["leaves it alone in an election", surveyOf([{}, {}], done), {}, "same plan"],
     ["leaves it alone without a tunnel", surveyOf([], { ...done, pods: [pod(0)] }), {}, "same plan"],
     ["handles the next disaster", surveyOf([{}, EMPTY, EMPTY], done), {}, "new plan"],
+    ["counts no removed member", surveyOf([{ role: "removed" }, { role: "removed" }], done), {}, "new plan"],
     ["handles another request", surveyOf([READY], done), { verb: "backup restore" }, "new plan"],
   ])("%s", (_name, survey, flags, expected) => {
     expect(outcome(() => (repeated(survey, { ...RECOVER, ...flags }) ? "same plan" : "new plan"))).toContain(expected);
