@@ -151,6 +151,25 @@ describe("the budget", () => {
       expect([19, 20].map((count) => machine.apply(reads(count)).type)).toEqual(["transaction", "refused"]);
   });
 
+  it("charges a read of the past for later changes and kept deletions, but not for older puts", () => {
+    const machine = filled();
+    const rewrite = encode(steps([MARK]));
+    const weight = (state = machine.state, revision = state.revision): number =>
+      state.weigh(
+        encode(steps([range({ ...keysWithPrefix(keyFromText("none/")), revision }), range({ filter: FILTER })])),
+      );
+    const [base, first] = [weight(), machine.state.revision];
+    for (let index = 0; index < 4_000; index++) machine.apply(rewrite);
+    expect([weight(), weight(machine.state, first)]).toEqual([base, base + 500]);
+    for (let index = 0; index < 4_000; index++) for (const command of [del("mark"), rewrite]) machine.apply(command);
+    expect(weight()).toBe(base + 500);
+    machine.apply(encodeCommand({ type: "compact", revision: machine.state.revision - 1_599, retry: NO_RETRY }));
+    expect([weight(), weight(restore(bytesOfSnapshot(machine.state.snapshot()), 1024 * 1024))]).toEqual([
+      base + 100,
+      base + 100,
+    ]);
+  });
+
   it("allows counting and deleting any range", () => {
     const machine = new Machine();
     const keys = LIMITS.scannedKeys.value + 1;

@@ -36,6 +36,9 @@ export class History {
   /** The memory that the changes of each group have made obsolete, by the group's number. */
   readonly #groupBytes = new Map<number, number>();
   #uncompactedBytes = 0;
+  readonly #groupDeletions = new Map<number, number>();
+  /** The number of deletions from the compacted revision on. */
+  #deletions = 0;
 
   constructor(versions: Versions, tree: KeyTree) {
     this.#versions = versions;
@@ -82,6 +85,17 @@ export class History {
     const group = Math.floor(position / GROUP_LENGTH);
     this.#groupBytes.set(group, (this.#groupBytes.get(group) ?? 0) + bytes);
     if (this.#versions.revision(at) > this.#compactRevision) this.#uncompactedBytes += bytes;
+    if (!this.#versions.isDeletion(at)) return;
+    this.#groupDeletions.set(group, (this.#groupDeletions.get(group) ?? 0) + 1);
+    this.#deletions += 1;
+  }
+
+  /**
+   * The most changes that a read at `revision` must pass: all later ones, and the deletions since the last compaction.
+   * It is the same on all members.
+   */
+  changesToPass(revision: number): number {
+    return this.end - Math.max(this.since(revision + 1) - this.#deletions, this.since(this.#compactRevision));
   }
 
   /** Whether there is a change at this position. */
@@ -113,6 +127,12 @@ export class History {
   compact(revision: number): void {
     if (revision <= this.#compactRevision) return;
     this.#uncompactedBytes -= this.bytesBetween(this.#compactRevision + 1, revision + 1);
+    for (let position = this.since(this.#compactRevision), end = this.since(revision); position < end;) {
+      const takesGroup = beginsGroup(position, end);
+      if (takesGroup) this.#deletions -= this.#groupDeletions.get(position / GROUP_LENGTH) ?? 0;
+      else if (this.#versions.isDeletion(this.versionAt(position))) this.#deletions -= 1;
+      position += takesGroup ? GROUP_LENGTH : 1;
+    }
     this.#compactRevision = revision;
     this.holdFrom(this.#neededRevision);
   }
@@ -141,8 +161,7 @@ export class History {
   #sum(position: number, end: number, limit: number): { position: number; bytes: number } {
     let bytes = 0;
     while (position < end) {
-      const isWholeGroup = position % GROUP_LENGTH === 0 && position + GROUP_LENGTH <= end;
-      const ofGroup = isWholeGroup ? (this.#groupBytes.get(position / GROUP_LENGTH) ?? 0) : Infinity;
+      const ofGroup = beginsGroup(position, end) ? (this.#groupBytes.get(position / GROUP_LENGTH) ?? 0) : Infinity;
       const takesGroup = bytes + ofGroup < limit;
       const added = takesGroup ? ofGroup : this.#obsoleteBytes(this.versionAt(position));
       if (bytes + added >= limit) break;
@@ -180,7 +199,9 @@ export class History {
     if (this.#log.length === 0) return false;
     const at = this.versionAt(this.#log.start);
     if (this.#versions.revision(at) >= this.#heldRevision) return false;
-    if ((this.#log.start + 1) % GROUP_LENGTH === 0) this.#groupBytes.delete(Math.floor(this.#log.start / GROUP_LENGTH));
+    if ((this.#log.start + 1) % GROUP_LENGTH === 0)
+      for (const sums of [this.#groupBytes, this.#groupDeletions])
+        sums.delete(Math.floor(this.#log.start / GROUP_LENGTH));
     this.#log.shift();
     const previous = this.#versions.previous(at);
     if (previous !== 0) this.#discard(previous);
@@ -235,4 +256,9 @@ export class History {
     const next = versions.next(at);
     return next === 0 || versions.revision(next) >= compactRevision;
   }
+}
+
+/** Whether a group begins at `position`, and lies wholly before `end`. */
+function beginsGroup(position: number, end: number): boolean {
+  return position % GROUP_LENGTH === 0 && position + GROUP_LENGTH <= end;
 }

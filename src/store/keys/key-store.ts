@@ -124,19 +124,14 @@ export class KeyStore implements StateTable {
     return this.#history.compactRevision;
   }
 
-  /** With this, a member decides how much history it keeps. */
-  get history(): Pick<History, "heldRevision" | "holdFrom" | "bytesBetween" | "revisionReaching"> {
+  /** With this, a member decides how much history it keeps, and what a read of it costs. */
+  get history(): Pick<History, "heldRevision" | "holdFrom" | "bytesBetween" | "revisionReaching" | "changesToPass"> {
     return this.#history;
   }
 
   /** The number of keys that exist at `revision`. */
   get size(): number {
     return this.#size;
-  }
-
-  /** The number of changes since the last compaction. It does not depend on how far `reclaim` has come. */
-  get keptChanges(): number {
-    return this.#history.end - this.#history.since(this.compactRevision);
   }
 
   /** Fewer than `KEYS_PER_STEP` if there are long keys. It can differ between members, so no result depends on it. */

@@ -58,8 +58,8 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
     // Any other read ends when the answer is full.
     const readsAll = revision !== 0 || (only !== "count" && (order !== undefined || filter !== undefined));
     if (isOneKey(query) || !readsAll) return only === "count" ? 0 : ofSkipped(query);
-    // A read of the past also passes the keys that have been deleted since the last compaction.
-    const keys = keysIn(query) + (revision === 0 ? 0 : Math.floor(store.keptChanges / CHANGES_PER_KEY));
+    const keys =
+      keysIn(query) + (revision === 0 ? 0 : Math.floor(store.history.changesToPass(revision) / CHANGES_PER_KEY));
     return keys * weightOfBounds(query) + (order?.by === "value" ? ofSortByValue(query, keys) : 0);
   };
   const ofSortByValue = (query: RangeQuery, keys: number): number => {
