@@ -57,6 +57,18 @@ describe.skipIf(!mountable("tmpfs"))("a real file system that fills", () => {
       expect((await get(cluster.node("n1").url, "k")).body).toBe("v");
     }));
 
+  it("is not filled by the history of one key", () =>
+    onSmallDisks(
+      1,
+      (folder) => SmallDisk.tmpfs(folder, 8 * MIB),
+      async (cluster) => {
+        const { url } = await cluster.leader();
+        for (let number = 0; number < 700; number++)
+          expect((await put(url, "k", valueOf(number).repeat(3))).status).toBe(200);
+        await cluster.untilLogged("n1", /before its retention ended/);
+      },
+    ));
+
   it("lets a single member refuse puts, accept deletes and reads, restart, and recover when there is space", () =>
     onSmallDisks(1, tmpfs, async (cluster, diskOf) => {
       const { url } = await cluster.leader();

@@ -75,7 +75,7 @@ export class StoreMetrics {
     this.#earlyCompactions = new Tally(
       registry,
       "synod_history_cuts_total",
-      "Compactions that the member proposed for lack of memory, before the retention of that history had ended.",
+      "Compactions that the member proposed for lack of memory or disk space, before the retention of that history had ended.",
       [],
     ).series();
     const tally = new Tally(

@@ -1,4 +1,3 @@
-import { statfs } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { ArchiveReport, Archiving, LogPage } from "../../api/archiving.ts";
 import type { ArchiveStatus } from "../../api/cluster/types.ts";
@@ -9,6 +8,7 @@ import { digestOfRules } from "../../store/backup/rules-digest.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 import type { Position } from "../../store/position.ts";
+import type { DiskGauge } from "./disk-gauge.ts";
 import { LogTail } from "./log-tail.ts";
 import type { ServiceParts } from "./member-service.ts";
 
@@ -24,17 +24,17 @@ export class ArchiveService implements Archiving {
   readonly #member: StoreMember;
   readonly #record: BootstrapRecord;
   readonly #parts: ServiceParts;
+  readonly #disk: DiskGauge;
   readonly #tail: LogTail;
   /** When this member last saw that everything was archived, and the state at that time. */
   #complete = { revision: 0, usersSlot: 0, atMs: 0 };
   #needed: readonly number[] = [];
-  #freeBytes = Infinity;
-  #measuring = false;
 
-  constructor(member: StoreMember, record: BootstrapRecord, parts: ServiceParts) {
+  constructor(member: StoreMember, record: BootstrapRecord, parts: ServiceParts, disk: DiskGauge) {
     this.#member = member;
     this.#record = record;
     this.#parts = parts;
+    this.#disk = disk;
     this.#tail = new LogTail(member);
     this.#keepLog();
     member.listen({
@@ -123,16 +123,8 @@ export class ArchiveService implements Archiving {
   #keepLog(): void {
     const { expected, neededAbove } = this.#mark;
     this.#needed = expected ? [neededAbove, ...this.#needed].slice(0, KEPT_MARKS) : [];
-    const hasRoom = this.#freeBytes > SPARE_BYTES + this.#parts.storage.stats().snapshotBytes;
+    const hasRoom = this.#disk.freeBytes > SPARE_BYTES + this.#parts.storage.stats().snapshotBytes;
     this.#member.keepLogAbove(hasRoom ? this.#needed : []);
-    if (expected && !this.#measuring) void this.#measureDisk();
-  }
-
-  async #measureDisk(): Promise<void> {
-    this.#measuring = true;
-    const disk = await statfs(this.#parts.files.folder).catch(() => null);
-    this.#freeBytes = disk === null ? 0 : disk.bavail * disk.bsize;
-    this.#measuring = false;
   }
 
   #ask(request: (done: (outcome: unknown) => void) => void): Promise<void> {

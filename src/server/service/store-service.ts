@@ -24,6 +24,7 @@ import type { MemberObserver, MemberParts } from "../../engine/member/member-par
 import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
 import { MemberService, type ServiceParts } from "./member-service.ts";
 import { ArchiveService } from "./archive-service.ts";
+import { DiskGauge } from "./disk-gauge.ts";
 
 const WATCHES_LANE = new Lane("watches");
 /** A busy cluster can compact early many times a second, so the log says it only at this interval. */
@@ -46,16 +47,20 @@ export class StoreService extends MemberService<StoreMember> {
   override createMember(parts: MemberParts<StoreState>): StoreMember {
     const { observer } = parts;
     const applied = (results: readonly Result[]): void => this.#metrics.commandsApplied(separateResults(results));
+    const disk = new DiskGauge(this.parts);
+    void disk.measure();
     const member = new StoreMember(
       { ...parts, observer: { ...observer, applied } },
       {
         retention: this.#retention,
-        retentionCut: (revision) => this.#retentionCut(revision, observer),
+        disk,
+        retentionCut: (revision, lack) => this.#retentionCut(revision, lack, observer),
         deferWatches: (task) => WATCHES_LANE.defer(task),
         watchEnded: (code) => this.#metrics.watchEnded(code),
       },
     );
-    this.#archive = new ArchiveService(member, parts.bootstrap, this.parts);
+    member.listen({ everySecond: () => void disk.measure() });
+    this.#archive = new ArchiveService(member, parts.bootstrap, this.parts, disk);
     return member;
   }
 
@@ -69,13 +74,13 @@ export class StoreService extends MemberService<StoreMember> {
     return { ...super.status(), ...(archive && { archive }) };
   }
 
-  #retentionCut(revision: number, observer: Pick<MemberObserver, "warning">): void {
+  #retentionCut(revision: number, lack: string, observer: Pick<MemberObserver, "warning">): void {
     this.#metrics.compactedEarly();
     const nowMs = performance.now();
     if (nowMs - this.#warnedAtMs < RETENTION_WARNING_MS) return;
     this.#warnedAtMs = nowMs;
     observer.warning(
-      `memory is short, so the history up to revision ${revision} was compacted before its retention ended. Give the members more memory to keep it`,
+      `${lack} is short, so the history up to revision ${revision} was compacted before its retention ended. Give the members more ${lack} to keep it`,
     );
   }
 

@@ -11,11 +11,16 @@ export type Retention = { readonly ms: number } | { readonly revisions: number }
 export interface HistoryOptions {
   /** How much history is kept. Default: an hour. */
   readonly retention?: Retention | undefined;
-  /** This member has compacted to `revision` for lack of memory, although the retention asks for more. */
-  readonly retentionCut?: (revision: number) => void;
+  /** The space for this member's log and snapshots. Default: no limit. */
+  readonly disk?: { readonly usableBytes: number };
+  /** This member has compacted to `revision`, although the retention asks for more. */
+  readonly retentionCut?: (revision: number, lack: "memory" | "disk space") => void;
 }
 
-// These are shares of the smallest quota.
+/** A disk must hold two snapshots and the log. Each snapshot has all history, so a state may take only this share. */
+const DISK_SHARE = 1 / 3;
+
+// These are shares of the smallest quota. Except for `TIGHT_SHARE`, the disk's share takes its place if that is less.
 /** Old history goes once the state takes this much. The rest is for bursts, and for writes during a snapshot. */
 const ROOMY_SHARE = 0.8;
 /** This much history stays even then. */
@@ -38,13 +43,14 @@ const NOTES = 10;
 
 /**
  * Decides when history is compacted (rule 15a, full memory). It drops expired history, and as much of the oldest as
- * memory requires. Only the leader proposes a compaction. All members periodically record the current revision, so a
- * new leader continues where the last one stopped. After a restart, all history is treated as new.
+ * memory and disk require. Only the leader proposes a compaction. All members periodically record the current revision,
+ * so a new leader continues where the last one stopped. After a restart, all history is treated as new.
  */
 export class HistoryKeeper {
   readonly #member: Member<StoreState>;
   readonly #clock: Pick<MemberClock, "nowMs">;
   readonly #retentionCut: HistoryOptions["retentionCut"];
+  readonly #disk: HistoryOptions["disk"];
   readonly #retention: Retention;
   /** Revision samples, oldest first. */
   readonly #notes: { readonly atMs: number; readonly revision: number }[] = [];
@@ -55,10 +61,11 @@ export class HistoryKeeper {
   constructor(
     member: Member<StoreState>,
     clock: Pick<MemberClock, "nowMs">,
-    { retention, retentionCut }: HistoryOptions,
+    { retention, disk, retentionCut }: HistoryOptions,
   ) {
     this.#member = member;
     this.#clock = clock;
+    this.#disk = disk;
     this.#retentionCut = retentionCut;
     this.#retention = retention ?? { ms: DEFAULT_KEEP_HISTORY_MS };
   }
@@ -73,18 +80,24 @@ export class HistoryKeeper {
     if (revision <= history.compactRevision) return;
     this.#compacting = true;
     if (revision > expired) this.#addToFlood(revision);
+    const lack = this.#budget < this.#member.memory.smallestQuota ? "disk space" : "memory";
     const command = encodeCommand({ type: "compact", revision, retry: NO_RETRY });
     this.#member.writeAsLeader(command, (outcome) => {
       this.#compacting = false;
-      if (revision > expired && "type" in outcome && outcome.type === "compacted") this.#retentionCut?.(revision);
+      if (revision > expired && "type" in outcome && outcome.type === "compacted") this.#retentionCut?.(revision, lack);
     });
   }
 
+  /** The size of a state for which both memory and disk have room. */
+  get #budget(): number {
+    return Math.min(this.#member.memory.smallestQuota, DISK_SHARE * (this.#disk?.usableBytes ?? Infinity));
+  }
+
   #addToFlood(revision: number): void {
-    const { state, memory } = this.#member;
+    const { state } = this.#member;
     const bytes = state.history.bytesBetween(state.compactRevision, revision);
     // One huge delete is no flood.
-    this.#flood.add(Math.min(bytes, (FLOOD_SHARE / 4) * memory.smallestQuota), this.#clock.nowMs());
+    this.#flood.add(Math.min(bytes, (FLOOD_SHARE / 4) * this.#budget), this.#clock.nowMs());
   }
 
   /** History before the returned revision has expired. Returns 0 if nothing has. */
@@ -108,15 +121,16 @@ export class HistoryKeeper {
     return this.#counted.revision;
   }
 
-  /** The revision to compact to so that the state fits in memory; 0 if it already fits. */
+  /** The revision to compact to so that the state fits; 0 if it already fits. */
   #surplus({ revision, compactRevision, heldRevision, history, bytes }: StoreState): number {
     const { own, smallestQuota: quota } = this.#member.memory;
-    const isFlooded = this.#flood.bytesAt(this.#clock.nowMs()) >= FLOOD_SHARE * quota;
-    if ((own.usedBytes < ROOMY_SHARE * quota && !isFlooded) || this.#member.freeing) return 0;
+    const budget = this.#budget;
+    const isFlooded = this.#flood.bytesAt(this.#clock.nowMs()) >= FLOOD_SHARE * budget;
+    if ((own.usedBytes < ROOMY_SHARE * budget && !isFlooded) || this.#member.freeing) return 0;
     const readable = history.bytesBetween(compactRevision, revision + 1);
     if (readable === 0) return 0;
     const lastToFree = (excess: number): number =>
-      history.revisionReaching(compactRevision, Math.min(readable, excess + STEP_SHARE * quota));
+      history.revisionReaching(compactRevision, Math.min(readable, excess + STEP_SHARE * budget));
 
     // `HistoryHolds` frees what only readers hold, so they cost no retention.
     const urgent = own.usedBytes - history.bytesBetween(heldRevision, compactRevision) - TIGHT_SHARE * quota;
@@ -124,8 +138,8 @@ export class HistoryKeeper {
 
     // Compacted history does not count here, because a snapshot keeps it only for a while.
     const rest = own.usedBytes - bytes.history;
-    const room = isFlooded ? 0 : ROOMY_SHARE * quota - rest;
-    const excess = readable - Math.max(room, MIN_HISTORY_SHARE * quota);
+    const room = isFlooded ? 0 : ROOMY_SHARE * budget - rest;
+    const excess = readable - Math.max(room, MIN_HISTORY_SHARE * budget);
     if (excess < 0) return 0;
     // Round down, because that revision may be a huge delete that somebody wants to undo.
     const target = lastToFree(excess) - 1;
