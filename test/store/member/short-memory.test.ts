@@ -151,3 +151,34 @@ it("a compaction by hand refuses new watches at once, and waits a minute for a s
   expect([slow.changes, slow.end, stuck.end]).toEqual([6, null, "SYNOD_ERR_COMPACTED"]);
   for (const { state } of cluster.members) expect(state.bytes.history).toBeLessThan(2 * VALUE.length);
 });
+
+it("a response holds compacted history on a member without watches, until it ends", async () => {
+  const cluster = await start();
+  const [member] = cluster.followers;
+  const { revision } = member.state;
+  const release = member.holdHistory(revision);
+  await overwrite(cluster, 3);
+  await compactAll(cluster);
+  expect(member.state.heldRevision).toBe(revision);
+  release();
+  await cluster.until(() => member.state.heldRevision === revision + 3);
+});
+
+it("a stuck watcher costs no retention", async () => {
+  const cluster = await start();
+  const stuck = new Reader(cluster.leader);
+  await overwrite(cluster, 80);
+  for (let count = 0; count < 40; count++) {
+    await overwrite(cluster, 1);
+    expect(cluster.leader.state.bytes.uncompacted).toBeGreaterThan(0.74 * QUOTA);
+  }
+  stuck.readOne();
+  expect(stuck.end).toBe("SYNOD_ERR_COMPACTED");
+});
+
+it("a state with much data still keeps a tenth of the quota as history", async () => {
+  const cluster = await start();
+  for (let key = 0; share(cluster.leader) < 0.8; key++) await write(cluster, put(`p/${key}`, VALUE));
+  await overwrite(cluster, 20);
+  expect(cluster.leader.state.bytes.history / QUOTA).toBeCloseTo(0.1, 1);
+});
