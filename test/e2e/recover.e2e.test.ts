@@ -4,11 +4,12 @@ import { rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { recoveryOf } from "../../src/controller/resource/recovery.ts";
+import { backupPod } from "../../src/controller/manifests/backup-pod.ts";
+import { RECOVERY_ANNOTATION, recoveryOf } from "../../src/controller/resource/recovery.ts";
 import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
 import { CHART, helm, imageValues } from "../../tools/harness/kubernetes/helm.ts";
 import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
-import { kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
+import { apply, kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
 import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 import type { Status } from "../../src/api/types.ts";
@@ -119,6 +120,22 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
     await killWhen("recover --yes", hasPod("-read"));
     expect(podUids()).toEqual(before);
 
+    // This pod never ends, like an archiver on a dead node.
+    const { metadata, spec } = backupPod(cluster.resource, {
+      command: "run",
+      args: [],
+      volumes: [],
+      mounts: [],
+      assignsUsers: false,
+    });
+    const stuck = {
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { ...metadata, name: "stuck", namespace: cluster.namespace },
+      spec: { ...spec, schedulerName: "none" },
+    };
+    await apply(stuck);
+    onTestFinished(async () => void (await cluster.kubectl("delete", "pod/stuck")));
     await killWhen("recover --yes", () => recoveryOf(cluster.resource) !== null);
     // Argo CD's self-healing applies the manifest again, like this.
     await upgrade("helm4", {}, "--no-hooks");
@@ -126,6 +143,9 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
     expect(cluster.condition("Ready")?.message).toContain("synod recover --kubernetes synod");
     await killWhen("recover --yes", hasPod("-write2"));
     await killWhen("recover --yes", hasPod("-write0"));
+    await cluster.kubectl("annotate", "synod/synod", `${RECOVERY_ANNOTATION}-`);
+    await expect.poll(() => cluster.condition("Ready")?.message).toContain("has lost its annotation");
+    expect(podUids()).toEqual([]);
     await killWhen("recover --yes", () => recoveryOf(cluster.resource)?.written === true);
     await cluster.untilFullStrength(BOUND_MS);
     expect(await synod("recover --yes")).toMatch(/already.*exit 0$/s);

@@ -189,11 +189,13 @@ function foreignVolumes(situation: Situation): readonly Reason[] {
         ];
   }
   const foreign = [...members.values()].filter((member) => isForeign(situation, member));
-  return foreign.map(({ name, cluster }) => ({
+  return foreign.map(({ name, cluster, origin }) => ({
     reason: "ForeignVolume",
-    message:
-      `The volume of ${name} belongs to another cluster (${cluster}, not ${clusterId}), so it is not used. ` +
-      `Restore the right volume, or delete the claim data-${name} and the pod to start with an empty one.`,
+    message: origin?.ancestors.some((ancestor) => ancestor.cluster === clusterId)
+      ? `An unfinished recovery has left the new cluster ${cluster} on the volume of ${name}. Keep that volume. ` +
+        `Set spec.replicas to 0, and run ${recoverCommand(situation.observed.cluster)}.`
+      : `The volume of ${name} belongs to another cluster (${cluster}, not ${clusterId}), so it is not used. ` +
+        `Restore the right volume, or delete the claim data-${name} and the pod to start with an empty one.`,
   }));
 }
 

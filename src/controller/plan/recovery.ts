@@ -1,19 +1,32 @@
 import { namesOf } from "../resource/names.ts";
-import { recoveryOf } from "../resource/recovery.ts";
+import { RECOVERY_ANNOTATION, recoveryOf } from "../resource/recovery.ts";
 import type { Action } from "./actions.ts";
 import type { Observed } from "./observed.ts";
 import type { Reason } from "./step.ts";
-import { repeatCommand } from "./disaster-commands.ts";
+import { recoverCommand, repeatCommand, restoreCommand } from "./disaster-commands.ts";
 
 /** Why no member may run: a command replaces the state on the volumes. Null at any other time. */
 export function recovering(observed: Observed): Reason | null {
   const recovery = recoveryOf(observed.cluster);
-  if (recovery === null || (recovery.written && forgetOldCluster(observed).length === 0)) return null;
+  if (recovery === null) return lostRecord(observed);
+  if (recovery.written && forgetOldCluster(observed).length === 0) return null;
   return {
     reason: "Recovering",
     message:
       `The members stay stopped until ${repeatCommand(observed.cluster, recovery)} has replaced their state. ` +
       "If that command was interrupted, run it again.",
+  };
+}
+
+/** `helm upgrade --force` drops the record. One volume may hold the new cluster, which would serve beside the old. */
+function lostRecord({ cluster }: Observed): Reason | null {
+  const wasHeld = cluster.status?.conditions?.some(({ reason }) => reason === "Recovering") === true;
+  if (!wasHeld || cluster.metadata.annotations?.[RECOVERY_ANNOTATION] === "cancelled") return null;
+  return {
+    reason: "Recovering",
+    message:
+      `The members stay stopped, because an unfinished recovery has lost its annotation ${RECOVERY_ANNOTATION}. ` +
+      `Run ${recoverCommand(cluster)} or ${restoreCommand(cluster)} again, with the same options.`,
   };
 }
 

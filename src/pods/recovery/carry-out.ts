@@ -3,7 +3,7 @@ import type { Progress } from "../../base/text/progress.ts";
 import { keptMetadata, protection } from "../../controller/manifests/kept-objects.ts";
 import { backupLabels, memberLabels } from "../../controller/manifests/labels.ts";
 import { firstClaim } from "../../controller/manifests/restore-job.ts";
-import { namesOf, podName } from "../../controller/resource/names.ts";
+import { DATA_CLAIM, namesOf, podName } from "../../controller/resource/names.ts";
 import type { PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
 import type { Recovery } from "../../controller/resource/recovery.ts";
 import { deleteJobs, JOB_LABEL, replaceVolume } from "./jobs.ts";
@@ -48,7 +48,10 @@ async function stop(target: Target, { status }: PaxosCluster, { cluster, nodesOf
   for (const { metadata: { name: pod = "", uid = "" } = {}, spec } of pods) {
     if (nodesOff.includes(spec?.nodeName ?? "")) await client.delete(target.at("Pod", pod), { uid }, "Background", 0);
   }
-  const left = pods.filter((pod) => !["Succeeded", "Failed"].includes(pod.status?.phase ?? ""));
+  // Only pods on the members' volumes matter. An archiver on a dead node would never end.
+  const left = pods
+    .filter(({ spec }) => spec?.volumes?.some((volume) => volume.name === DATA_CLAIM))
+    .filter((pod) => !["Succeeded", "Failed"].includes(pod.status?.phase ?? ""));
   if (left.length > 0) return `waiting for ${left.map(({ metadata }) => metadata?.name).join(", ")} to end`;
   const isStopped =
     set === null || (set.spec?.replicas === 0 && set.status?.observedGeneration === set.metadata?.generation);

@@ -134,9 +134,11 @@ export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff
 /** The folder that holds the most of the cluster's history. */
 export function bestSurvivor({ cluster, bootstrap }: Survey, all: readonly Survivor[], from?: string): Survivor {
   const named = all.filter(({ member }) => from === undefined || member === from);
-  // An abandoned recovery may have moved the best state to its own cluster already.
-  const ids = [recoveryOf(cluster)?.cluster, bootstrap?.cluster ?? cluster.status?.clusterId];
-  const own = ids.map((id) => named.filter((each) => each.cluster === id)).find((some) => some.length > 0) ?? named;
+  const present = named.filter((each) => each.cluster === (bootstrap?.cluster ?? cluster.status?.clusterId));
+  // An abandoned plan leaves a cluster with higher revisions. It may hold the best state, or an early point.
+  const own = named.filter(
+    (each) => present.includes(each) || present.every(({ revision }) => revision < each.revision),
+  );
   if (own.length > 1 && own.some((each) => each.forked || each.cluster !== own[0]?.cluster))
     throw badRequest("The volumes hold different histories, so none is the newest. Choose a member with --from.");
   const chosen = Math.max(...own.map(({ knownChosen, intactSlot }) => Math.min(knownChosen, intactSlot)));

@@ -35,7 +35,7 @@ export async function replaceState(request: Request & KubernetesFlags, person: P
     await person.confirm("Continue?");
   }
   const recovery = earlier ?? (await begin(target, found, request, person));
-  if (!recovery.written) await carryOut(target, recovery, progress).catch(unfinished);
+  if (!recovery.written) await carryOut(target, recovery, progress).catch((error) => unfinished(target, error));
   await deleteJobs(target, (id) => id === recovery.cluster);
   say(
     `The volumes hold the new cluster ${recovery.cluster}. Any old data is in ${DATA_MOUNT.mountPath}/${recovery.kept}.`,
@@ -61,8 +61,10 @@ async function begin(target: Target, found: Survey, request: Request, person: Pe
   return recovery;
 }
 
-function unfinished(error: unknown): never {
+async function unfinished(target: Target, error: unknown): Promise<never> {
   if (!(error instanceof SynodError)) throw error;
+  // This throws if somebody else has finished or cancelled the plan. The advice below would then be wrong.
+  await target.read();
   throw stopped(
     `${error.message.replace(" Nothing was changed.", "")} No member runs until the recovery is complete. ` +
       "Run the command again to continue, or add --start-over for a new plan.",

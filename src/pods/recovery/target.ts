@@ -62,7 +62,7 @@ export class Target {
     if (this.#record === JSON.stringify(recovery)) return cluster;
     throw stopped(
       recovery === null
-        ? "Somebody has cancelled the recovery."
+        ? "Somebody has removed the plan of this recovery. The condition Ready says how to go on."
         : `Somebody else runs ${repeatCommand(cluster, recovery)}. Run that command to follow the progress.`,
     );
   }

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import { clientRules } from "../../../src/controller/resource/access.ts";
-import type { Recovery } from "../../../src/controller/resource/recovery.ts";
+import { type Recovery, RECOVERY_ANNOTATION } from "../../../src/controller/resource/recovery.ts";
 import { blank, claim, CLUSTER, condition, member, message, observe, planned, UNSTARTED } from "./observation.ts";
 import { NEW_CLUSTER, withRecovery } from "./resource.ts";
 
@@ -22,6 +22,28 @@ it("stops the members whatever the spec says, keeps the old id, and names the co
   expect(plan(observed).status?.clusterId).toBe(CLUSTER);
   expect(condition(observed, "Ready")).toBe("False Recovering");
   expect(message(observed, "Ready")).toContain("synod recover --kubernetes demo");
+});
+
+it.each([
+  [{}, false],
+  [{ [RECOVERY_ANNOTATION]: "cancelled" }, true],
+])("starts the members after a cancellation, but not after the loss of the record: %o", (annotations, starts) => {
+  const metadata = { ...stopped.cluster.metadata, annotations };
+  const after = (last: Observed): Observed => ({
+    ...stopped,
+    cluster: { ...stopped.cluster, metadata, status: plan(last).status ?? {} },
+  });
+  const observed = after(after(during(stopped)));
+  expect(planned(observed).includes("apply StatefulSet/demo")).toBe(starts);
+  expect(condition(observed, "Ready") === "False Recovering").toBe(!starts);
+});
+
+it("does not advise deleting the volume that an abandoned recovery has written", () => {
+  const origin = { how: "recovered", at: "", revision: 7, ancestors: [{ cluster: CLUSTER, revision: 7 }] } as const;
+  const { members, ...rest } = observe({});
+  const observed = { ...rest, members: members.map((each) => ({ ...each, cluster: NEW_CLUSTER, origin })) };
+  expect(message(observed, "Degraded")).toContain("synod recover --kubernetes demo");
+  expect(message(observed, "Degraded")).not.toContain("delete the claim");
 });
 
 it("starts no restore job of its own meanwhile", () => {

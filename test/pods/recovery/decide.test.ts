@@ -14,7 +14,7 @@ import {
 } from "../../../src/pods/recovery/decide.ts";
 import type { Answer, Survey } from "../../../src/pods/recovery/survey.ts";
 import { claim, CLUSTER, nodes, observe, pod, voter } from "../../controller/plan/observation.ts";
-import { resource, withRecovery } from "../../controller/plan/resource.ts";
+import { NEW_CLUSTER, resource, withRecovery } from "../../controller/plan/resource.ts";
 
 const ALL = [0, 1, 2];
 const RECOVER: Request = { verb: "recover" };
@@ -98,6 +98,8 @@ it.each<[string, Partial<Survivor>[], string, string?]>([
   ["a fenced or damaged folder that has more", [{}, { intactSlot: 11, risks: ["fenced"] }], "demo-1"],
   ["the sound one of equal folders", [{ risks: ["damaged"] }, {}], "demo-1"],
   ["no volume of another cluster", [{ cluster: "x", intactSlot: 99 }, {}], "demo-1"],
+  ["no old volume over one of an abandoned plan", [{}, { cluster: "x", revision: 99 }], "--from"],
+  ["no abandoned restore over an old volume", [{}, { cluster: NEW_CLUSTER, revision: 99 }], "--from"],
   ["snapshots of an earlier cluster", [{ cluster: "x" }], "demo-0"],
   ["none of two unknown clusters", [{ cluster: "x" }, { cluster: "y" }], "--from"],
   ["no side of a fork", [{}, { forked: true }], "--from"],
@@ -116,7 +118,8 @@ it.each<[string, Partial<Survivor>[], string, string?]>([
     risks: [],
   };
   const all = folders.map((folder, ordinal) => ({ ...usual, ordinal, member: `demo-${ordinal}`, ...folder }));
-  expect(outcome(() => bestSurvivor(surveyOf([]), all, from).member)).toContain(expected);
+  const survey = surveyOf([], { cluster: withRecovery(resource(), { command: "backup restore" }) });
+  expect(outcome(() => bestSurvivor(survey, all, from).member)).toContain(expected);
 });
 
 describe("a second run", () => {
