@@ -124,6 +124,7 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
     const { metadata, spec } = backupPod(cluster.resource, {
       command: "run",
       args: [],
+      place: undefined,
       volumes: [],
       mounts: [],
       assignsUsers: false,

@@ -44,7 +44,7 @@ export function commandFor({ verb, from, source, point }: Request): string {
 }
 
 /** The recovery that this request repeats, or null if it needs a new plan. */
-export function repeated({ cluster, bootstrap, pods, answers }: Survey, request: Request): Recovery | null {
+export function repeated({ cluster, bootstrap, pods, nodes, answers }: Survey, request: Request): Recovery | null {
   const recovery = recoveryOf(cluster);
   if (recovery === null || request.startOver === true) return null;
   const followsSpec =
@@ -52,6 +52,9 @@ export function repeated({ cluster, bootstrap, pods, answers }: Survey, request:
   const isSame = recovery.command === commandFor(request);
   if (!recovery.written && !isSame)
     throw badRequest(`${repeatCommand(cluster, recovery)} is unfinished. Run it again, or add --start-over.`);
+  const stuck = pods.find(({ node }) => node && nodes && !nodes.get(node)?.ready && !recovery.nodesOff.includes(node));
+  if (!recovery.written && stuck !== undefined)
+    throw badRequest(`The node ${stuck.node} has failed since the plan was made. Repair it, or add --start-over.`);
   const { restoreFrom } = cluster.spec;
   if (recovery.written && followsSpec && restoreFrom && recovery.restoreFrom !== sourceText(cluster, restoreFrom))
     return null;

@@ -39,7 +39,12 @@ it.each([
 });
 
 it("does not advise deleting the volume that an abandoned recovery has written", () => {
-  const origin = { how: "recovered", at: "", revision: 7, ancestors: [{ cluster: CLUSTER, revision: 7 }] } as const;
+  const origin = {
+    how: "recovered",
+    at: "",
+    revision: 7,
+    ancestors: [{ cluster: CLUSTER, revision: 7, slot: 9 }],
+  } as const;
   const { members, ...rest } = observe({});
   const observed = { ...rest, members: members.map((each) => ({ ...each, cluster: NEW_CLUSTER, origin })) };
   expect(message(observed, "Degraded")).toContain("synod recover --kubernetes demo");

@@ -130,6 +130,13 @@ describe("a second run", () => {
     ["continues", surveyOf([], begun), {}, "same plan"],
     ["refuses other options", surveyOf([], begun), { from: "demo-1" }, "is unfinished"],
     ["starts over on request", surveyOf([], begun), { startOver: true }, "new plan"],
+    ["does not wait for a node that has died since", surveyOf([], { ...begun, ...DEAD }), {}, "--start-over"],
+    [
+      "continues without the nodes of its plan",
+      surveyOf([], { ...DEAD, cluster: withRecovery(resource(), { nodesOff: ["node-1", "node-2"] }) }),
+      {},
+      "same plan",
+    ],
     ["waits for the first start", surveyOf([], { ...done, bootstrap: null }), {}, "same plan"],
     ["leaves a working cluster alone", surveyOf([READY], done), {}, "same plan"],
     ["leaves it alone in an election", surveyOf([{}, {}], done), {}, "same plan"],
