@@ -19,6 +19,8 @@ export interface LogPage {
   readonly to: Position;
   /** When the request arrived, in milliseconds since 1970 by the member's clock. */
   readonly askedMs: number;
+  /** The age of the oldest write that no archiver has reported. */
+  readonly unarchivedMs: number;
   /** The last slot that changed etcd's users. */
   readonly usersSlot: number;
   /** The last slot that an archiver has reported as restorable. */

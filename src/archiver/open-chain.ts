@@ -29,6 +29,8 @@ export class OpenChain {
   /** The last page, and when it arrived. */
   #page: Omit<LogPage, "entries">;
   #pageMs = 0;
+  /** No waiting write is older than this, by the archiver's clock. */
+  #oldestMs = Infinity;
   #waiting: SegmentEntry[] = [];
   #waitingBytes = 0;
   /** No write that is unread, or not stored, is older than this. */
@@ -80,6 +82,10 @@ export class OpenChain {
       this.#waiting.push(entry);
       this.#waitingBytes += entry.value.length + ENTRY_BYTES;
     }
+    if (page.to.revision > this.stored.revision) {
+      const ageMs = Math.min(page.unarchivedMs, page.askedMs - this.#sinceMs.read);
+      this.#oldestMs = Math.min(this.#oldestMs, Date.now() - ageMs);
+    }
     this.#page = page;
     if (entries.length > 0) this.#pageMs = Date.now();
     if (page.outcome !== "partial") this.#sinceMs.read = page.askedMs;
@@ -92,11 +98,13 @@ export class OpenChain {
   async flush(store: BackupStore): Promise<void> {
     if (this.#waiting.length === 0 || (this.backup === null && !this.isFull)) return;
     const { cluster, branch, stored: from, end: to } = this;
-    const piece = await addSegment(store, { cluster, branch, from, to, atMs: this.#pageMs, entries: this.#waiting });
+    const stamp = { atMs: this.#pageMs, lateMs: Math.max(0, Math.round(this.#pageMs - this.#oldestMs)) };
+    const piece = await addSegment(store, { cluster, branch, from, to, ...stamp, entries: this.#waiting });
     this.stored = to;
     this.lastSegment = piece.name;
     this.log = { bytes: this.log.bytes + piece.bytes, segments: this.log.segments + 1 };
     this.#sinceMs.stored = this.#sinceMs.read;
+    this.#oldestMs = Infinity;
     this.#waiting = [];
     this.#waitingBytes = 0;
   }

@@ -4,7 +4,10 @@ import { namePiece } from "../../src/store/backup/piece.ts";
 
 const [GIB, DAY_MS] = [1024 ** 3, 86_400_000];
 const end = { slot: 5, revision: 5, checksum: 0 };
-const piece = namePiece({ ...end, kind: "backup", cluster: "", branch: 1, afterSlot: 0, atMs: 0, bytes: 0 }, "");
+const piece = namePiece(
+  { ...end, kind: "backup", cluster: "", branch: 1, afterSlot: 0, atMs: 0, lateMs: 0, bytes: 0 },
+  "",
+);
 const CHAIN = { backup: { ...piece, rules: "a" }, rules: "a", end, log: { bytes: 0, segments: 0 } };
 const WRITTEN = { end: { ...end, revision: 6 } };
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { startCluster } from "../../src/testing/index.ts";
-import { withArchiving } from "../archiver/archiving.ts";
+import { end, withArchiving } from "../archiver/archiving.ts";
 import { Person } from "./person.ts";
 
 it("reverts to a time in the archive, and refuses the archive of another cluster", () =>
@@ -28,4 +28,20 @@ it("reverts to a time in the archive, and refuses the archive of another cluster
     const refusal = await person.run(`${line} --time ${time} --archive ${archive} --endpoint ${other.endpoints[0]}`, 1);
     expect(refusal).toContain("The archive has nothing of cluster");
     expect(await other.client.get("p/a")).toBeNull();
+  }));
+
+it("refuses a time at which the archiver was behind, also after it has caught up", () =>
+  withArchiving({}, async (site) => {
+    const person = new Person({ SYNOD_ENDPOINT: site.cluster.urls.join() });
+    const archiver = site.start();
+    await site.roundTrip();
+    await end(archiver);
+    await site.client.put("p/good", "");
+    await site.until(({ unarchivedMs }) => unarchivedMs > 7_000);
+    const line = `synod kv revert p/ --yes --time ${new Date().toISOString()} --archive ${site.archive}`;
+    expect(await person.run(line, 1)).toMatch(/does not cover the time .* revision 2 /);
+    site.start();
+    await site.until(({ unarchivedMs }) => unarchivedMs === 0);
+    expect(await person.run(line, 1)).toMatch(/was behind.* from 2 to 3/);
+    expect(await site.client.get("p/good")).not.toBeNull();
   }));

@@ -55,6 +55,7 @@ export class ArchiveService implements Archiving {
       ...read,
       cluster: this.#record.cluster,
       askedMs,
+      unarchivedMs: this.status()?.unarchivedMs ?? 0,
       usersSlot: this.#written.usersSlot,
       archivedSlot: this.#mark.slot,
       rules,

@@ -13,6 +13,8 @@ import { reading } from "./local-files.ts";
 const MAX_UPLOAD_BYTES = 5 * 1024 ** 3;
 /** A page has up to 1,000 objects. A week of a busy cluster fills several hundred pages. */
 const MAX_PAGES = 20_000;
+/** Each part that leaves shows that a slow upload still moves. */
+const PART_BYTES = 64 * 1024;
 const PRECONDITION_FAILED = 412;
 
 /** Backups in a folder of an S3 bucket. Endpoint, region and credentials come from the usual AWS settings. */
@@ -77,7 +79,7 @@ export class BackupBucket implements BackupStore {
     const sent = await reading(staged, () => measure(createReadStream(staged), MAX_UPLOAD_BYTES));
     if (sent.bytes > MAX_UPLOAD_BYTES)
       throw new SynodError("SYNOD_ERR_BUCKET", "The backup is over 5 GiB, the limit of an upload. Save it to a file.");
-    const created = await this.#upload(name, staged, sent);
+    const created = await this.#upload(name, () => createReadStream(staged), sent);
     // If a response was lost, the retry finds our own upload. Only its bytes distinguish it from somebody else's.
     const kept = await this.read(name, (parts) => measure(parts, sent.bytes));
     if (kept.sha256 === sent.sha256) return;
@@ -93,8 +95,10 @@ export class BackupBucket implements BackupStore {
   }
 
   async put(name: string, bytes: Uint8Array): Promise<void> {
-    const upload = { ...this.#object(name), Body: bytes, ContentMD5: createHash("md5").update(bytes).digest("base64") };
-    await this.#request("upload", name, ({ abortSignal }) => this.#s3.putObject(upload, { abortSignal }));
+    const parts = Array.from({ length: Math.ceil(bytes.length / PART_BYTES) }, (_, at) =>
+      bytes.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
+    );
+    await this.#upload(name, () => Readable.from(parts), await measure(Readable.from(parts), Infinity));
   }
 
   async remove(name: string): Promise<void> {
@@ -104,10 +108,10 @@ export class BackupBucket implements BackupStore {
   }
 
   /** Returns false if the object already exists. */
-  #upload(name: string, staged: string, { bytes, md5 }: Measured): Promise<boolean> {
+  #upload(name: string, open: () => Readable, { bytes, md5 }: Measured): Promise<boolean> {
     const headers = { ...this.#object(name), ContentLength: bytes, ContentMD5: md5, IfNoneMatch: "*" };
     return this.#request("upload", name, async ({ abortSignal, track }) => {
-      const file = createReadStream(staged);
+      const file = open();
       const unreadable = Promise.withResolvers<never>();
       const body = Readable.from(track(file), { objectMode: false }).on("error", unreadable.reject);
       try {

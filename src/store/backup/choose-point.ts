@@ -7,6 +7,8 @@ import { isBackup, type Piece, stampOf } from "./piece.ts";
 
 /** Two healthy archivers stamp the same write at times that differ by less than this. */
 const STAMP_TOLERANCE_MS = 60_000;
+/** The state for a time may lack the writes of this long before it. */
+const MAX_LAG_MS = 5_000;
 
 /** The point that a person asks for. Without a revision or a time, it is the end. */
 export interface Point {
@@ -15,6 +17,8 @@ export interface Point {
   readonly timeMs?: number | undefined;
   /** The id of a history. The point may also lie in one of its ancestors. */
   readonly cluster?: string | undefined;
+  /** The cluster has written on, so the end of the archive is not its state at a later time. */
+  readonly wentOn?: boolean;
 }
 
 export interface ChosenPoint extends Pick<BackupFacts, "revision" | "rules"> {
@@ -34,7 +38,7 @@ export function choosePoint(catalog: Catalog, point: Point): ChosenPoint {
   const { cluster } = lineage.find((history) => beginsBy(history, point)) ?? (lineage.at(-1) as History);
   const history = theOnly(lineage.filter((each) => each.cluster === cluster));
   const revision = point.revision;
-  const goal = revision === undefined ? pieceAtTime(lineage, history, point.timeMs) : pieceWith(history, revision);
+  const goal = revision === undefined ? pieceAtTime(lineage, history, point) : pieceWith(history, revision);
   const chosen = revision ?? goal.revision;
   const chain = history.chains.find(({ end }) => end.slot >= goal.slot) as Chain;
   const { start, end } = chain;
@@ -63,18 +67,29 @@ function pieceWith({ chains, end }: History, revision: number): Piece {
 }
 
 /** The piece before the first one with a later stamp. Slots give the order, and stamps only say where to stop. */
-function pieceAtTime(lineage: readonly History[], { chains, end }: History, timeMs: number | undefined): Piece {
+function pieceAtTime(lineage: readonly History[], history: History, { timeMs, wentOn }: Point): Piece {
+  const { chains, end, cluster } = history;
   if (timeMs === undefined) return end;
   const time = new Date(timeMs).toISOString();
   // A full backup takes a while, so the log has the better stamps.
   const pieces = chains.flatMap(({ pieces, start }) => pieces.filter((piece) => piece === start || !isBackup(piece)));
   const index = pieces.findIndex(({ atMs }) => atMs > timeMs);
   const [last, next] = [pieces[index - 1], pieces[index]];
-  if (next === undefined) return end;
+  if (next === undefined) {
+    const left = lineage[0]?.facts?.origin.ancestors.find((ancestor) => ancestor.cluster === cluster);
+    const lacksWrites = left === undefined ? wentOn === true : left.revision > end.revision;
+    if (!lacksWrites || timeMs - end.atMs <= MAX_LAG_MS) return end;
+    throw unreachable(`the time ${time}`, lineage, end.revision, null);
+  }
   const later = pieces.slice(index).filter(({ atMs, revision }) => atMs <= timeMs && revision !== last?.revision);
   if (later.some(({ atMs }) => next.atMs - atMs > STAMP_TOLERANCE_MS))
     throw noRestorePoint(
       `The archivers' clocks jumped or differed. ${time} may mean revision ${(last ?? next).revision} or ${later.at(-1)?.revision}. Choose with --revision.`,
+    );
+  const overdue = pieces.findLast(({ atMs, lateMs }) => atMs > timeMs && timeMs - (atMs - lateMs) > MAX_LAG_MS);
+  if (last && overdue)
+    throw noRestorePoint(
+      `The archiver was behind, so ${time} may mean any revision from ${last.revision} to ${overdue.revision}. Choose with --revision.`,
     );
   const afterHole = chains.find((chain) => chain.pieces[0] === next);
   if (last && (afterHole === undefined || last.revision === next.revision || last.atMs === timeMs)) return last;

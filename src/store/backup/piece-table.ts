@@ -1,6 +1,6 @@
 import { DIGEST_DIGITS, isBackup, namePiece, type Piece } from "./piece.ts";
 
-const ROW_NUMBERS = 8;
+const ROW_NUMBERS = 9;
 const BLOCK_ROWS = 1_024;
 
 /**
@@ -15,13 +15,13 @@ export class PieceTable {
   /** The fields of the copy are getters, so it cannot be spread. */
   pack(piece: Piece): Piece {
     if (isBackup(piece)) return piece;
-    const { name, branch, slot, afterSlot, revision, checksum, atMs, bytes } = piece;
+    const { name, branch, slot, afterSlot, revision, checksum, atMs, bytes, lateMs } = piece;
     const cluster = this.#clusters.get(piece.cluster) ?? piece.cluster;
     this.#clusters.set(cluster, cluster);
     if (this.#used === this.#block.length) [this.#block, this.#used] = [new Float64Array(BLOCK_ROWS * ROW_NUMBERS), 0];
     const digest = Number.parseInt(name.slice(name.lastIndexOf("-") + 1), 16);
     const at = this.#used;
-    this.#block.set([branch, slot, afterSlot, revision, checksum, atMs, bytes, digest], at);
+    this.#block.set([branch, slot, afterSlot, revision, checksum, atMs, bytes, lateMs, digest], at);
     this.#used += ROW_NUMBERS;
     return new PackedSegment(cluster, this.#block, at);
   }
@@ -62,7 +62,10 @@ class PackedSegment implements Piece {
   get bytes(): number {
     return this.#block[this.#at + 6] as number;
   }
+  get lateMs(): number {
+    return this.#block[this.#at + 7] as number;
+  }
   get name(): string {
-    return namePiece(this, (this.#block[this.#at + 7] as number).toString(16).padStart(DIGEST_DIGITS, "0")).name;
+    return namePiece(this, (this.#block[this.#at + 8] as number).toString(16).padStart(DIGEST_DIGITS, "0")).name;
   }
 }

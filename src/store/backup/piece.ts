@@ -19,6 +19,8 @@ export interface Piece extends Position {
   readonly afterSlot: number;
   /** The archiver's stamp, in milliseconds since 1970. */
   readonly atMs: number;
+  /** The longest that a write of a segment may have waited for that stamp. 0 for a full backup. */
+  readonly lateMs: number;
   /** The size of a segment. 0 for a full backup. */
   readonly bytes: number;
 }
@@ -26,16 +28,16 @@ export interface Piece extends Position {
 export const DIGEST_DIGITS = 12;
 /** A bucket lists by name. With padded slots, a listing never shows a new segment without the one before it. */
 const SLOT_DIGITS = 12;
-const NAME = /^([0-9a-f]{32})\.((?:\d{1,16}-){7})[0-9a-f]{12}\.(backup|segment)$/;
+const NAME = /^([0-9a-f]{32})\.((?:\d{1,16}-){8})[0-9a-f]{12}\.(backup|segment)$/;
 const LAST_STAMP_MS = Date.UTC(9999);
 
 /** `digest` is the SHA-256 of the contents, in hex. */
 export function namePiece(piece: Omit<Piece, "name">, digest: string): Piece {
-  const { cluster, branch, slot, afterSlot, revision, checksum, bytes, kind } = piece;
+  const { cluster, branch, slot, afterSlot, revision, checksum, lateMs, bytes, kind } = piece;
   const atMs = Math.round(piece.atMs);
-  const numbers = [branch, String(slot).padStart(SLOT_DIGITS, "0"), afterSlot, revision, checksum, atMs, bytes];
+  const numbers = [branch, String(slot).padStart(SLOT_DIGITS, "0"), afterSlot, revision, checksum, atMs, lateMs, bytes];
   const name = `${cluster}.${numbers.join("-")}-${digest.slice(0, DIGEST_DIGITS)}.${kind}`;
-  return { name, kind, cluster, branch, slot, afterSlot, revision, checksum, atMs, bytes };
+  return { name, kind, cluster, branch, slot, afterSlot, revision, checksum, atMs, lateMs, bytes };
 }
 
 /** Null for a file that no archiver wrote. */
@@ -43,10 +45,10 @@ export function parsePiece(name: string): Piece | null {
   const [, cluster, numbers, ending] = NAME.exec(name) ?? [];
   if (cluster === undefined || numbers === undefined) return null;
   const fields = numbers.split("-").map(Number);
-  const [branch = 0, slot = 0, afterSlot = 0, revision = 0, checksum = 0, atMs = 0, bytes = 0] = fields;
+  const [branch = 0, slot = 0, afterSlot = 0, revision = 0, checksum = 0, atMs = 0, lateMs = 0, bytes = 0] = fields;
   if (revision > MAX_RESTORED_COUNTER || atMs > LAST_STAMP_MS) return null;
   const kind = ending === "backup" ? "backup" : "segment";
-  return { name, kind, cluster, branch, slot, afterSlot, revision, checksum, atMs, bytes };
+  return { name, kind, cluster, branch, slot, afterSlot, revision, checksum, atMs, lateMs, bytes };
 }
 
 interface HashedBackup {
@@ -59,7 +61,7 @@ export function backupPiece(
   { facts, digest }: HashedBackup,
   { branch, atMs, archivedSlot }: { readonly branch: number; readonly atMs: number; readonly archivedSlot: number },
 ): Piece {
-  return namePiece({ ...facts, kind: "backup", branch, atMs, afterSlot: archivedSlot, bytes: 0 }, digest);
+  return namePiece({ ...facts, kind: "backup", branch, atMs, afterSlot: archivedSlot, lateMs: 0, bytes: 0 }, digest);
 }
 
 /** Throws `SYNOD_ERR_BAD_BACKUP` if the name belongs to another backup. A mix-up would restore another point. */

@@ -25,7 +25,7 @@ export interface SegmentEntry {
 }
 
 /** A part of a cluster's chosen log. */
-export interface Segment extends Pick<Piece, "cluster" | "branch" | "atMs"> {
+export interface Segment extends Pick<Piece, "cluster" | "branch" | "atMs" | "lateMs"> {
   readonly from: Pick<Position, "slot">;
   /** A member had this position after the last entry. */
   readonly to: Position;

@@ -146,7 +146,15 @@ export class FakeService implements Service {
 
   archiving(): Archiving {
     const { slot, revision, checksum } = this.state;
-    const page = { cluster: "", to: { slot, revision, checksum }, askedMs: 0, usersSlot: 0, rules: "", entries: [] };
+    const page = {
+      cluster: "",
+      to: { slot, revision, checksum },
+      askedMs: 0,
+      unarchivedMs: 0,
+      usersSlot: 0,
+      rules: "",
+      entries: [],
+    };
     return { readLog: async () => ({ ...page, archivedSlot: 0, outcome: "gap" }), report: async () => {} };
   }
 

@@ -143,7 +143,7 @@ it("lists 300,000 segments in a heap of 96 MiB, without reading one", async () =
     const piece = { kind: "segment", cluster: "a".repeat(32), branch: 1, checksum: 2 ** 32 - 1, atMs: 2e12, bytes: 9 };
     function* list() {
       for (let slot = 1; slot <= 300_000; slot++)
-        yield namePiece({ ...piece, slot, afterSlot: slot - 1, revision: 2e15 + slot }, "f".repeat(64)).name;
+        yield namePiece({ ...piece, lateMs: 1000, slot, afterSlot: slot - 1, revision: 2e15 + slot }, "f".repeat(64)).name;
     }
     process.stdout.write(String(chainEnd(await readCatalog({ list }), piece.cluster).segments));`;
   const program = new Program([process.execPath, "--max-old-space-size=96", "-e", script]);

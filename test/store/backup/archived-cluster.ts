@@ -115,7 +115,7 @@ export class ArchivedCluster {
   }
 
   #stamp() {
-    return { cluster: this.cluster, branch: this.branch, atMs: (this.nowMs += HOUR_MS) };
+    return { cluster: this.cluster, branch: this.branch, atMs: (this.nowMs += HOUR_MS), lateMs: 0 };
   }
 }
 

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BackupBucket } from "../../../src/store/backup/backup-bucket.ts";
 import { isEmptyArchive } from "../../../src/store/backup/backup-location.ts";
@@ -109,6 +110,16 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     await bucket().add(NAME, staged());
     expect(server.faults).toEqual({ PUT: [], GET: [] });
     expect(await namesIn(bucket())).toEqual([NAME]);
+  });
+
+  it("lets a segment take longer than the timeout while its bytes move", async () => {
+    onTestFinished(() => server.stubEnvironment());
+    const slowLink = await serve((request, response) => {
+      request.on("data", (part: Buffer) => request.pause() && pause(part.length / 10_000).then(() => request.resume()));
+      request.on("end", () => response.end());
+    });
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", slowLink);
+    await expect(bucket(4_000).put("a.segment", Buffer.alloc(50_000_000))).resolves.toBeUndefined();
   });
 
   it("gives up on a server that hangs, before or during its response", async () => {

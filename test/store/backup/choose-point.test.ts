@@ -142,6 +142,16 @@ describe("several clusters in one archive", () => {
     await expect(a.read({ cluster: "f".repeat(32) })).rejects.toMatchObject(refusal("nothing of cluster f"));
   });
 
+  it("refuses a time after a predecessor's last piece, if its last writes were never archived", async () => {
+    const a = await archived("Bs");
+    a.nowMs += HOUR_MS;
+    const b = await a.successor("b", 3);
+    await b.archive("Bs");
+    expect((await a.read(hour(2.5))).revision).toBe(3);
+    await b.backup({ origin: { ...b.origin, ancestors: [{ cluster: a.cluster, slot: 8, revision: 9 }] } });
+    await expect(a.read(hour(2.5))).rejects.toMatchObject(refusal("does not cover the time .* revision 3 "));
+  });
+
   it("lets no empty cluster hide a full one", async () => {
     const a = await archived("Bs");
     await new ArchivedCluster(a.store, "b").backup();
