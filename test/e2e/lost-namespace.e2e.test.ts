@@ -143,10 +143,21 @@ describe("a cluster whose namespace is deleted", { timeout: 600_000 }, () => {
   test("refuses the revision of an earlier restore", () => {
     const { revision } = cluster.resource.status?.origin ?? {};
     const mend = async (): Promise<void> => {
+      await createSecret();
       await untilDegraded("would leave out the cluster");
       expect(cluster.pods).toEqual([]);
       await cluster.patchSpec({ restoreFrom: { revision: null } });
     };
     return survive(() => Promise.all([install({ revision }), mend()]));
+  });
+
+  test("says that it restores nothing over retained claims", async () => {
+    const { apiVersion, kind, spec, status } = cluster.resource;
+    const { name, namespace } = cluster;
+    await cluster.deleteResource();
+    const restoreFrom = { ...spec.restoreFrom, revision: status?.origin?.revision };
+    await apply({ apiVersion, kind, metadata: { name, namespace }, spec: { ...spec, restoreFrom } });
+    await untilDegraded(`synod backup restore --kubernetes synod -n ${namespace} --source restoreFrom`);
+    expect(cluster.condition("Restored")).toMatchObject({ status: "False", reason: "RestoreSkipped" });
   });
 });
