@@ -22,7 +22,7 @@ export interface RecoveryFlags extends KubernetesFlags, Omit<Request, "verb" | "
 export function orOnKubernetes(command: Command, ...own: readonly Option[]): Command {
   const local = [...command.options];
   const required = local.filter(({ mandatory }) => mandatory).map((option) => option.makeOptionMandatory(false));
-  const names = (text: string, earlier: readonly string[] = []): string[] => [...earlier, ...text.split(",")];
+  const names = (text: string): string[] => text.split(",").map(parseKubernetesName);
   const remote = [
     new Option("--kubernetes <name>", "replace the state of this PaxosCluster; needs only a kubeconfig").argParser(
       parseKubernetesName,

@@ -1,3 +1,4 @@
+import { badRequest } from "../base/input/checks.ts";
 import { compareKeys, includesKey, type KeyRange } from "../store/key-range.ts";
 import { isOwnKey } from "../store/own-keys.ts";
 import type { Keys, KeyState } from "./key-file.ts";
@@ -37,6 +38,8 @@ export async function* keysToReplace(nowKeys: Keys, pastKeys: Keys, scope: Scope
   let next = await all.next();
   for (; next.done !== true; next = await all.next()) {
     const { key, now, past } = next.value;
+    if (scope.onlyListed && !includesKey(scope.range, key))
+      throw badRequest("That revert replaced keys outside this prefix. Give its own prefix. Nothing was changed.");
     const kind = kindOf(next.value, scope);
     if (kind === null) continue;
     preview.add(kind, key, now?.value, past?.value);

@@ -60,6 +60,7 @@ It deletes 1 key that did not exist then:
 
   await client.put("p/a-later", "1");
   await compact();
+  expect(await person.run(`${undoLines(output)[0]}`.replace(" p/ ", " q/ "), 1)).toContain("outside this prefix");
   await person.run(`${undoLines(output)[0]}`);
   expect(await pairs()).toEqual([["p/a-later", "31"], ...after]);
 });

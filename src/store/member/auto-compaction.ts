@@ -3,7 +3,6 @@ import type { MemberClock } from "../../engine/member/member-parts.ts";
 import type { Member } from "../../engine/member/member.ts";
 import type { StoreState } from "../store-state.ts";
 import { encodeCommand, NO_RETRY } from "../commands.ts";
-import { Flood } from "./flood.ts";
 
 /** How much history to keep while it fits in memory. The time can be infinite. */
 export type Retention = { readonly ms: number } | { readonly revisions: number };
@@ -29,11 +28,6 @@ const MIN_HISTORY_SHARE = 0.1;
 export const TIGHT_SHARE = 0.95;
 /** A compaction frees this much more than it must, so that not every write needs one. */
 const STEP_SHARE = 0.02;
-/**
- * Once a flood has pushed out this much, only `MIN_HISTORY_SHARE` stays. Each snapshot writes all history, so more of
- * it would halve the throughput. It would still last too briefly for a person to use it.
- */
-const FLOOD_SHARE = 0.5;
 
 /** etcd counts revisions at this interval, so its clients expect that a burst of writes does not end their watches. */
 const COUNT_REVISIONS_MS = 5 * 60 * 1_000;
@@ -55,7 +49,6 @@ export class HistoryKeeper {
   /** Revision samples, oldest first. */
   readonly #notes: { readonly atMs: number; readonly revision: number }[] = [];
   #counted: { readonly atMs: number; readonly revision: number } | null = null;
-  readonly #flood = new Flood();
   #compacting = false;
 
   constructor(
@@ -79,7 +72,6 @@ export class HistoryKeeper {
     const revision = Math.max(expired, this.#surplus(history));
     if (revision <= history.compactRevision) return;
     this.#compacting = true;
-    if (revision > expired) this.#addToFlood(revision);
     const lack = this.#budget < this.#member.memory.smallestQuota ? "disk space" : "memory";
     const command = encodeCommand({ type: "compact", revision, retry: NO_RETRY });
     this.#member.writeAsLeader(command, (outcome) => {
@@ -91,13 +83,6 @@ export class HistoryKeeper {
   /** The size of a state for which both memory and disk have room. */
   get #budget(): number {
     return Math.min(this.#member.memory.smallestQuota, DISK_SHARE * (this.#disk?.usableBytes ?? Infinity));
-  }
-
-  #addToFlood(revision: number): void {
-    const { state } = this.#member;
-    const bytes = state.history.bytesBetween(state.compactRevision, revision);
-    // One huge delete is no flood.
-    this.#flood.add(Math.min(bytes, (FLOOD_SHARE / 4) * this.#budget), this.#clock.nowMs());
   }
 
   /** History before the returned revision has expired. Returns 0 if nothing has. */
@@ -125,8 +110,7 @@ export class HistoryKeeper {
   #surplus({ revision, compactRevision, heldRevision, history, bytes }: StoreState): number {
     const { own, smallestQuota: quota } = this.#member.memory;
     const budget = this.#budget;
-    const isFlooded = this.#flood.bytesAt(this.#clock.nowMs()) >= FLOOD_SHARE * budget;
-    if ((own.usedBytes < ROOMY_SHARE * budget && !isFlooded) || this.#member.freeing) return 0;
+    if (own.usedBytes < ROOMY_SHARE * budget || this.#member.freeing) return 0;
     const readable = history.bytesBetween(compactRevision, revision + 1);
     if (readable === 0) return 0;
     const lastToFree = (excess: number): number =>
@@ -138,7 +122,7 @@ export class HistoryKeeper {
 
     // Compacted history does not count here, because a snapshot keeps it only for a while.
     const rest = own.usedBytes - bytes.history;
-    const room = isFlooded ? 0 : ROOMY_SHARE * budget - rest;
+    const room = ROOMY_SHARE * budget - rest;
     const excess = readable - Math.max(room, MIN_HISTORY_SHARE * budget);
     if (excess < 0) return 0;
     // Round down, because that revision may be a huge delete that somebody wants to undo.

@@ -18,7 +18,7 @@ function sampleOf(taker: Option | Argument): string {
 }
 
 /** Options that take names and paths, so no spelling is wrong. All others must refuse a misspelled value. */
-const FREE_FORM = /<(file|folder|text|key|member|password|name\[:password\])>|^--(identity|context) /;
+const FREE_FORM = /<(file|folder|archive|text|key|member|password|name\[:password\])>|^--(identity|context) /;
 
 function leaves(command: Command, path: readonly string[] = []): { path: readonly string[]; command: Command }[] {
   if (command.commands.length === 0) return [{ path, command }];
@@ -46,11 +46,15 @@ async function parse(args: readonly string[]): Promise<string | object> {
 /** The error, and the line that points to the help. */
 const ONE_SENTENCE = /^error: .*\nRun '.* --help' for usage\.\n$/;
 
+const isForKubernetes = ({ helpGroupHeading }: Option): boolean => helpGroupHeading === "On Kubernetes:";
+
 /** The shortest valid command line, without the option `left`. */
 function validArguments(command: Command, left?: Option): string[] {
-  // A member needs either an address or --peers, so neither is mandatory.
+  if (left !== undefined && isForKubernetes(left)) return left.long === "--kubernetes" ? [] : ["--kubernetes", "demo"];
+  // A member needs either an address or --peers, so neither is mandatory. A folder and --kubernetes are alike.
   const isNeeded = (option: Option): boolean =>
     option.mandatory ||
+    (command.options.some(isForKubernetes) && ["--data", "--name"].includes(option.long ?? "")) ||
     (command.name() === "node" && option.long === "--listen") ||
     (option.long === "--address" && left?.long !== "--peers");
   const options = command.options.filter((option) => isNeeded(option) && option !== left);

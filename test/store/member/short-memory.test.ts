@@ -107,15 +107,12 @@ it("only as much history goes as is needed, also under a new leader and after a 
   for (const member of cluster.members) expect(share(member)).toBeCloseTo(0.79, 1);
 });
 
-it("a flood of writes keeps snapshots small, and history grows again after it", async () => {
+it("a flood of writes loses no more history than it must", async () => {
   const cluster = await start();
   for (let count = 0; count < 200; count++) {
     await cluster.write(cluster.leader, put("p/0", VALUE));
     await cluster.pass(8);
   }
-  expect(share(cluster.leader)).toBeLessThan(0.4);
-  await cluster.pass(30_000);
-  await overwrite(cluster, 60);
   expect(share(cluster.leader)).toBeGreaterThan(0.7);
 });
 
