@@ -33,7 +33,7 @@ export const DEFAULT_RANGE_LIMIT = 100;
  * A person needs time to notice a wrong write and to undo it. The Kubernetes API server needs at least five minutes.
  */
 export const DEFAULT_KEEP_HISTORY_MS = 60 * 60 * 1_000;
-/** How far back an archive can be restored. */
+/** An archive keeps each point for this long. */
 export const DEFAULT_BACKUP_RETENTION = "7d";
 /** The growth of the log between two snapshots. A large state raises it, and little memory lowers it. */
 export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;

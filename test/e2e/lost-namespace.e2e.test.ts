@@ -6,6 +6,7 @@ import { loadPod, loadProgram } from "../../tools/harness/kubernetes/load/pod.ts
 import { CONTROL_PORT } from "../../tools/harness/kubernetes/load/settings.ts";
 import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { synod } from "../../tools/harness/process/separate-members.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
 import type { Write } from "./support/ledger-main.ts";
 import { needs, scene } from "./support/scene.ts";
@@ -159,5 +160,19 @@ describe("a cluster whose namespace is deleted", { timeout: 600_000 }, () => {
     await apply({ apiVersion, kind, metadata: { name, namespace }, spec: { ...spec, restoreFrom } });
     await untilDegraded(`synod backup restore --kubernetes synod -n ${namespace} --source restoreFrom`);
     expect(cluster.condition("Restored")).toMatchObject({ status: "False", reason: "RestoreSkipped" });
+  });
+
+  test("restores from the bucket with the command that the condition names", async () => {
+    const { revision = 0 } = cluster.resource.spec.restoreFrom ?? {};
+    const [command = ""] = /backup restore .* restoreFrom/.exec(cluster.condition("Degraded")?.message ?? "") ?? [];
+    const before = await acknowledged();
+    expect(await synod([...command.split(" "), "--yes"])).toEqual({
+      code: 0,
+      output: expect.stringContaining("All members are ready"),
+    });
+    await expect.poll(() => cluster.condition("Restored")?.message, POLL).toContain(`revision ${revision} `);
+    await untilWrites((await acknowledged()).length);
+    for (const write of before) if (write.revision > revision) lost.add(write.key);
+    await expectState(before);
   });
 });

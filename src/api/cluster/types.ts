@@ -70,7 +70,7 @@ export interface MemberEntry {
   readonly health: Health | null;
 }
 
-/** How far the cluster's writes are archived. */
+/** The progress of the cluster's archive. */
 export interface ArchiveStatus {
   /** Whether an archiver has reported to this cluster, and was not forgotten since. */
   readonly expected: boolean;

@@ -2,15 +2,21 @@ import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/store/backup/backup-location.ts";
+import { backupPiece } from "../../../src/store/backup/piece.ts";
+import { STORE } from "../../../src/store/store-state.ts";
 import { checkBackup } from "../../../src/server/recovery/checked-backup.ts";
 import { Program, Scratch } from "../../../tools/harness/program.ts";
 import { SYNOD, synod } from "../../../tools/harness/process/separate-members.ts";
 import { mountable, SmallDisk } from "../../process/small-disk.ts";
 import { narrator } from "../../../src/cli/progress.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
+import { factsOf } from "./facts.ts";
 
 const BACKUP = sampleBackup();
-const OLD = "2020-01-01T00-00-00Z-0123456789ab.backup";
+const OLD = backupPiece(
+  { facts: factsOf(STORE.create()), digest: "0".repeat(64) },
+  { branch: 1, atMs: 0, archivedSlot: 0 },
+).name;
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
@@ -56,7 +62,7 @@ it.skipIf(!mountable("tmpfs")).each(["backup", "scratch member"])(
 it.each([
   ["a flipped bit", () => fileWith(BACKUP.map((byte, at) => (at === 5_000 ? byte ^ 1 : byte)))],
   ["a missing end", () => fileWith(BACKUP.subarray(0, -1))],
-  ["the name of another backup", () => fileWith(BACKUP, `${"c".repeat(32)}.1-4-0-5-0-0-0-0123456789ab.backup`)],
+  ["the name of another backup", () => fileWith(BACKUP, OLD)],
   ["endless zeros", () => "/dev/zero"],
 ])("refuses a backup with %s before it creates anything (check 36)", async (_, damaged) => {
   const [file, data] = [damaged(), join(scratch.folder(), "data")];
