@@ -1,6 +1,8 @@
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
+import { readFence } from "../../src/engine/storage/folder/fence-file.ts";
 import { until, withCluster } from "../../tools/harness/process/cluster.ts";
 import { call, get, put } from "../../tools/harness/process/http.ts";
 import { withSettings } from "../../tools/harness/process/member-hook.ts";
@@ -68,6 +70,10 @@ it("a member whose folder was restored from a backup is fenced, and the others k
       /copied or restored volume: it ends with record \d+, and had record \d+/,
     );
     expect((await put(url, "k", "after")).status).toBe(200);
+    // The member stops voting first, and then saves its fence. After a crash in between, only a peer could tell it.
+    await until("the fence is saved", async () =>
+      (await readFence(new NodeFileSystem(), cluster.dataFolder(restored))) === null ? "no file" : null,
+    );
     // It does not vote after a restart either: with one more member down there is no quorum.
     await cluster.kill(restored);
     await cluster.start(restored);
