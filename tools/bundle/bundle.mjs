@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { decode, encode } from "@jridgewell/sourcemap-codec";
 import { build } from "rolldown";
 import { licenseFiles } from "./licenses.mjs";
@@ -17,9 +17,14 @@ const LEFT_OUT = [
   "light-my-request",
 ];
 
+/** No library starts the programs in these folders. */
+const ONLY_FOR_COMMANDS = ["archiver"];
+
 /** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own folder. */
-function findPrograms() {
-  const files = readdirSync(SRC, { recursive: true }).filter((file) => file.endsWith("-main.ts"));
+function findPrograms(leftOut) {
+  const files = readdirSync(SRC, { recursive: true }).filter(
+    (file) => file.endsWith("-main.ts") && !leftOut.includes(dirname(file)),
+  );
   return Object.fromEntries(files.map((file) => [basename(file, ".ts"), file]));
 }
 
@@ -44,7 +49,7 @@ function onlyLines({ version, sources, mappings }) {
  */
 export async function bundle(entries, commands = {}) {
   const libraries = entries.map((entry) => [basename(entry.default, ".js"), join(ROOT, entry["synod-source"])]);
-  const programs = { ...commands, ...findPrograms() };
+  const programs = { ...commands, ...findPrograms(Object.keys(commands).length > 0 ? [] : ONLY_FOR_COMMANDS) };
   const { output } = await build({
     cwd: SRC,
     input: { ...Object.fromEntries(libraries), ...programs },
