@@ -34,15 +34,17 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const FIRST = "lessons/01-the-last-seat";
 const THIRD = "lessons/03-the-point-of-no-return";
 
-/** The row "chosen" at the win of each mission. */
-const CHOSEN = [
-  "barrier | Anna and Ben | – | –",
-  "barrier | barrier | Anna, read as free | –",
-  "barrier | Anna and barrier | Ben | –",
-  "barrier | barrier and Anna | Ben | –",
-  "barrier | barrier and Ben | Anna | barrier",
-  "barrier | Anna and Ben | – | –",
-  "barrier and Ben | Anna | barrier | barrier",
+const EMPTY_ENTRY = "a leader's empty entry, which sells nothing";
+
+/** The row "chosen" at the win of each mission, and the sentence that explains it. */
+const WINS = [
+  { chosen: "barrier | Anna and Ben | – | –", cause: "Slot 2 chose both Anna and Ben." },
+  { chosen: "barrier | barrier | Anna, read as free | –", cause: "The read missed a chosen value." },
+  { chosen: "barrier | Anna and barrier | Ben | –", cause: `Slot 2 chose both Anna and ${EMPTY_ENTRY}.` },
+  { chosen: "barrier | barrier and Anna | Ben | –", cause: `Slot 2 chose both Anna and ${EMPTY_ENTRY}.` },
+  { chosen: "barrier | barrier and Ben | Anna | barrier", cause: `Slot 2 chose both Ben and ${EMPTY_ENTRY}.` },
+  { chosen: "barrier | Anna and Ben | – | –", cause: "Slot 2 chose both Anna and Ben." },
+  { chosen: "barrier and Ben | Anna | barrier | barrier", cause: `Slot 2 chose both Ben and ${EMPTY_ENTRY}.` },
 ];
 
 function linkTo(path: string): string {
@@ -258,16 +260,14 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     expect(await Promise.all(counts)).toEqual([2, 1, 1]);
   });
 
-  it.each(
-    scriptsIn("docs/missions").map(([name, text], index) => ({ name, ...missionOf(text), chosen: CHOSEN[index] })),
-  )(
+  it.each(scriptsIn("docs/missions").map(([name, text], index) => ({ name, ...missionOf(text), ...WINS[index] })))(
     "taps alone win the mission $name on a small phone, and the rule stops them",
-    async ({ name, start, solution, chosen }) => {
+    async ({ name, start, solution, chosen, cause }) => {
       const { page, errors } = await open(linkTo(`missions/${name}`), SMALL_PHONE);
       await page.getByRole("button", { name: "Hint" }).tap();
       for (const move of movesIn(solution.slice(start.length))) await tapMove(page, move);
       expect(await page.locator(".script pre").textContent()).toBe(solution);
-      await page.locator(".won").waitFor();
+      expect(await page.locator(".won").textContent()).toContain(cause);
       expect((await page.locator("tr.chosen td").allTextContents()).join(" | ")).toBe(chosen);
       expect([...(await outOfSight(page)), ...(await layoutFaults(page))]).toEqual([]);
       await page.getByRole("checkbox").tap();
