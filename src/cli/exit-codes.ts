@@ -50,7 +50,7 @@ export function reportPartialFailure(error: unknown, state: string): number {
 function advice({ kind, message }: SynodError): string {
   if (kind.outcomeUnknown && kind.retryable) return "It may or may not have taken effect. It is safe to try again.\n";
   if (kind.outcomeUnknown)
-    return "It may or may not have taken effect. Repeat a write only with the same --idempotency-key; other commands can be repeated.\n";
+    return "It may or may not have taken effect. Repeat a write only with the same --idempotency-key, within ten minutes. Other commands can be repeated.\n";
   if (!kind.retryable) return "";
   const said = /(Nothing was changed|was not executed)\./.test(message);
   return `${said ? "" : "Nothing was changed. "}It is safe to try again.\n`;

@@ -117,7 +117,11 @@ function guardedCommand(name: string): Command {
 function writeCommand(name: string): Command {
   return guardedCommand(name)
     .option("--json", "print the result as JSON")
-    .option("--idempotency-key <key>", "unique id for this write, which makes it safe to repeat", parseIdempotencyKey);
+    .option(
+      "--idempotency-key <key>",
+      "unique id for this write, which makes it safe to repeat for ten minutes",
+      parseIdempotencyKey,
+    );
 }
 
 function keyCommand(name: string): Command {

@@ -14,7 +14,7 @@ export interface ClientOptions {
   readonly endpoints?: readonly string[];
   /** For a secure cluster. Default: the folder in the environment variable SYNOD_CREDENTIALS. `false` means none. */
   readonly credentials?: Credentials | false | undefined;
-  /** Timeout for a call, including retries. Default: 10 s. */
+  /** Timeout for a call, including retries. Default: 10 s. Granting or revoking a lease takes five minutes at most. */
   readonly timeoutMs?: number;
   /**
    * How many calls the client sends before it waits for a response. Default: 1,024, at most 4,000. Further calls wait
@@ -65,7 +65,8 @@ export interface WriteOptions extends CallOptions, OwnKeysOption {
   /**
    * For ten minutes, another write with this key is not executed, whichever process sends it. It returns the first
    * result. The client's own retries need none. A fence is part of the write, so the lock's next holder needs a new
-   * key. Each namespace has keys of its own.
+   * key. Each namespace has keys of its own. The call times out after five minutes at the latest. The cluster remembers
+   * 100,000 keys, so a flood of them shortens the ten minutes.
    */
   readonly idempotencyKey?: string;
 }

@@ -1,6 +1,7 @@
 import { DEFAULT_OUTSTANDING, DEFAULT_CALL_TIMEOUT_MS } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { badRequest } from "../base/input/checks.ts";
+import { LIMITS } from "../base/limits.ts";
 import { encodeCommand } from "../store/commands.ts";
 import type { ClientConnection } from "./connection.ts";
 import { Connector } from "./connector.ts";
@@ -32,6 +33,8 @@ const BACK_OFF = { firstMs: 10, mostMs: 250 };
 const CLOSE_GRACE_MS = 1000;
 /** The cluster ends idle sessions, and the next write would fail. So a session is replaced after this rest. */
 const SESSION_REST_MS = 60_000;
+/** A retry runs again once the cluster has forgotten its idempotency key. The other half is for a slow last attempt. */
+const KEYED_TIMEOUT_MS = LIMITS.idempotencyWindowMs.value / 2;
 
 /** These writes skip the queue and have their own limit, because a burst of calls must not cost locks. */
 function isReserved(work: Work): boolean {
@@ -217,7 +220,9 @@ export class Calls {
           operation.abort(signal.reason, "The call was aborted.");
           this.#pumpLater();
         });
-      operation.cancelDeadline = this.clock.schedule(timeoutMs, () => this.#timedOut(operation, timeoutMs));
+      const isKeyed = work.op === "write" && work.idempotencyKey !== undefined;
+      const limitMs = isKeyed ? Math.min(timeoutMs, KEYED_TIMEOUT_MS) : timeoutMs;
+      operation.cancelDeadline = this.clock.schedule(limitMs, () => this.#timedOut(operation, limitMs));
       operation.waitIn(operation.wantsSequence ? this.#unnumbered : isReserved(work) ? this.#urgent : this.#waiting);
       this.#pump();
     });

@@ -6,6 +6,7 @@ import { Session } from "../../src/client/session.ts";
 import type { Clock } from "../../src/base/time/clock.ts";
 import { PROBE_INTERVAL_MS } from "../../src/client/connector.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { LIMITS } from "../../src/base/limits.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { eventually, startApi } from "../server/http/fixture.ts";
@@ -303,6 +304,24 @@ describe("a write with an unknown outcome", () => {
     await client.put("a", "1", { idempotencyKey: "first" });
     expect(await client.put("a", "2", { prevRevision: 2, idempotencyKey: "k" })).toEqual({ revision: 3 });
     expect(service.requests).toBe(3);
+  });
+
+  it.each<[string, (client: SynodClient) => Promise<unknown>]>([
+    ["a put", (client) => client.put("a", "1", { idempotencyKey: "k" })],
+    ["a delete", (client) => client.delete("a", { idempotencyKey: "k" })],
+    ["a transaction", (client) => client.transaction({ then: [{ put: "a", value: "1" }] }, { idempotencyKey: "k" })],
+    ["the end of a lease", (client) => client.revokeLease("1")],
+  ])("gives up %s before the cluster forgets its idempotency key", async (_name, write) => {
+    const { endpoint, service } = await startApi();
+    const timers = new ManualTimers();
+    service.holding = true;
+    const outcome = codeOf(write(clientOf([endpoint], { clock: timers, timeoutMs: 3_600_000 })));
+    await eventually(() => service.heldCount === 1, "the write arrives");
+    const deadlineMs = Math.max(...timers.delays);
+    timers.run((delayMs) => delayMs === deadlineMs);
+    service.release();
+    expect(await outcome).toBe("SYNOD_ERR_OUTCOME_UNKNOWN");
+    expect(deadlineMs).toBeLessThan(LIMITS.idempotencyWindowMs.value);
   });
 
   it("is retried in a session, and returns the first result", async () => {
