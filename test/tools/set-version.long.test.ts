@@ -39,6 +39,11 @@ it.each(["", "v1.2.3", "1.2.3+build", "1.2.3-rc.01"])("refuses the version '%s'"
   expect(type(`${SET} ${version}`)).rejects.toThrow("Give one version"),
 );
 
+it("finishes a run that changed only package.json", async () => {
+  const finished = await type("git diff");
+  expect(await type(`git checkout -q -- . ':!package.json' && ${SET} ${NEXT} > /dev/null && git diff`)).toBe(finished);
+});
+
 it("restores every byte on the way back", async () => {
   expect(await type(`${SET} ${VERSION} > /dev/null && git diff`)).toBe("");
 });

@@ -5,7 +5,8 @@ import { exitWith, ROOT, run } from "../programs.ts";
 
 const NUMBER = "(0|[1-9]\\d*)";
 /** SemVer that also fits an image's tag and a label of Kubernetes, so it has no `+build`. */
-const VALID = new RegExp(`^(?=.{1,40}$)${NUMBER}(\\.${NUMBER}){2}(-[a-z][a-z\\d]*(\\.${NUMBER})?)?$`);
+const ANY_VERSION = `${NUMBER}(\\.${NUMBER}){2}(-[a-z][a-z\\d]*(\\.${NUMBER})?)?`;
+const VALID = new RegExp(`^(?=.{1,40}$)${ANY_VERSION}$`);
 
 /** Other packages can have the same number. So each place names its files, and the text before the version. */
 const PLACES = [
@@ -22,7 +23,6 @@ const PLACES = [
 async function setVersion(version: string): Promise<string[]> {
   if (!VALID.test(version)) throw new Error("Give one version, as in `npm run set-version -- 1.2.3` or `1.2.3-rc.1`.");
   const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
-  const old = JSON.parse(read("package.json")).version.replaceAll(".", "\\.");
   const changed = new Set<string>();
   const replace = (file: string, pattern: RegExp, replacement: string): void => {
     const text = read(file).replace(pattern, replacement);
@@ -31,7 +31,8 @@ async function setVersion(version: string): Promise<string[]> {
     changed.add(file);
   };
   for (const { files, before } of PLACES) {
-    const pattern = new RegExp(`(?<=${before.source})${old}(?!\\d)`, "gm");
+    // After an interrupted run, the files have different versions.
+    const pattern = new RegExp(`(?<=${before.source})${ANY_VERSION}`, "gm");
     for (const file of globSync(files, { cwd: ROOT })) replace(file, pattern, version);
   }
   replace("helm/synod/Chart.yaml", /(?<=artifacthub\.io\/prerelease: ")\w+/, String(version.includes("-")));
