@@ -52,7 +52,9 @@ function runStep(step: string, programs: Record<string, string>): Promise<string
 }
 
 it.each([
-  ["uploads a new image", "exit 1", "upload began"],
+  ["uploads a new version", "echo manifest unknown; exit 2", "upload began"],
+  ["uploads a new image", "echo name unknown; exit 2", "upload began"],
+  ["uploads nothing if the registry fails", "echo 503 Service Unavailable; exit 1", "503 Service Unavailable"],
   ["uploads the same image again", "echo ours", "upload began"],
   ["keeps the image of another build", "echo theirs", "Another build has published ghcr.io/team/fork:1.2.3"],
 ])("a release %s", async (_, registry, message) => {

@@ -30,6 +30,12 @@ export async function publish(folder: string): Promise<void> {
 
 const manifestOf = (place: string): Promise<string> => run("skopeo", ["inspect", "--raw", place]);
 
+/** A registry may deny access to a package that does not exist yet. Any other failure leaves the question open. */
+function nullIfAbsent(error: Error): null {
+  if (/manifest unknown|name unknown|denied|forbidden/i.test(error.message)) return null;
+  throw error;
+}
+
 function pushImage(plan: Plan, image: Image, folder: string): Promise<string> {
   return inTemporaryFolder(async (scratch) => {
     const digest = join(scratch, "digest");
@@ -38,7 +44,7 @@ function pushImage(plan: Plan, image: Image, folder: string): Promise<string> {
       `docker://${imageReference(plan, image)}`,
     ];
     // Each build has other bytes, and the registry would let them replace those of the release.
-    const published = await manifestOf(to).catch(() => null);
+    const published = await manifestOf(to).catch(nullIfAbsent);
     if (published !== null && published !== (await manifestOf(from))) {
       throw new Error(
         `Another build has published ${imageReference(plan, image)}. Nothing was changed. Use a new version.`,
