@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type MemberOptions, startMember } from "synod/embedded";
 import { defineMachine, startReplica } from "synod/engine";
-import { findPorts } from "../src/local/ports.ts";
+import { freePorts } from "../tools/harness/free-ports.ts";
 import { inTemporaryFolder } from "../tools/programs.ts";
 
 const CALLERS = 100;
@@ -66,7 +66,7 @@ async function serve(load: string, options: MemberOptions): Promise<void> {
 
 /** The calls a second on a new cluster, after a warm-up of half the time. */
 async function measure(load: string, seconds: number, folder: string): Promise<number> {
-  const ports = await findPorts("127.0.0.1", [null, null, null]);
+  const ports = await freePorts(3);
   const peers = NAMES.map((name, index) => `${name}=127.0.0.1:${ports[index]}`).join();
   const shared = { peers, key: randomBytes(32).toString("hex"), memoryMib: 1_024, logLevel: "error" };
   const members = NAMES.map((name) =>

@@ -7,7 +7,7 @@ import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { json, text } from "node:stream/consumers";
 import { createCa, issueServerCertificate } from "../../src/security/certificates/issue.ts";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { waitFor } from "../systems/wait.ts";
 
 const HOST = "127.0.0.1";
@@ -36,7 +36,7 @@ export class ApiServer {
   async start(): Promise<void> {
     const ca = await createCa("bench");
     const { cert, key } = await issueServerCertificate(ca, [HOST]);
-    [this.#port = 0] = await findPorts(HOST, [null]);
+    [this.#port = 0] = await freePorts(1);
     this.#agent = new Agent({ ca: ca.cert, keepAlive: true });
     const child = spawn("kube-apiserver", this.#flags(cert, key), { stdio: ["ignore", "ignore", "pipe"] });
     await once(child, "spawn");

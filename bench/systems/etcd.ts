@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { CA_FILE, TLS_FILE } from "../../src/security/access/access-file.ts";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import { withSlowSyncs } from "../slow/slow-disk.ts";
 import { LARGE_STORE_KEY_BYTES, LARGE_STORE_VALUE_BYTES, VALUE_BYTES, type Workload } from "../workloads.ts";
@@ -74,10 +74,7 @@ export class EtcdSystem implements System {
   }
 
   async #assignPorts(members: readonly string[]): Promise<void> {
-    const ports = await findPorts(
-      HOST,
-      Array.from({ length: members.length * 2 }, () => null),
-    );
+    const ports = await freePorts(members.length * 2);
     for (const member of members) {
       const [client, peer] = ports.splice(0, 2) as [number, number];
       this.#ports.set(member, { client, peer, advertised: (await this.#slow.network?.proxy(() => peer)) ?? peer });

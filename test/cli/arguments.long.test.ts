@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { reportFailure } from "../../src/cli/exit-codes.ts";
 import { buildProgram } from "../../src/cli/program.ts";
 import { parseSeconds } from "../../src/cli/value-parsers.ts";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { Program, Scratch } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 import { synod } from "../../tools/harness/process/separate-members.ts";
@@ -110,7 +110,7 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
   });
 
   it("if the endpoint cannot be reached", async () => {
-    const [port] = await findPorts("127.0.0.1", [null]);
+    const [port] = await freePorts(1);
     for (const endpoint of [`http://127.0.0.1:${port}`, "http://127.0.0.1:1"]) {
       const { code, output } = await run(["kv", "put", "k", "v", "--endpoint", endpoint]);
       expect(output).toMatch(/^SYNOD_ERR_UNREACHABLE: .*\nNothing was changed\. It is safe to try again\.\n$/);
@@ -129,7 +129,7 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
   );
 
   it("and names the address that it tried, whatever form the endpoint has", async () => {
-    const [port] = await findPorts("127.0.0.1", [null]);
+    const [port] = await freePorts(1);
     for (const [endpoint, url] of [
       [`127.0.0.1:${port}`, `http://127.0.0.1:${port}`],
       [`http://127.0.0.1:${port}/`, `http://127.0.0.1:${port}`],
@@ -151,7 +151,7 @@ describe("the endpoint", () => {
   const TRIED = /Cannot reach http:\/\/127\.0\.0\.2:\d+ /;
 
   it("can come before the command, and one after it takes precedence", async () => {
-    const [port] = await findPorts("127.0.0.2", [null]);
+    const [port] = await freePorts(1, "127.0.0.2");
     const [near, far] = [`127.0.0.2:${port}`, "127.0.0.1:1"];
     const outputs = [
       run(["--endpoint", near, "kv", "get", "k"]),
@@ -162,7 +162,7 @@ describe("the endpoint", () => {
   });
 
   it("is not set if its variable is empty, and can have spaces and a trailing comma", async () => {
-    const [port] = await findPorts("127.0.0.2", [null]);
+    const [port] = await freePorts(1, "127.0.0.2");
     const get = async (SYNOD_ENDPOINT: string): Promise<string> =>
       (await synod(["kv", "get", "k"], { SYNOD_ENDPOINT }, scratch.folder())).output;
     const [empty, untidy] = await Promise.all([get(""), get(` 127.0.0.2:${port}, \n`)]);

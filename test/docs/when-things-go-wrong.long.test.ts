@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { SynodClient } from "../../src/index.ts";
 import { STEP_TIMEOUT_MS } from "../../tools/harness/process/cluster.ts";
-import { freePorts } from "../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { end } from "../archiver/archiving.ts";
 import { Person } from "../revert/person.ts";
 import { BLOCKS } from "./snippets/blocks.ts";

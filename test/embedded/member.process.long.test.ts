@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { MemberClient } from "../../src/api/calls/member-client.ts";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { SynodClient } from "../../src/client/client.ts";
 import { type Member, type MemberOptions, startMember } from "../../src/embedded/index.ts";
 import { parseKeys } from "../../src/security/cluster-key/key.ts";
@@ -24,10 +24,7 @@ afterAll(() => scratch.clean());
 /** The options and the address of each member of a new cluster. */
 async function plan(...names: string[]) {
   const folder = scratch.folder();
-  const ports = await findPorts(
-    "127.0.0.1",
-    names.map(() => null),
-  );
+  const ports = await freePorts(names.length);
   const addressOf = (name: string): string => `127.0.0.1:${ports[names.indexOf(name)]}`;
   const peers = names.map((name) => `${name}=${addressOf(name)}`).join(",");
   const optionsOf = (name: string): MemberOptions => ({

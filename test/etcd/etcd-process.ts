@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 
 const HOST = "127.0.0.1";
 
@@ -27,7 +27,7 @@ export class EtcdProcess {
   readonly #child: ChildProcess;
 
   static async start({ scheme = "http", flags }: EtcdOptions = {}): Promise<EtcdProcess> {
-    const [client, peer] = (await findPorts(HOST, [null, null])) as [number, number];
+    const [client, peer] = (await freePorts(2)) as [number, number];
     const etcd = new EtcdProcess(`${scheme}://${HOST}:${client}`, `http://${HOST}:${peer}`, flags);
     await etcd.#isReady();
     return etcd;

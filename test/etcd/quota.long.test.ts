@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { temporaryFolder } from "./command/machine.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
@@ -23,7 +23,7 @@ class Server {
   #program: Program | undefined;
 
   static async start(command: readonly string[]): Promise<Server> {
-    const [client, peer] = (await findPorts("127.0.0.1", [null, null])).map((port) => `http://127.0.0.1:${port}`);
+    const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
     const server = new Server(client as string, [
       ...command,
       "--quota-backend-bytes=2000000",

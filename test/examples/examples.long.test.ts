@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
 import { Scratch } from "../../tools/harness/program.ts";
 import { commandsOf, REPOSITORY, Terminal } from "./commands.ts";
@@ -63,7 +63,7 @@ it.each(["SIGINT", "SIGKILL"] as const)(
 
 it("embedded: another copy continues to count when the leader stops", async () => {
   const [setUp = "", start = ""] = commandsOf("embedded");
-  const ports = await findPorts("127.0.0.1", [null, null, null]);
+  const ports = await freePorts(3);
   const PEERS = setUp.replace(/.*PEERS=/, "").replaceAll(/:\d+/g, () => `:${ports.pop()}`);
   const env = { PEERS, KEY: "5e".repeat(32), DATA: scratch.folder() };
   const copies = ["a", "b", "c"].map((name) => type(start.replace("NAME=a", `NAME=${name}`), env));
@@ -77,7 +77,7 @@ it("embedded: another copy continues to count when the leader stops", async () =
 });
 
 it("leader-sidecar: the application leads while it answers", async () => {
-  const [sidecarPort, port] = (await findPorts("127.0.0.1", [null, null])).map(String) as [string, string];
+  const [sidecarPort, port] = (await freePorts(2)).map(String) as [string, string];
   const [elect = "", application = "", ask = ""] = commandsOf("leader-sidecar").map((command) =>
     command.replace("7070", sidecarPort).replace("8080", port),
   );

@@ -2,7 +2,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { ROOT, run } from "../../tools/programs.ts";
 
 const cwd = mkdtempSync(join(tmpdir(), "synod-engine-"));
@@ -76,7 +76,7 @@ it("has a program below for each entry", () => {
 
 it("runs the example of its README", async () => {
   write("readme.mjs", /```js\n(.*?)```/s.exec(read("README.md"))?.[1] ?? "");
-  const [port] = await findPorts("127.0.0.1", [null]);
+  const [port] = await freePorts(1);
   const env = { NAME: "a", PEERS: `a=127.0.0.1:${port}`, KEY: "5e".repeat(32) };
   expect(await run(process.execPath, ["readme.mjs"], { cwd, env })).toBe("7");
 });
@@ -87,7 +87,7 @@ describe.for(Object.entries(PROGRAMS))("%s", ([entry, [names, code]]) => {
     ["cts", "node16"],
     ["mts", "preserve"],
   ] as const)("compiles and runs in a strict .%s file with the module setting %s", async ([extension, module]) => {
-    const [port] = await findPorts("127.0.0.1", [null]);
+    const [port] = await freePorts(1);
     const data = mkdtempSync(join(cwd, "data-"));
     const options = { name: "a", data, peers: `a=127.0.0.1:${port}`, key: "5e".repeat(32) };
     const file = `program.${extension}`;

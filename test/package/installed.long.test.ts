@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { findOldNode } from "../../tools/harness/program.ts";
 import { packEngine } from "../../tools/engine-package/build.ts";
 
@@ -88,7 +88,7 @@ describe.each(["import", "require"])("the members that a program loads with %s",
   const oldNode = findOldNode();
 
   it("run in a thread", async () => {
-    const [port] = await findPorts("127.0.0.1", [null]);
+    const [port] = await freePorts(1);
     const options = { name: "a", data: `data-${load}`, peers: `a=127.0.0.1:${port}`, key: "5e".repeat(32) };
     const code = `await using member = await (await ${load}("synod/embedded")).startMember(${JSON.stringify(options)});
       console.log((await member.client.update("color", () => "green", { timeoutMs: 120000 })).value);`;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { Program, Scratch } from "../../tools/harness/program.ts";
-import { freePorts } from "../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { startApi } from "../server/http/fixture.ts";
 import { ROOT } from "../../tools/harness/paths.ts";
 

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { withCluster } from "../../tools/harness/process/cluster.ts";
 import { get, put } from "../../tools/harness/process/http.ts";
 import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
@@ -38,7 +38,7 @@ it("a backup under load has the state of one moment, and becomes a new cluster t
       const old = await get(url, "x");
       expect(Number(old.body)).toBe(last);
 
-      const [port] = await findPorts("127.0.0.1", [null]);
+      const [port] = await freePorts(1);
       const member = ["--name", "a", "--data", join(restored.folder, "a"), "--address", `127.0.0.1:${port}`];
       expect(await synod(["backup", "restore", file, ...member])).toMatchObject({ code: 0 });
       const [own = ""] = await restored.start(["a"], { ports: [port as number] });

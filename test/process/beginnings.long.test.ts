@@ -6,7 +6,7 @@ import { Site } from "./beginnings/site.ts";
 import { ETCD_THINGS, OWN_THINGS } from "./beginnings/things.ts";
 import { hasOwnApi, WAYS } from "./beginnings/ways.ts";
 import { STEP_TIMEOUT_MS } from "../../tools/harness/process/cluster.ts";
-import { freePorts } from "../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 
 /** Names the step that hangs. */
 function step<T>(name: string, work: Promise<T>): Promise<T> {

@@ -8,7 +8,8 @@ import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
 import { get, put } from "../../tools/harness/process/http.ts";
 import { canPreload, shiftedClock } from "./preload.ts";
-import { freePorts, SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { Wire } from "./wire.ts";
 
 const NAMES = ["a", "b", "c"] as const;

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 
 /* A member must start, serve and stop even if nobody reads its log output, or if writing it fails. */
@@ -24,7 +24,7 @@ afterEach(() => {
 async function runWith(
   stdout: number | "pipe",
 ): Promise<{ code: number | null; signal: NodeJS.Signals | null; errors: string }> {
-  const [port] = await findPorts("127.0.0.1", [null]);
+  const [port] = await freePorts(1);
   const member = spawn(
     process.execPath,
     [MAIN, "node", "--name", "a", "--data", join(folder, "data"), "--listen", `127.0.0.1:${port}`],

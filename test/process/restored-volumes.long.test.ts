@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { statusOf, STEP_TIMEOUT_MS, untilServing } from "../../tools/harness/process/cluster.ts";
 import { get, put } from "../../tools/harness/process/http.ts";
-import { freePorts, SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 
 const NAMES = ["a", "b", "c"];
 

@@ -5,7 +5,8 @@ import { fetchStatus } from "../../src/api/calls/member-client.ts";
 import { NEXT_VERSION } from "../support/next-release/next-version.ts";
 import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
 import { call, get, put } from "../../tools/harness/process/http.ts";
-import { freePorts, SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { type Machine, type MemberOptions, startReplica } from "../../src/replica/index.ts";
 import { Scratch } from "../../tools/harness/program.ts";
 
@@ -11,10 +11,7 @@ export async function plan(...names: string[]) {
   const scratch = new Scratch();
   onTestFinished(() => scratch.clean());
   const folder = scratch.folder();
-  const ports = await findPorts(
-    "127.0.0.1",
-    names.map(() => null),
-  );
+  const ports = await freePorts(names.length);
   const addressOf = (name: string): string => `127.0.0.1:${ports[names.indexOf(name)]}`;
   const peers = names.map((name) => `${name}=${addressOf(name)}`).join();
   async function start<S, C, R, Q>(machine: Machine<S, C, R, Q>, name: string, more: Partial<MemberOptions> = {}) {

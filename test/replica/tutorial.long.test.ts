@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFailed } from "vitest";
-import { findPorts } from "../../src/local/ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { packEngine } from "../../tools/engine-package/build.ts";
 import { Program, Scratch } from "../../tools/harness/program.ts";
 import { run } from "../../tools/programs.ts";
@@ -13,7 +13,6 @@ const [, install = "", source = "", ...steps] = BLOCKS.filter(({ page }) => page
 );
 const scratch = new Scratch();
 const cwd = scratch.folder();
-const freePorts = (): Promise<readonly number[]> => findPorts("127.0.0.1", Array(6).fill(null));
 
 beforeAll(async () => {
   await run("bash", ["-c", `TARBALL=${await packEngine(scratch.folder())}; ${install}`], { cwd });
@@ -23,7 +22,7 @@ afterAll(() => scratch.clean());
 
 it("the bank takes 30 lines, and the tutorial's commands print what it says", async () => {
   expect(source.trim().split("\n").length).toBeLessThanOrEqual(30);
-  const ports = await freePorts();
+  const ports = await freePorts(6);
   let started = 0;
   const script = steps
     .map(
@@ -40,7 +39,7 @@ it("the bank takes 30 lines, and the tutorial's commands print what it says", as
 });
 
 it("three processes keep the total under kills and a lost disk, and their history is linearizable", async () => {
-  const [ports, folder, all] = [await freePorts(), scratch.folder(), [0, 1, 2]];
+  const [ports, folder, all] = [await freePorts(6), scratch.folder(), [0, 1, 2]];
   const PEERS = all.map((index) => `n${index}=127.0.0.1:${ports[index + 3]}`).join();
   const banks: Program[] = [];
   onTestFailed(() => console.log(banks.map(({ output }) => output).join("\n")));

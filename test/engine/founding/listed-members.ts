@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
-import { freePorts, SeparateMembers, SYNOD } from "../../../tools/harness/process/separate-members.ts";
+import { SeparateMembers, SYNOD } from "../../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../../tools/harness/free-ports.ts";
 
 export const PATIENCE = { timeout: 60_000, interval: 100 };
 

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFailed, onTestFinished } from "vitest";
 import { Program } from "../../../tools/harness/program.ts";
-import { freePorts, SYNOD } from "../../../tools/harness/process/separate-members.ts";
+import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../../tools/harness/free-ports.ts";
 import type { Reply } from "../../../tools/harness/etcd/grpc-client.ts";
 
 export const READY = /ready to serve client requests/;

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished } from "vitest";
-import { findPorts } from "../../../src/local/ports.ts";
+import { freePorts } from "../../../tools/harness/free-ports.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { type NodeOptions, startNode } from "../../../src/node/start.ts";
@@ -33,7 +33,7 @@ export function certified({ cert, key } = PEER) {
 }
 
 export async function freeUrl(scheme = "https"): Promise<string> {
-  return `${scheme}://127.0.0.1:${(await findPorts("127.0.0.1", [null]))[0]}`;
+  return `${scheme}://127.0.0.1:${(await freePorts(1))[0]}`;
 }
 
 /** Starts a member of `synod etcd` in this process. It ends with the test. */

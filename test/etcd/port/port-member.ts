@@ -8,7 +8,7 @@ import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { expect, onTestFinished } from "vitest";
-import { findPorts } from "../../../src/local/ports.ts";
+import { freePorts } from "../../../tools/harness/free-ports.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { type RunningNode, startNode } from "../../../src/node/start.ts";
@@ -16,7 +16,7 @@ import { root, server } from "../../support/chain.ts";
 import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
 
 export async function freeAddresses(count: number): Promise<string[]> {
-  const ports = await findPorts("127.0.0.1", Array(count).fill(null));
+  const ports = await freePorts(count);
   return ports.map((port) => `127.0.0.1:${port}`);
 }
 

@@ -5,7 +5,8 @@ import { expect, it, onTestFinished } from "vitest";
 import { beginCluster } from "../../../src/api/cluster/begin-cluster.ts";
 import { limitReached } from "../../../src/base/limit-reached.ts";
 import { SynodClient } from "../../../src/index.ts";
-import { findPorts, HOST } from "../../../src/local/ports.ts";
+import { HOST } from "../../../src/local/ports.ts";
+import { freePorts } from "../../../tools/harness/free-ports.ts";
 import type { MemberOptions } from "../../../src/server/process/options.ts";
 import { startStore } from "../../../src/server/process/start-store.ts";
 import { MAIN } from "../../../tools/harness/paths.ts";
@@ -25,7 +26,7 @@ function folder(): string {
 }
 
 async function peersOf(...names: string[]): Promise<string> {
-  const ports = await findPorts(HOST, Array(names.length).fill(null));
+  const ports = await freePorts(names.length);
   return names.map((name, index) => `${name}=${HOST}:${ports[index]}`).join();
 }
 

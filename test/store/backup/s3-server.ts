@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { S3 } from "@aws-sdk/client-s3";
 import { vi } from "vitest";
-import { findPorts } from "../../../src/local/ports.ts";
+import { freePorts } from "../../../tools/harness/free-ports.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { findTool } from "../../../tools/install/path.ts";
 
@@ -45,7 +45,7 @@ export class S3Server {
 
   /** `host` is the address at which clients reach the proxy. */
   static async start(host = "127.0.0.1"): Promise<S3Server> {
-    const [port] = await findPorts("127.0.0.1", [null]);
+    const [port] = await freePorts(1);
     const server = new S3Server(await mkdtemp(join(tmpdir(), "synod-s3-")), `127.0.0.1:${port}`);
     try {
       await vi.waitFor(() => server.#direct.listBuckets(), { timeout: 120_000, interval: 200 });

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import type { Status } from "../../../src/api/types.ts";
 import type { LocalNode } from "../../../src/local/local-node.ts";
 import { NodeProcesses, type NodeProcessesOptions } from "../../../src/local/node-processes.ts";
-import { findPorts, HOST } from "../../../src/local/ports.ts";
+import { HOST } from "../../../src/local/ports.ts";
+import { freePorts } from "../free-ports.ts";
 import { peakMib, Program } from "../program.ts";
 import { MAIN } from "../paths.ts";
 import { statusOf, STEP_TIMEOUT_MS, type TestCluster, until, untilServing } from "./cluster.ts";
@@ -157,8 +158,6 @@ export interface SeparateMember {
   untilServing(): Promise<void>;
   untilRole(role: string): Promise<void>;
 }
-
-export const freePorts = (count: number): Promise<number[]> => findPorts(HOST, Array<null>(count).fill(null));
 
 /** Starts an empty member for each name, which `cluster` can add. Runs `body` with them, and ends them. */
 export async function withNewcomers<const Names extends readonly string[]>(
