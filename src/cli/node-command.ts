@@ -50,9 +50,13 @@ export function nodeCommand(): Command {
     .option("--peers <name=host:port,…>", "all members, including this one; they form the cluster by themselves")
     .option("--existing", "with --peers: never form a new cluster, even if all members are empty")
     .option("--without-key", "with --peers: use no key, although anybody could then take over the cluster")
-    .option(
-      "--key-folder <folder>",
-      "folder with the cluster's keys, in the files current and previous; changes are picked up",
+    .addOption(
+      new Option(
+        "--key-folder <folder>",
+        "folder with the cluster's keys, in the files current and previous; changes are picked up",
+      )
+        .env("SYNOD_KEY_FOLDER")
+        .conflicts("withoutKey"),
     )
     .addOption(
       new Option("--secure", "refuse clients while the key folder has no valid access.json").env("SYNOD_SECURE"),

@@ -115,9 +115,13 @@ describe("backups, as their page says", () => {
     const found = await create("found", { restoreFrom: { s3, path: `${namespace}/lost`, revision } });
     expect(found.resource.status?.origin).toMatchObject({ revision, cluster: lost.resource.status?.clusterId });
     expect(await new Keys(found).get("treasure")).toBe("silver");
-    expect(JSON.parse(await type("kubectl exec found-0 -- cat /etc/synod/key/access.json"))).toMatchObject({
-      clients: "Require",
-      rules: [rule, { namespace, serviceAccount: "lost-backup", may: "backup" }],
-    });
+    const enforced = async () => JSON.parse(await type("kubectl exec found-0 -- cat /etc/synod/key/access.json"));
+    const access = { clients: "Require", rules: [rule, { namespace, serviceAccount: "lost-backup", may: "backup" }] };
+    expect(await enforced()).toMatchObject(access);
+
+    // The rules belong to the data, which outlives its PaxosCluster.
+    await type("kubectl delete synod/found --cascade=foreground");
+    expect(await new Keys(await create("found", {})).get("treasure")).toBe("silver");
+    expect(await enforced()).toMatchObject(access);
   });
 });

@@ -10,6 +10,7 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { bundleOf, caFiles, desiredCa } from "./cluster-ca.ts";
 import type { Files } from "./files.ts";
 import { clientCertificate, EXTERNAL_CA_FILE, serverCertificate } from "./leaf-certificates.ts";
+import { copyRestoredAccess } from "./restored-access.ts";
 import { isNeeded, nameOf, type StoredCredentials, write, type Write } from "./stored-objects.ts";
 
 /** A cluster's desired certificates and rules. They include private keys, so the plan gets only `observed`. */
@@ -42,7 +43,7 @@ export async function prepareCredentials(
   const { ca, connect, key, etcdClients } = stored;
   const taken = [ca, connect, ...etcdClients.map(([, secret]) => secret)].filter((object) => object.taken);
   const issued = ca.taken || connect.taken ? null : await prepareCertificates(cluster, stored, nowMs);
-  const rules = { [ACCESS_FILE]: JSON.stringify(access) };
+  const rules = { [ACCESS_FILE]: JSON.stringify(access), ...copyRestoredAccess(cluster) };
   const keyFiles: Files = { ...rules, ...issued?.keyFiles };
   // New access rules are written first and separately, so that a certificate problem cannot delay a revocation. The
   // other writes are ordered so that the CA is stored before clients trust it, and trusted before members use it. If

@@ -1,12 +1,12 @@
 import type { V1Deployment, V1Job, V1Pod } from "@kubernetes/client-node";
 import { unpackMessage } from "../../base/system/termination-message.ts";
-import { parseAccessFile } from "../../security/access/access-file.ts";
+import { rulesOnKubernetes } from "../credentials/restored-access.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { archiverLabels, backupLabels, textOf } from "../manifests/labels.ts";
 import { controllerOf } from "../manifests/owner.ts";
 import type { BackupRules, Observed } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
-import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
+import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { lastError, unscheduled } from "./observe-objects.ts";
 
 /** How long a pod may wait for its node, its volumes and its image before that is reported. */
@@ -73,11 +73,4 @@ function unpackRules(message: string): BackupRules {
   } catch {
     return "unreadable";
   }
-}
-
-/** Checks the access rules of a backup. */
-export function rulesOnKubernetes(rules: unknown): readonly AccessRuleSpec[] {
-  const file = parseAccessFile(JSON.stringify({ clients: "Require", rules }));
-  // Clusters on Kubernetes have no static tokens.
-  return file.rules.filter((rule) => !("token" in rule));
 }

@@ -1,5 +1,7 @@
 import { type Credentials, prepareCredentials } from "../credentials/credentials.ts";
 import { desiredAccess } from "../credentials/desired-access.ts";
+import { filesOf } from "../credentials/files.ts";
+import { inheritRestoredAccess } from "../credentials/restored-access.ts";
 import { readCredentials } from "../credentials/stored-objects.ts";
 import type { TokenIssuer } from "../credentials/token-issuer.ts";
 import type { KubeClient } from "../kube/client.ts";
@@ -47,7 +49,8 @@ export async function observe(
   resource: PaxosCluster,
 ): Promise<Observation> {
   const { keys, keySecret, ...objects } = await observeObjects(client, resource);
-  const cluster = withLoadBalancer(resource, objects.objects.get(`Service/${namesOf(resource.metadata.name).client}`));
+  const service = objects.objects.get(`Service/${namesOf(resource.metadata.name).client}`);
+  const cluster = inheritRestoredAccess(withLoadBalancer(resource, service), objects.claims, filesOf(keySecret));
   const { uid } = cluster.metadata;
   if (keys !== null) keyMemory.remember(uid, keys);
   const calls = new MemberCalls(keys ?? keyMemory.of(uid));

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
 import { ordinalsBelow } from "../../controller/plan/situation.ts";
-import { rulesOnKubernetes } from "../../controller/reconcile/observe-backup-pods.ts";
+import { rulesOnKubernetes } from "../../controller/credentials/restored-access.ts";
 import { accessRules, declaredAccess } from "../../controller/resource/access.ts";
 import { podName } from "../../controller/resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../../controller/resource/paxos-cluster.ts";

@@ -197,6 +197,16 @@ it.each([
   expect(outcome).toEqual(secure === null ? expect.stringMatching(ONE_SENTENCE) : expect.objectContaining({ secure }));
 });
 
+it.each([
+  [["--listen", "h:1"], expect.objectContaining({ keyFolder: "key" })],
+  [["--peers", "a=h:1"], expect.objectContaining({ keyFolder: "key" })],
+  [["--listen", "h:1", "--key-folder", "other"], expect.objectContaining({ keyFolder: "other" })],
+  [["--peers", "a=h:1", "--without-key"], expect.stringMatching(/^error: .*SYNOD_KEY_FOLDER/)],
+])("with SYNOD_KEY_FOLDER and %j, a member never starts without a key", async (flags, outcome) => {
+  vi.stubEnv("SYNOD_KEY_FOLDER", "key");
+  expect(await parse(["node", "--name", "a", "--data", "d", ...flags])).toEqual(outcome);
+});
+
 it("a member refuses a number of bytes as its MiB of memory", async () => {
   await expect(readSettings({ listen: "h:1", memoryMib: 512 * 1024 * 1024 })).rejects.toThrow("at most");
 });

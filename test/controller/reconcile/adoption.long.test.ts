@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { filesOf, secretDataOf } from "../../../src/controller/credentials/files.ts";
 import type { Reconciler } from "../../../src/controller/reconcile/reconciler.ts";
 import { claim, CLUSTERS, CORE, Fixture } from "./fixture.ts";
 
@@ -32,4 +33,55 @@ it("says once that a member has survived the deletion of its claim", async () =>
   await reconciler.pass("n/x");
   await reconciler.pass("n/x");
   expect(adoptions()).toEqual([expect.stringContaining("The claim data-x-0 is new, but its volume holds the old")]);
+});
+
+describe("a recreated PaxosCluster of a cluster with restored access rules", () => {
+  const RESTORED = [{ namespace: "shop", prefix: "locks/", may: "write" }];
+  const OWN = [{ namespace: "n", may: "read" }];
+  const WITH_DATA = /persistentvolumeclaims|x-bootstrap|secrets/;
+  const secret = () => fixture.server.get(`${CORE}/secrets`, "x-key") ?? null;
+  const enforced = (): unknown => JSON.parse(filesOf(secret())["access.json"] ?? "").rules;
+
+  /** Returns the rules of the members after each pass, because even a moment with the defaults opens the data. */
+  async function recreate(kept: RegExp, more: object = {}): Promise<unknown[]> {
+    const { status: _, spec, ...cluster } = fixture.cluster;
+    for (const path of fixture.server.objects.keys()) if (!kept.test(path)) fixture.server.objects.delete(path);
+    // The API server gives a new resource the default status of its CRD.
+    fixture.server.put(CLUSTERS, { ...cluster, spec: { ...spec, ...more }, status: { conditions: [] } } as never);
+    const seen: unknown[] = [];
+    for (let pass = 0; pass < 3; pass++) seen.push(await fixture.reconciler().pass("n/x").then(enforced));
+    return seen;
+  }
+
+  beforeEach(async () => {
+    const status = { ...fixture.cluster.status, restoredAccess: RESTORED };
+    fixture.server.put(CLUSTERS, { ...fixture.cluster, status } as never);
+    await reconciler.pass("n/x");
+  });
+
+  it.each([
+    ["with the same spec", WITH_DATA, {}],
+    ["without the bootstrap record", /persistentvolumeclaims|secrets/, {}],
+    ["if it is paused", WITH_DATA, { paused: true }],
+    ["if its spec still names the backup", WITH_DATA, { restoreFrom: { claimName: "b", path: "x" } }],
+  ])("keeps them %s", async (_, kept, more) => {
+    expect(await recreate(kept, more)).toEqual([RESTORED, RESTORED, RESTORED]);
+    expect(fixture.cluster.status?.restoredAccess).toEqual(RESTORED);
+  });
+
+  it("prefers the rules of its spec", async () => {
+    expect(await recreate(WITH_DATA, { security: { access: OWN } })).toEqual([OWN, OWN, OWN]);
+  });
+
+  it("forgets them for good if the volumes are gone", async () => {
+    await recreate(/x-bootstrap|secrets/);
+    fixture.runPods();
+    for (const rules of await recreate(WITH_DATA)) expect(rules).toEqual([{ namespace: "n", may: "write" }]);
+  });
+
+  it("grants nothing if their copy is damaged", async () => {
+    const data = secretDataOf({ ...filesOf(secret()), "restored-access.json": "[{" });
+    fixture.server.put(`${CORE}/secrets`, { ...secret(), data } as never);
+    expect(await recreate(WITH_DATA)).toEqual([[], [], []]);
+  });
 });
