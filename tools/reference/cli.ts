@@ -66,8 +66,9 @@ function variableLine(name: string, commands: readonly Command[]): string {
     optionsOf(command).find((option) => optionLine(command, option).includes(`env: ${name}`));
   const users = commands.filter(optionIn);
   if (users[0] === undefined) throw new Error(`The help of no option names ${name}.`);
-  const [group, ...others] = new Set(users.map((command) => pathOf(command).split(" ", 2).join(" ")));
-  const where = others.length === 0 ? code(`${group}`) : "all commands that connect to a cluster";
+  const groups = new Set(users.map((command) => pathOf(command).split(" ", 2).join(" ")));
+  const member = groups.has("synod node") ? "`synod node` and " : "";
+  const where = groups.size === 1 ? code([...groups].join()) : `${member}all commands that connect to a cluster`;
   return `${code(name)}: ${code(`${optionIn(users[0])?.long}`)}, for ${where}`;
 }
 
