@@ -88,7 +88,12 @@ function restoreCommand(): Command {
   const local = withNewMember(new Command("restore"))
     .description("create a new cluster from a backup; run it for each member, or once with --kubernetes")
     .argument("[file]", SOURCE)
-    .option("--key-folder <folder>", "key folder of the member; gets the backup's access rules unless it has its own")
+    .addOption(
+      new Option(
+        "--key-folder <folder>",
+        "key folder of the member; gets the backup's access rules unless it has its own",
+      ).env("SYNOD_KEY_FOLDER"),
+    )
     .option("--allow-empty", "create an empty cluster if the archive has no file at all, and no point was chosen")
     .addOption(new Option("--rules-to <file>", "pass the backup's access rules to the controller").hideHelp())
     .addOption(new Option("--from-etcd", "import an etcd snapshot for the controller").hideHelp());

@@ -1,18 +1,19 @@
 // The access rules of a restored backup belong to the data, which outlives a PaxosCluster and its status. So the
-// members' Secret, which stays with the volumes, has a copy of `status.restoredAccess`.
+// members' Secret, which stays with the volumes, has a copy of them.
 import { parseAccessFile } from "../../security/access/access-file.ts";
 import type { Observed } from "../plan/observed.ts";
+import { clientRules } from "../resource/access.ts";
 import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Files } from "./files.ts";
 
 const COPY_FILE = "restored-access.json";
 
-/** The copy for the members' Secret. It is empty if the cluster has no such rules. */
-export function copyRestoredAccess({ status }: PaxosCluster): Files {
-  return { [COPY_FILE]: status?.restoredAccess === undefined ? "" : JSON.stringify(status.restoredAccess) };
+/** Empty without restored rules. If the spec replaces them, the copy follows it, so that no revoked right returns. */
+export function copyRestoredAccess(cluster: PaxosCluster): Files {
+  return { [COPY_FILE]: cluster.status?.restoredAccess === undefined ? "" : JSON.stringify(clientRules(cluster)) };
 }
 
-/** Gives a new PaxosCluster the restored rules of the volumes that it finds. Its first status then records them. */
+/** Gives a new PaxosCluster the copied rules, unless it starts on new volumes. Its first status then records them. */
 export function inheritRestoredAccess(
   cluster: PaxosCluster,
   claims: Observed["claims"],
@@ -20,7 +21,10 @@ export function inheritRestoredAccess(
 ): PaxosCluster {
   const copy = keyFiles[COPY_FILE];
   const isNew = cluster.status?.observedGeneration === undefined;
-  if (!copy || !isNew || claims.every(({ terminating }) => terminating)) return cluster;
+  // A stopped cluster can still get the old volumes, for example from snapshots.
+  const isStopped = cluster.spec.replicas === 0 || cluster.spec.paused === true;
+  const getsNewVolumes = !isStopped && claims.every(({ terminating }) => terminating);
+  if (!copy || !isNew || getsNewVolumes) return cluster;
   return { ...cluster, status: { ...cluster.status, restoredAccess: readCopy(copy) } };
 }
 

@@ -207,6 +207,13 @@ it.each([
   expect(await parse(["node", "--name", "a", "--data", "d", ...flags])).toEqual(outcome);
 });
 
+it("a restore puts the access rules where SYNOD_KEY_FOLDER makes the member look for them", async () => {
+  vi.stubEnv("SYNOD_KEY_FOLDER", "key");
+  const local = ["file", "--name", "a", "--data", "d", "--peers", "a=h:1"];
+  expect(await parse(["backup", "restore", ...local])).toMatchObject({ keyFolder: "key" });
+  expect(await parse(["backup", "restore", "--kubernetes", "demo"])).toBeTypeOf("object");
+});
+
 it("a member refuses a number of bytes as its MiB of memory", async () => {
   await expect(readSettings({ listen: "h:1", memoryMib: 512 * 1024 * 1024 })).rejects.toThrow("at most");
 });

@@ -63,14 +63,17 @@ describe("a recreated PaxosCluster of a cluster with restored access rules", () 
     ["with the same spec", WITH_DATA, {}],
     ["without the bootstrap record", /persistentvolumeclaims|secrets/, {}],
     ["if it is paused", WITH_DATA, { paused: true }],
+    ["while it is stopped, and has no volumes yet", /secrets/, { replicas: 0 }],
+    ["while it is paused, and has no volumes yet", /secrets/, { paused: true }],
     ["if its spec still names the backup", WITH_DATA, { restoreFrom: { claimName: "b", path: "x" } }],
   ])("keeps them %s", async (_, kept, more) => {
     expect(await recreate(kept, more)).toEqual([RESTORED, RESTORED, RESTORED]);
     expect(fixture.cluster.status?.restoredAccess).toEqual(RESTORED);
   });
 
-  it("prefers the rules of its spec", async () => {
+  it("prefers the rules of its spec, and its successor gets no revoked right back", async () => {
     expect(await recreate(WITH_DATA, { security: { access: OWN } })).toEqual([OWN, OWN, OWN]);
+    expect(await recreate(WITH_DATA, { security: {} })).toEqual([OWN, OWN, OWN]);
   });
 
   it("forgets them for good if the volumes are gone", async () => {
