@@ -23,10 +23,16 @@ const LIFETIME_SECONDS = 3_600;
 const START_MS = 180_000;
 const POLL_MS = 500;
 const MAX_ERROR_CHARACTERS = 4_096;
+/**
+ * When a command exits, Kubernetes can drop the output that is still on its way, and report success. So this script
+ * marks the end of both streams with NUL, and stays until the job is removed.
+ */
+const RUN_AND_STAY = String.raw`"$@"; printf '\000%s\000' $? >&2; printf '\000'; exec sleep ${LIFETIME_SECONDS}`;
+const END_MARK = "\0";
 
 /**
- * Runs `synod backup COMMAND ARCHIVE ARGS…` where the cluster's archive can be reached, and yields its output. `say`
- * gets its other lines at the end.
+ * Runs `synod backup COMMAND ARCHIVE ARGS…` where the cluster's archive can be reached, and yields its output, which
+ * must be text. `say` gets its other lines at the end.
  *
  * It runs in a copy of the archiver's pod, because the archiver has no memory for a second state. The output comes
  * through `exec`, because a pod's log is cut at some size, and others can read it.
@@ -106,19 +112,15 @@ async function* outputOf(config: KubeConfig, pod: V1Pod, command: string[]): Asy
   const { namespace = "", name = "" } = pod.metadata ?? {};
   const failure = (why: string): SynodError =>
     new SynodError("SYNOD_ERR_KUBERNETES", `Cannot read the archive in the pod ${name}: ${why}`);
-  let errors = "";
-  let status: V1Status = { message: "the connection broke" };
-  const output = new PassThrough();
-  const errorOutput = new PassThrough().on(
-    "data",
-    (part) => (errors = (errors + String(part)).slice(-MAX_ERROR_CHARACTERS)),
-  );
+  let status: V1Status = {};
+  const [output, errorOutput] = [new PassThrough(), new PassThrough()];
+  const ending = readEnding(errorOutput);
   const socket: WebSocket = await new Exec(config)
     .exec(
       namespace,
       name,
       pod.spec?.containers[0]?.name ?? "",
-      command,
+      ["sh", "-c", RUN_AND_STAY, "sh", ...command],
       output,
       errorOutput,
       null,
@@ -128,17 +130,41 @@ async function* outputOf(config: KubeConfig, pod: V1Pod, command: string[]): Asy
     .catch(({ message }: Error) =>
       Promise.reject(failure(`${message}. This needs the rights get and create for pods/exec.`)),
     );
-  socket.on("message", () => output.writableNeedDrain && socket.pause()).on("close", () => output.end());
+  socket.on("message", () => output.writableNeedDrain && socket.pause());
+  socket.on("close", () => [output, errorOutput].forEach((stream) => stream.end()));
   const deadline = setTimeout(() => socket.terminate(), LIFETIME_SECONDS * 1_000);
   try {
-    yield* output.on("drain", () => socket.resume());
+    const isComplete = yield* untilEndMark(output.on("drain", () => socket.resume()));
+    socket.resume();
+    const { errors, exitCode } = await ending;
+    if (isComplete && exitCode === "0") return errors;
+    const [, code = "", message = ""] = /^(SYNOD_ERR_\w+): (.*)/ms.exec(errors) ?? [];
+    if (code in ERRORS) throw new SynodError(code as ErrorCode, message.trim());
+    const why = isComplete && exitCode ? `exit code ${exitCode}` : (status.message ?? "the connection broke");
+    throw failure(`${why}. ${errors}`.trim());
   } finally {
     clearTimeout(deadline);
     socket.terminate();
   }
-  if (status.status === "Success") return errors;
-  const [, code = "", message = ""] = /^(SYNOD_ERR_\w+): (.*)/ms.exec(errors) ?? [];
-  throw code in ERRORS
-    ? new SynodError(code as ErrorCode, message.trim())
-    : failure(`${status.message}. ${errors}`.trim());
+}
+
+/** Returns false if the output has ended without its mark. */
+async function* untilEndMark(output: AsyncIterable<Buffer>): AsyncGenerator<Buffer, boolean> {
+  for await (const part of output) {
+    const end = part.indexOf(END_MARK);
+    yield end === -1 ? part : part.subarray(0, end);
+    if (end !== -1) return true;
+  }
+  return false;
+}
+
+/** The end of the standard error, and the exit code if it has arrived. */
+async function readEnding(errorOutput: PassThrough): Promise<{ errors: string; exitCode?: string }> {
+  let text = "";
+  for await (const part of errorOutput.setEncoding("utf8")) {
+    text = (text + part).slice(-MAX_ERROR_CHARACTERS);
+    const [errors = "", exitCode = "", rest] = text.split(END_MARK);
+    if (rest !== undefined) return { errors, exitCode };
+  }
+  return { errors: text };
 }

@@ -1,7 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { runAtArchive } from "../../src/pods/archive-job.ts";
 import { Release } from "../../tools/harness/kubernetes/release.ts";
 import { Person, undoLines } from "../revert/person.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
@@ -13,6 +15,18 @@ const LINES = Array.from(
   { length: 150 },
   (_, n) => `{"key":"p/${100 + n}","value":"${randomBytes(50_000).toString("hex")}"}\n`,
 ).join("");
+
+const SLOW_LINK_BYTES_PER_MS = 500;
+
+/** Reads the archive's keys as slowly as a poor connection would. The job has printed them long before they arrive. */
+async function readSlowly(kubernetes: string, namespace: string): Promise<string> {
+  const parts: Buffer[] = [];
+  for await (const part of runAtArchive({ kubernetes, namespace }, "keys", ["p/"], () => {})) {
+    parts.push(part);
+    await sleep(part.length / SLOW_LINK_BYTES_PER_MS);
+  }
+  return Buffer.concat(parts).toString();
+}
 
 describe("a kubeconfig is enough to undo a delete whose history is gone", () => {
   const here = scene("revert");
@@ -38,6 +52,7 @@ describe("a kubeconfig is enough to undo a delete whose history is gone", () => 
     const isArchived = async () =>
       (await cluster.statuses()).some((status) => status?.archive?.revision === status?.revision);
     await expect.poll(isArchived, PATIENCE).toBe(true);
+    expect((await readSlowly(cluster.name, here().place.namespace)).slice(-80)).toMatch(/"exportedKeys":150.*\n$/);
 
     const [undo = ""] = undoLines(await person.run(`synod ${where} kv del --prefix p/`));
     expect(await person.run(`synod kv history p/ ${where}`)).toMatch(/ 150 +0 +0 +p\/100/);
