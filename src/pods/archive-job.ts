@@ -25,9 +25,10 @@ const POLL_MS = 500;
 const MAX_ERROR_CHARACTERS = 4_096;
 /**
  * When a command exits, Kubernetes can drop the output that is still on its way, and report success. So this script
- * marks the end of both streams with NUL, and stays until the job is removed.
+ * marks the end of both streams with NUL, and stays until the job is removed. `cat` keeps the real output away from
+ * Node.js: a crash would leave that pipe non-blocking, and the mark would be lost while the pipe is full.
  */
-const RUN_AND_STAY = String.raw`"$@"; printf '\000%s\000' $? >&2; printf '\000'; exec sleep ${LIFETIME_SECONDS}`;
+const RUN_AND_STAY = String.raw`{ "$@"; printf '\000%s\000' $? >&2; } | cat; printf '\000'; exec sleep ${LIFETIME_SECONDS}`;
 const END_MARK = "\0";
 
 /**
@@ -107,8 +108,8 @@ async function runningPod(client: KubeClient, namespace: string, job: string): P
   );
 }
 
-/** Yields the standard output, and returns the standard error. */
-async function* outputOf(config: KubeConfig, pod: V1Pod, command: string[]): AsyncGenerator<Buffer, string> {
+/** Runs a command in the pod. Yields the standard output, and returns the standard error. */
+export async function* outputOf(config: KubeConfig, pod: V1Pod, command: string[]): AsyncGenerator<Buffer, string> {
   const { namespace = "", name = "" } = pod.metadata ?? {};
   const failure = (why: string): SynodError =>
     new SynodError("SYNOD_ERR_KUBERNETES", `Cannot read the archive in the pod ${name}: ${why}`);
