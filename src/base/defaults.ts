@@ -35,7 +35,7 @@ export const DEFAULT_RANGE_LIMIT = 100;
 export const DEFAULT_KEEP_HISTORY_MS = 60 * 60 * 1_000;
 /** An archive keeps each point for this long. */
 export const DEFAULT_BACKUP_RETENTION = "7d";
-/** The growth of the log between two snapshots. A large state raises it, and little memory lowers it. */
+/** The growth of the log between two snapshots. A large state raises it, and a small disk lowers it. */
 export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 /** The size of one file of the log. */
 export const DEFAULT_SEGMENT_BYTES = 8 * 1024 * 1024;

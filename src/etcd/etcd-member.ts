@@ -30,6 +30,8 @@ export interface EtcdHost {
   revision(): number;
   /** Whether this member has yet to restore its snapshot or replay its log. */
   replaying(): boolean;
+  /** Waits for the end of the replay, at most as long as a request may wait. */
+  awaitReplay(): Promise<void>;
   /** The oldest revision that this member can read. */
   compactRevision(): number;
   /** See `StoreMember.holdHistory`. */
@@ -178,7 +180,8 @@ export class EtcdMember {
   }
 
   /** Resolves once this member has replayed its log. Fails the same way as a local read. */
-  replayed(): Promise<void> {
+  async replayed(): Promise<void> {
+    await this.host.awaitReplay();
     return catchUp(this.host.service, "local");
   }
 

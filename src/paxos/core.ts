@@ -47,7 +47,7 @@ import { Outbox } from "./outbox.ts";
 import { PhaseOne } from "./phase-one.ts";
 import { Proposals } from "./proposals.ts";
 import { ReadRounds } from "./read-rounds.ts";
-import type { LogRecord, RecoveredState, SnapshotHandle } from "./records.ts";
+import type { AppliedPrefix, LogRecord, RecoveredState, SnapshotHandle } from "./records.ts";
 import { type LogEntry, ReplicaLog } from "./replica-log.ts";
 import { Timeouts } from "./measured-timeouts.ts";
 import { TransferBackOff } from "./transfer-back-off.ts";
@@ -70,6 +70,8 @@ export interface CoreOptions {
    */
   readonly configurationSlot?: Slot;
   readonly recovered: RecoveredState;
+  /** Default: the snapshot. */
+  readonly applied?: AppliedPrefix;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
   /** Whether a leader sends new entries at once only to a quorum. See `Thrift`. Default: false. */
@@ -162,14 +164,13 @@ export class PaxosCore {
   #announcedBallot: Ballot = ZERO_BALLOT;
 
   constructor(options: CoreOptions) {
-    const { recovered } = options;
+    const { recovered, applied = recovered.snapshot } = options;
     const bootstrap = {
       configuration: options.configuration,
       configurationSlot: options.configurationSlot ?? (0 as Slot),
     };
-    const { snapshot } = recovered;
     const { configuration, configurationSlot } =
-      snapshot !== null && snapshot.configurationSlot >= bootstrap.configurationSlot ? snapshot : bootstrap;
+      applied !== null && applied.configurationSlot >= bootstrap.configurationSlot ? applied : bootstrap;
     assertConfiguration(configuration);
     let nonce = options.nonceSeed;
     const timings = { ...DEFAULT_TIMINGS, ...options.timings };
@@ -181,7 +182,7 @@ export class PaxosCore {
       limits: { ...DEFAULT_LIMITS, ...options.limits },
       thrifty: options.thrifty ?? false,
       outbox: this.#outbox,
-      log: new ReplicaLog(recovered),
+      log: new ReplicaLog(recovered, applied?.slot),
       sick: new Set(),
       behind: new Set(),
       nowMs: 0,
@@ -193,7 +194,7 @@ export class PaxosCore {
     this.#catchUpServer = new CatchUpServer(this.#context, this.#acceptor);
     this.#proposals = new Proposals(this.#outbox);
     this.#learner = new Learner(this.#context, this.#proposals, {
-      snapshot,
+      applied,
       configurationSlot,
       recoveredThrough: recovered.chosenThrough,
     });

@@ -5,7 +5,7 @@ import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { ChosenEntries, ValueBytes } from "./messages.ts";
 import { Proposals } from "./proposals.ts";
-import type { SnapshotHandle } from "./records.ts";
+import type { AppliedPrefix, SnapshotHandle } from "./records.ts";
 import { decodeControlValue } from "./value.ts";
 
 /** The longest time between two `chosen` records while slots are being chosen. These records only speed up recovery. */
@@ -14,7 +14,7 @@ const CHOSEN_RECORD_MS = 500;
 const MAX_NOTICE_DELAY_MS = 60_000;
 
 export interface LearnerStart {
-  readonly snapshot: SnapshotHandle | null;
+  readonly applied: AppliedPrefix | null;
   /** The slot of the entry that set the configuration in force. */
   readonly configurationSlot: Slot;
   /** As in `RecoveredState`. */
@@ -57,11 +57,11 @@ export class Learner {
   #noticeDelayMs = 0;
 
   constructor(context: Context, proposals: Proposals, start: LearnerStart) {
-    const { snapshot, configurationSlot, recoveredThrough } = start;
+    const { applied, configurationSlot, recoveredThrough } = start;
     this.#context = context;
     this.#proposals = proposals;
-    this.#appliedThrough = snapshot?.slot ?? (0 as Slot);
-    this.#leaderBallot = snapshot?.leaderBallot ?? ZERO_BALLOT;
+    this.#appliedThrough = applied?.slot ?? (0 as Slot);
+    this.#leaderBallot = applied?.leaderBallot ?? ZERO_BALLOT;
     this.#configurationSlot = configurationSlot;
     this.#recordedThrough = recoveredThrough;
     this.#durableThrough = recoveredThrough;

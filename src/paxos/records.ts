@@ -56,6 +56,9 @@ export interface SnapshotHandle {
   readonly checksum: number;
 }
 
+/** The chosen slots that the state includes when the core starts. The core does not deliver them again. */
+export type AppliedPrefix = Pick<SnapshotHandle, "slot" | "configuration" | "configurationSlot" | "leaderBallot">;
+
 /** One slot, as read from disk. */
 export interface RecoveredEntry {
   readonly slot: Slot;
@@ -71,9 +74,9 @@ export interface RecoveredState {
   /** The highest round in which this member ever campaigned. `ownRound <= promised.round`. */
   readonly ownRound: number;
   readonly snapshot: SnapshotHandle | null;
-  /** The last entry written for each slot above the snapshot, in slot order. Slots can be missing. */
+  /** The last entry written for each slot above the `AppliedPrefix`, in slot order. Slots can be missing. */
   readonly entries: readonly RecoveredEntry[];
-  /** Every slot up to this one is chosen, and is held in the snapshot or in `entries`. */
+  /** Every slot up to this one is chosen, and is held in the snapshot or in the log. */
   readonly chosenThrough: Slot;
 }
 

@@ -4,6 +4,9 @@ import type { Slot } from "./ids.ts";
 import type { ValueBytes } from "./messages.ts";
 import type { LogRecord, RecoveredState } from "./records.ts";
 
+/** A small entry takes many times its size in memory, so their number has a bound too. */
+const MAX_CHOSEN_ENTRIES = 4_096;
+
 /** One slot of a member's log: the value that it accepted last, or the value that it knows to be chosen. */
 export interface LogEntry {
   readonly slot: Slot;
@@ -41,14 +44,15 @@ export class ReplicaLog {
   /** The size of the values above `#truncatedThrough`, up to `#chosenThrough`. */
   #chosenBytes = 0;
 
-  constructor(recovered: RecoveredState) {
+  /** The entries up to `appliedThrough` start as evicted. */
+  constructor(recovered: RecoveredState, appliedThrough = recovered.snapshot?.slot ?? (0 as Slot)) {
     this.#snapshotSlot = recovered.snapshot?.slot ?? (0 as Slot);
-    this.#truncatedThrough = this.#snapshotSlot;
+    this.#truncatedThrough = appliedThrough;
     this.#deletedThrough = this.#snapshotSlot;
-    this.#last = this.#snapshotSlot;
-    this.#chosenThrough = this.#snapshotSlot;
+    this.#last = appliedThrough;
+    this.#chosenThrough = appliedThrough;
     for (const { slot, ballot, value, learned } of recovered.entries) {
-      assert(slot > this.#snapshotSlot, "recovered entries are above the snapshot");
+      assert(slot > appliedThrough, "recovered entries are above the applied ones");
       const chosen = learned || slot <= recovered.chosenThrough;
       this.#put({ slot, ballot: learned ? ZERO_BALLOT : ballot, value, chosen });
     }
@@ -174,11 +178,12 @@ export class ReplicaLog {
   }
 
   /**
-   * Removes the oldest entries from memory, until the chosen ones take at most `maxBytes`. The disk must hold the
-   * chosen value of every slot up to `through`. Later entries stay.
+   * Removes the oldest entries from memory, until the chosen ones are few and take at most `maxBytes`. The disk must
+   * hold the chosen value of every slot up to `through`. Later entries stay.
    */
   evict(through: Slot, maxBytes: number): void {
     assert(through <= this.#chosenThrough, "only chosen entries are evicted");
+    this.#dropThrough(Math.min(through, this.#chosenThrough - MAX_CHOSEN_ENTRIES) as Slot);
     while (this.#chosenBytes > maxBytes && this.#truncatedThrough < through)
       this.#dropThrough((this.#truncatedThrough + 1) as Slot);
   }

@@ -43,12 +43,12 @@ export const HEALTH: readonly Plant[] = [
   {
     name: "read-before-the-replay",
     rule: "11a",
-    mistake: "A member that has just started answers a local read at once.",
+    mistake: "A member that has just started serves before it has replayed its log.",
     patches: [
       {
-        file: "engine/member/member.ts",
-        replace: "if (refusal !== null || !this.replaying)",
-        by: "if (refusal !== null || this.#context.replayThrough >= 0)",
+        file: "engine/member/apply/replay.ts",
+        replace: "while (applier.slot < chosenThrough) {",
+        by: "while (applier.slot < 0) {",
       },
     ],
   },

@@ -1,13 +1,13 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { isMember, type MemberInfo } from "../../paxos/configuration.ts";
 import { PaxosCore } from "../../paxos/core.ts";
-import type { MemberId, Slot } from "../../paxos/ids.ts";
+import type { MemberId } from "../../paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Input } from "../../paxos/interface.ts";
 import type { CommandRules, StateMachine } from "../state-machine.ts";
 import { withEngineCommands } from "../state/commands.ts";
 import type { ReplicatedState } from "../state/replicated-state.ts";
 import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
-import { Applier } from "./apply/applier.ts";
+import type { Applier } from "./apply/applier.ts";
 import { AwakeTime } from "./awake-time.ts";
 import { peerCodec } from "./peers/peer-codec.ts";
 import { LogClock } from "./writes/log-clock.ts";
@@ -24,8 +24,7 @@ const ELECTION_TIMEOUTS = 2;
 /** The components of one member share this. Each field that changes has one writer. */
 export class Context {
   readonly self: MemberId;
-  /** Without the initial state, which must leave memory once a snapshot has replaced it. */
-  readonly parts: Omit<MemberParts, "state">;
+  readonly parts: MemberParts;
   readonly machine: StateMachine<ReplicatedState>;
   /** The rules for all commands: those of the machine, and those of the engine. */
   readonly commands: Required<CommandRules>;
@@ -40,8 +39,6 @@ export class Context {
   readonly logClock = new LogClock(() => this.waitMs("logAhead"));
   /** The newest state version that this member understands. */
   readonly newestVersion: number;
-  /** The last slot that the log marked as chosen when this member started. */
-  readonly replayThrough: Slot;
   /** Only `Member` sets these two. `left`: this member knows that it was removed from the cluster. */
   stopped = false;
   left: boolean;
@@ -57,9 +54,9 @@ export class Context {
   scheduled = false;
   readonly #turn: () => void;
 
-  constructor({ state, ...parts }: MemberParts, turn: () => void) {
-    const { storage, bootstrap, clock, nonceSeed, thrifty = false, memory = LARGE_MEMORY } = parts;
-    const { machine } = state;
+  constructor(parts: MemberParts, turn: () => void) {
+    const { storage, bootstrap, applier, clock, nonceSeed, thrifty = false, memory = LARGE_MEMORY } = parts;
+    const { machine } = applier.state;
     const { codec = peerCodec(machine) } = parts;
     const { recovered } = storage;
     const { configuration, configurationSlot } = bootstrap;
@@ -77,6 +74,7 @@ export class Context {
       configuration,
       configurationSlot,
       recovered,
+      applied: applier.handle(),
       timings,
       limits,
       thrifty,
@@ -84,11 +82,10 @@ export class Context {
       boot: nonceSeed,
     });
     storage.forgetEntries();
-    this.applier = new Applier(clock, { state, snapshot: recovered.snapshot, bootstrap });
+    this.applier = applier;
     this.peers = new LinkedPeers(parts.links, codec, (reason) => parts.observer.dropped(reason));
     this.awake = new AwakeTime(clock.nowMs(), timings.tickMs * MAX_TICK_STEPS);
     this.newestVersion = Math.min(codec.newest, machine.versions.newest);
-    this.replayThrough = this.core.status().chosenThrough;
     this.left = !isMember(this.core.configuration, self);
     this.#turn = turn;
   }
@@ -123,11 +120,6 @@ export class Context {
 
   get state(): ReplicatedState {
     return this.applier.state;
-  }
-
-  /** Whether this member has yet to apply entries that its log marked as chosen when it started. */
-  get replaying(): boolean {
-    return this.applier.slot < this.replayThrough;
   }
 
   /** Whether this member is the leader and its state is loaded. */

@@ -6,6 +6,7 @@ import type { Result } from "../state-machine.ts";
 import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
 import type { Fence } from "../storage/folder/fence-file.ts";
 import type { BootstrapRecord, Storage } from "../storage/interface.ts";
+import type { Applier } from "./apply/applier.ts";
 import type { MemoryPlan } from "./memory/memory-plan.ts";
 import type { PeerCodec } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
@@ -88,8 +89,8 @@ export interface StateListener<R extends Result = Result> {
 export interface MemberParts<S extends ReplicatedState = ReplicatedState> {
   readonly storage: Storage;
   readonly bootstrap: BootstrapRecord;
-  /** The state restored from the storage's snapshot; empty if there is none. */
-  readonly state: S;
+  /** The result of `replay`. Its state is an `S`. */
+  readonly applier: Applier;
   readonly links: PeerLinks;
   readonly clock: MemberClock;
   readonly nonceSeed: number;
@@ -102,7 +103,9 @@ export interface MemberParts<S extends ReplicatedState = ReplicatedState> {
   readonly passesIdleTicks?: boolean;
   /** Default: the plan for a large machine. */
   readonly memory?: MemoryPlan;
-  /** How many bytes the log grows between two snapshots. */
+  /** The space for this member's log and snapshots. Default: no limit. */
+  readonly disk?: { readonly usableBytes: number };
+  /** A log that costs less than this needs no snapshot. See `SnapshotTaker`. */
   readonly snapshotBytes?: number;
   /** Bytes of a snapshot per message. Default 192 KiB; only the simulator sends less. */
   readonly snapshotPartBytes?: number;

@@ -13,6 +13,7 @@ import type { Result } from "../state-machine.ts";
 import type { Fork } from "../state/commands.ts";
 import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
 import { type Fence, fenceOf } from "../storage/folder/fence-file.ts";
+import type { Applier } from "./apply/applier.ts";
 import { restoreState } from "./apply/restore-state.ts";
 import { HeldMessages } from "./apply/held-messages.ts";
 import { LeaderTimers } from "./leader-timers.ts";
@@ -54,7 +55,6 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   /** The size of the unapplied entries, as last reported to the core. */
   #unappliedBytes = 0;
 
-  /** No closure may refer to `parts`. It would keep the initial state in memory after a snapshot has replaced it. */
   constructor(parts: MemberParts<S>) {
     const context = (this.#context = new Context(parts, () => this.#turn()));
     this.self = context.self;
@@ -62,6 +62,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#sweeper = new Sweeper(this.#components, context.listeners);
     this.#leaderTimers = new LeaderTimers(context);
     this.#stopTicks = context.clock.every(context.tickMs, () => this.#tick());
+    this.#components.forks.applied();
     context.schedule();
   }
 
@@ -83,16 +84,9 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#context.schedule();
   }
 
-  /**
-   * Starts a read that needs no other member. After a restart it waits until the log is replayed, so that no client
-   * sees the state go back (rule 11a, no read before the replay).
-   */
+  /** Like `read`, but it asks no other member. So the state can be stale. */
   readLocally(answer: ReadAnswer): void {
-    const { refusal } = this.#context;
-    if (refusal !== null || !this.replaying) return answer(refusal);
-    this.#components.reads.submitAt(this.#context.replayThrough, (error) =>
-      answer(this.refusal ?? (error === null ? null : new SynodError("SYNOD_ERR_STARTING"))),
-    );
+    answer(this.#context.refusal);
   }
 
   /** Submits a command that this member decided on as the leader. It is refused rather than forwarded. */
@@ -429,8 +423,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return inContact && ballotsEqual(ballot, this.#context.applier.leaderBallot);
   }
 
-  get replaying(): boolean {
-    return this.#context.replaying;
+  get positions(): Applier["positions"] {
+    return this.#context.applier.positions;
   }
 
   get left(): boolean {

@@ -16,6 +16,7 @@ import {
   type BootstrapRecord,
   type FileSystem,
   type Identity,
+  type LogSize,
   type SnapshotReader,
   type Storage,
   type StorageStats,
@@ -35,7 +36,7 @@ export interface FolderStorageParts {
   readonly log: LogWriter;
   readonly segments: SegmentList;
   readonly snapshots: SnapshotStore;
-  readonly bytesAboveSnapshot: number;
+  readonly aboveSnapshot: LogSize;
   readonly progress: SavedProgress | null;
   readonly unlock: () => Promise<void>;
 }
@@ -50,8 +51,8 @@ export class FolderStorage implements Storage {
   #stateVersion: number;
   /** Settles when the last write of a small file or a snapshot has ended. These writes run one at a time. */
   #writing: Promise<void> = Promise.resolve();
-  /** `recordBytes` of the log when the last snapshot was started. */
-  #bytesAtSnapshot: number;
+  /** The counters of the log when the last snapshot was started. */
+  #atSnapshot: LogSize;
   /** Whether the newest snapshot may be damaged, so that one of the same slot may replace it. */
   #snapshotSuspect = false;
   #closed: Promise<void> | null = null;
@@ -62,7 +63,11 @@ export class FolderStorage implements Storage {
     this.#stateVersion = parts.owner.stateVersion;
     this.#recovered = state;
     this.#bootstrap = parts.bootstrap;
-    this.#bytesAtSnapshot = parts.log.stats.recordBytes - parts.bytesAboveSnapshot;
+    const { records, recordBytes } = parts.log.stats;
+    this.#atSnapshot = {
+      records: records - parts.aboveSnapshot.records,
+      bytes: recordBytes - parts.aboveSnapshot.bytes,
+    };
     this.progress = new ProgressFile(parts.fileSystem, parts.folder, parts.progress, () => ({
       ...this.identity,
       cluster: this.#bootstrap?.cluster ?? null,
@@ -135,10 +140,10 @@ export class FolderStorage implements Storage {
       const { log, segments, snapshots } = this.#parts;
       const newest = snapshots.newest?.slot ?? 0;
       if (handle.slot < newest || (handle.slot === newest && !this.#snapshotSuspect)) return;
-      const recordBytes = log.stats.recordBytes;
+      const { records, recordBytes } = log.stats;
       await snapshots.write(handle, chunks);
       this.#snapshotSuspect = false;
-      this.#bytesAtSnapshot = recordBytes;
+      this.#atSnapshot = { records, bytes: recordBytes };
       await snapshots.removeOlder();
       await segments.truncate(handle.slot, log.syncedSegment);
     });
@@ -178,12 +183,12 @@ export class FolderStorage implements Storage {
   stats(): StorageStats {
     const { log, segments, snapshots } = this.#parts;
     const { records, syncs, waitingBytes, recordBytes, full, scarce } = log.stats;
-    const bytesSinceSnapshot = recordBytes - this.#bytesAtSnapshot;
     return {
       logBytes: segments.bytes,
       segments: segments.count,
       records,
-      bytesSinceSnapshot,
+      bytesSinceSnapshot: recordBytes - this.#atSnapshot.bytes,
+      recordsSinceSnapshot: records - this.#atSnapshot.records,
       snapshotBytes: snapshots.newestBytes,
       syncs,
       waitingBytes,

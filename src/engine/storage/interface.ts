@@ -55,10 +55,10 @@ export interface MemberFolder {
 
 /** The durable state of one member: its log and its newest snapshot. */
 export interface Storage extends MemberFolder {
-  /** The state that the folder had when it was opened. */
+  /** The state that the folder had when it was opened. Its chosen entries stay on disk, for `readValues`. */
   readonly recovered: RecoveredState;
 
-  /** Removes the entries from `recovered`. They would otherwise stay in memory, and can be as large as the state. */
+  /** Removes the entries from `recovered`. They would otherwise stay in memory. */
   forgetEntries(): void;
 
   /**
@@ -129,6 +129,12 @@ export interface SnapshotReader {
   close(): Promise<void>;
 }
 
+/** A part of the log: the number of its records, and their size. */
+export interface LogSize {
+  readonly records: number;
+  readonly bytes: number;
+}
+
 export interface StorageStats {
   readonly logBytes: number;
   readonly segments: number;
@@ -139,6 +145,7 @@ export interface StorageStats {
   readonly records: number;
   /** Bytes of records written since the last snapshot. */
   readonly bytesSinceSnapshot: number;
+  readonly recordsSinceSnapshot: number;
   /** Bytes of state in the newest snapshot; 0 if there is none. */
   readonly snapshotBytes: number;
   readonly syncs: number;

@@ -127,7 +127,7 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
   const progress = saved?.id === owner.identity.id ? saved : null;
   const snapshots = await SnapshotStore.open(fileSystem, folder);
   try {
-    const { log, state, bytesAboveSnapshot, segments } = await openLog(open, snapshots, owner.identity.id, {
+    const { log, state, aboveSnapshot, segments } = await openLog(open, snapshots, owner.identity.id, {
       snapshot: snapshots.newest,
       bootstrapped: bootstrap !== null,
       mark: progress?.batch ?? 0,
@@ -143,7 +143,7 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
       log,
       segments,
       snapshots,
-      bytesAboveSnapshot,
+      aboveSnapshot,
       progress,
       unlock,
     });
@@ -158,7 +158,7 @@ async function openLog(open: OpenStorage, snapshots: SnapshotStore, memberId: Me
   const folder = join(open.folder, LOG_FOLDER);
   const recovered = await recoverLog({ fileSystem, folder, memberId }, evidence);
   const segments = new SegmentList(fileSystem, folder, recovered.segments);
-  const { summary, synced, nextSequence, nextRecord, nextSegment, state, bytesAboveSnapshot } = recovered;
+  const { summary, synced, nextSequence, nextRecord, nextSegment, state, aboveSnapshot } = recovered;
   const log = new LogWriter({
     ...DEFAULTS,
     maxBatchBytes: MAX_BATCH_BYTES.value,
@@ -184,7 +184,7 @@ async function openLog(open: OpenStorage, snapshots: SnapshotStore, memberId: Me
     await log.close();
     throw error;
   }
-  return { log, state, bytesAboveSnapshot, segments };
+  return { log, state, aboveSnapshot, segments };
 }
 
 /** Whether the folder has no data, so that a new member may be created in it. */

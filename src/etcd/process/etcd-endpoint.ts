@@ -118,6 +118,7 @@ export class EtcdEndpoint {
       service,
       revision: () => service.member?.state.revision ?? 0,
       replaying: () => service.replaying,
+      awaitReplay: () => service.awaitReplay(),
       compactRevision: () => service.member?.state.compactRevision ?? 0,
       holdHistory: (revision) => service.member?.holdHistory(revision),
       auth: () => service.member?.state,

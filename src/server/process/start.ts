@@ -19,7 +19,7 @@ import { PEER_PATH } from "../../engine/transport/address.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import { NameLookup } from "../../net/name-lookup.ts";
 import type { Transport } from "../../engine/transport/transport.ts";
-import { restoreState } from "../../engine/member/apply/restore-state.ts";
+import { replay } from "../../engine/member/apply/replay.ts";
 import type { Member } from "../../engine/member/member.ts";
 import { collectUnderPressure } from "./collect-under-pressure.ts";
 import { fetchMembers } from "../../engine/membership/reset.ts";
@@ -389,7 +389,8 @@ class MemberProcess<S extends MemberService> {
     const member = this.#service.createMember({
       storage,
       bootstrap,
-      state: await restoreState(storage, this.#parts.machine),
+      applier: await replay(storage, this.#parts.machine, systemClock),
+      disk: this.#service.disk,
       links: {
         send: (to, message, lane, decoded) => {
           if (decoded.type === "paxos") this.#service.memberMetrics.messageSent(decoded.message.type);

@@ -8,7 +8,7 @@ import { StoreMember } from "../../store/member/store-member.ts";
 import type { Result } from "../../store/results.ts";
 import { STORE, type StoreState } from "../../store/store-state.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import { restoreState } from "../../engine/member/apply/restore-state.ts";
+import { replay } from "../../engine/member/apply/replay.ts";
 import type { MemberObserver, PeerLinks } from "../../engine/member/member-parts.ts";
 import { DeferredListener } from "../process/open-folder.ts";
 import { restoreBackup } from "./restore-backup.ts";
@@ -89,7 +89,7 @@ async function withMember(
     const member = new StoreMember({
       storage,
       bootstrap,
-      state: await restoreState(storage, STORE),
+      applier: await replay(storage, STORE, systemClock),
       links: NO_LINKS,
       clock: systemClock,
       nonceSeed: drawNonceSeed(),

@@ -7,7 +7,7 @@ import { type ArchiveMark, NO_MARK } from "../../store/archive-table.ts";
 import { digestOfRules } from "../../store/backup/rules-digest.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
-import type { Position } from "../../store/position.ts";
+import type { Position } from "../../engine/state/position.ts";
 import type { DiskGauge } from "./disk-gauge.ts";
 import { LogTail } from "./log-tail.ts";
 import type { ServiceParts } from "./member-service.ts";
@@ -82,7 +82,7 @@ export class ArchiveService implements Archiving {
 
   /** Undefined while this member's state may be an old one. */
   status(): ArchiveStatus | undefined {
-    if (this.#member.replaying || this.#member.refusal !== null) return undefined;
+    if (this.#member.refusal !== null) return undefined;
     const { expected, revision, error } = this.#mark;
     const unarchivedMs = this.#isArchived(this.#written) ? 0 : Math.max(1, Date.now() - this.#sinceMs);
     return { expected, unarchivedMs, revision: revision || null, error: error || null };

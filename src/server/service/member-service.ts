@@ -3,6 +3,10 @@ import type { StateMachine } from "../../engine/state-machine.ts";
 import { encodeEngineCommand, type Fork } from "../../engine/state/commands.ts";
 import type { ReplicatedState, ResultOf } from "../../engine/state/replicated-state.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { LIMITS } from "../../base/limits.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { atMost } from "../../base/time/clock.ts";
+import { DiskGauge } from "./disk-gauge.ts";
 import { EventHistory } from "./event-history.ts";
 import type {
   Backup,
@@ -98,6 +102,7 @@ export class MemberService<M extends Member = Member> implements Service {
   readonly #scrape = shareScrapes(() => this.memberMetrics.scrape());
   readonly membership: MembershipService;
   readonly peerClocks: PeerClocks;
+  readonly disk: DiskGauge;
   protected readonly parts: ServiceParts;
   readonly #storage: MemberFolder;
   readonly #writePause = new WritePause();
@@ -113,6 +118,7 @@ export class MemberService<M extends Member = Member> implements Service {
     this.#storage = parts.storage;
     this.eventHistory = new EventHistory(parts.storage.identity.name, () => Date.now());
     this.memberMetrics = new MemberMetrics(() => this.#sample());
+    this.disk = new DiskGauge(parts);
     this.peerClocks = new PeerClocks(parts.fetch);
     this.membership = new MembershipService({
       machine: parts.machine.name,
@@ -194,6 +200,11 @@ export class MemberService<M extends Member = Member> implements Service {
     });
   }
 
+  /** Waits for a member that is starting, at most as long as a request may wait. */
+  awaitReplay(): Promise<void> {
+    return atMost(systemClock, LIMITS.writeWaitMs.value, this.#bootstrap);
+  }
+
   /** A record can arrive while the process still starts. Only one of the two may create the member. */
   #inTurn(step: () => Promise<void>): Promise<void> {
     const done = this.#bootstrap.then(step);
@@ -205,6 +216,8 @@ export class MemberService<M extends Member = Member> implements Service {
     const { member, links } = await this.parts.begin(bootstrap);
     this.#member = member as M;
     this.#links = links;
+    void this.disk.measure();
+    member.listen({ everySecond: () => void this.disk.measure() });
   }
 
   /** Counts and publishes a core event. */
@@ -456,7 +469,7 @@ export class MemberService<M extends Member = Member> implements Service {
 
   /** Whether this member has yet to restore its snapshot or replay its log (rule 11a, no read before the replay). */
   get replaying(): boolean {
-    return this.fence === null && (this.#member?.replaying ?? this.#storage.bootstrap !== null);
+    return this.fence === null && this.#member === null && this.#storage.bootstrap !== null;
   }
 
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {

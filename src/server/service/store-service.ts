@@ -24,7 +24,6 @@ import type { MemberObserver, MemberParts } from "../../engine/member/member-par
 import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
 import { MemberService, type ServiceParts } from "./member-service.ts";
 import { ArchiveService } from "./archive-service.ts";
-import { DiskGauge } from "./disk-gauge.ts";
 
 const WATCHES_LANE = new Lane("watches");
 /** A busy cluster can compact early many times a second, so the log says it only at this interval. */
@@ -47,20 +46,16 @@ export class StoreService extends MemberService<StoreMember> {
   override createMember(parts: MemberParts<StoreState>): StoreMember {
     const { observer } = parts;
     const applied = (results: readonly Result[]): void => this.#metrics.commandsApplied(separateResults(results));
-    const disk = new DiskGauge(this.parts);
-    void disk.measure();
     const member = new StoreMember(
       { ...parts, observer: { ...observer, applied } },
       {
         retention: this.#retention,
-        disk,
         retentionCut: (revision, lack) => this.#retentionCut(revision, lack, observer),
         deferWatches: (task) => WATCHES_LANE.defer(task),
         watchEnded: (code) => this.#metrics.watchEnded(code),
       },
     );
-    member.listen({ everySecond: () => void disk.measure() });
-    this.#archive = new ArchiveService(member, parts.bootstrap, this.parts, disk);
+    this.#archive = new ArchiveService(member, parts.bootstrap, this.parts, this.disk);
     return member;
   }
 
@@ -105,7 +100,6 @@ export class StoreService extends MemberService<StoreMember> {
   override async backup(_only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
     const member = this.runningMember();
     if (consistency !== "local") await this.ask((done) => member.read(done));
-    else if (member.replaying) await this.ask((done) => member.readLocally(done));
     const { name } = this.parts.storage.identity;
     const rules = this.parts.accessRules();
     const { cluster, origin } = this.record();

@@ -1,5 +1,8 @@
 import type { Member } from "../../engine/member/member.ts";
 import type { Storage } from "../../engine/storage/interface.ts";
+import { ZERO_BALLOT } from "../../paxos/ballot.ts";
+import type { Slot } from "../../paxos/ids.ts";
+import type { RecoveredEntry, RecoveredState } from "../../paxos/records.ts";
 import type { ComputerDisk } from "./computer-disk.ts";
 import type { ComputerChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
@@ -12,6 +15,16 @@ export interface CheckedStorageDeps {
   readonly member: () => Member | null;
   /** Passes the skipped ticks to the member, before it acts on the result of a call. */
   readonly makeUp: () => void;
+}
+
+/** Everything that a storage has recovered. It reads the chosen entries from the disk, and adds them as learned. */
+export async function readAllRecovered(storage: Storage): Promise<RecoveredState> {
+  const { recovered } = storage;
+  const chosen: RecoveredEntry[] = [];
+  for (let slot = (recovered.snapshot?.slot ?? 0) + 1; slot <= recovered.chosenThrough;)
+    for (const value of await storage.readValues(slot as Slot, recovered.chosenThrough, Infinity))
+      chosen.push({ slot: slot++ as Slot, ballot: ZERO_BALLOT, value, learned: true });
+  return { ...recovered, entries: [...chosen, ...recovered.entries] };
 }
 
 /** The real storage, with the checker informed of every write. */

@@ -16,7 +16,7 @@ import {
   PAXOS,
   type PeerMessage,
 } from "../../engine/member/peers/peer-messages.ts";
-import { restoreState } from "../../engine/member/apply/restore-state.ts";
+import { replay } from "../../engine/member/apply/replay.ts";
 import { SNAPSHOT_PART_BYTES } from "../../engine/member/snapshots/snapshot-server.ts";
 import { type MemberId, memberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 import type { Limits } from "../../paxos/interface.ts";
@@ -29,7 +29,7 @@ import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/in
 import { type Fence, fenceOf } from "../../engine/storage/folder/fence-file.ts";
 import { openStorage } from "../../engine/storage/open.ts";
 import type { Lane } from "../../engine/transport/send-queue.ts";
-import { checkedStorage } from "./checked-storage.ts";
+import { checkedStorage, readAllRecovered } from "./checked-storage.ts";
 import { ComputerClock } from "./computer-clock.ts";
 import { ComputerDisk } from "./computer-disk.ts";
 import type { Network } from "./network.ts";
@@ -277,20 +277,21 @@ export class Computer<M extends Member = Member> {
       if (boot === this.#boot && !isNamed(bootstrap, storage.identity)) return this.#retireNow();
       await storage.saveBootstrap(bootstrap);
     }
-    const state = await restoreState(storage, machine);
+    const recovered = await readAllRecovered(storage);
+    const applier = await replay(storage, machine, { nowMs: () => clock.nowMs(), defer: (task) => task() });
     if (boot !== this.#boot) return;
     if (this.#disk.wasRestored) {
       if (!this.#options.isRemembered(this.number, storage.stats().records)) return this.#retireNow();
       world.after(UNMET_MS, () => boot === this.#boot && this.#retireNow());
     }
-    this.#recovered = storage.recovered;
-    if (!this.#disk.wasRestored) checker.recovered(this.number, storage.recovered);
+    this.#recovered = recovered;
+    if (!this.#disk.wasRestored) checker.recovered(this.number, recovered);
     this.#storage = storage;
     this.#starting = false;
     this.#member = program.createMember({
       storage: this.#checkedStorage(storage),
       bootstrap,
-      state,
+      applier,
       limits,
       thrifty: this.#options.thrifty ?? false,
       snapshotBytes,
@@ -307,17 +308,8 @@ export class Computer<M extends Member = Member> {
       nonceSeed: this.#random.below(2 ** 40),
       observer: this.#observer(),
     });
-    this.#expectReplayed(this.#member, storage.recovered.chosenThrough);
     this.#options.network().open(this.number);
     world.expectPromises();
-  }
-
-  /** A client reads as soon as the process runs. It must see all that the log marks as chosen. */
-  #expectReplayed(member: M, chosenThrough: number): void {
-    member.readLocally((error) => {
-      if (error !== null || member.appliedSlot >= chosenThrough) return;
-      this.#options.world.fail(new Violation(`member ${this.number} answered a read before it had replayed its log`));
-    });
   }
 
   /**

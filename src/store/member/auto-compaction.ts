@@ -11,7 +11,7 @@ export interface HistoryOptions {
   /** How much history is kept. Default: an hour. */
   readonly retention?: Retention | undefined;
   /** The space for this member's log and snapshots. Default: no limit. */
-  readonly disk?: { readonly usableBytes: number };
+  readonly disk?: { readonly usableBytes: number } | undefined;
   /** This member has compacted to `revision`, although the retention asks for more. */
   readonly retentionCut?: (revision: number, lack: "memory" | "disk space") => void;
 }

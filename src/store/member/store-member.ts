@@ -15,12 +15,11 @@ export class StoreMember extends Member<StoreState> {
   readonly #watches: MemberWatches;
   readonly #holds: HistoryHolds;
 
-  /** No closure may refer to `parts`, as in `Member`. */
   constructor(parts: MemberParts<StoreState>, options: StoreMemberOptions = {}) {
     super(parts);
-    const { clock } = parts;
+    const { clock, disk } = parts;
     const watches = (this.#watches = new MemberWatches(this, clock, options));
-    const history = new HistoryKeeper(this, clock, options);
+    const history = new HistoryKeeper(this, clock, { disk, ...options });
     const holds = (this.#holds = new HistoryHolds(this, watches));
     this.listen({
       applying(command) {

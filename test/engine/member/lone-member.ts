@@ -1,4 +1,5 @@
 import { expect, onTestFinished } from "vitest";
+import { Applier } from "../../../src/engine/member/apply/applier.ts";
 import type { MemberParts } from "../../../src/engine/member/member-parts.ts";
 import {
   decodePeerMessage,
@@ -31,6 +32,7 @@ const STATS: StorageStats = {
   segments: 1,
   records: 41,
   bytesSinceSnapshot: 0,
+  recordsSinceSnapshot: 0,
   snapshotBytes: 0,
   syncs: 0,
   waitingBytes: 0,
@@ -61,13 +63,16 @@ export class LoneMember {
 
   constructor(
     storage: Partial<Storage> = {},
-    options: Pick<MemberParts, "thrifty" | "limits" | "passesIdleTicks"> = {},
+    options: Pick<MemberParts, "thrifty" | "limits" | "passesIdleTicks" | "disk"> = {},
   ) {
     this.member = new StoreMember({
       ...options,
       storage: this.#storage(storage),
       bootstrap: BOOTSTRAP,
-      state: new StoreState(),
+      applier: new Applier(
+        { nowMs: () => this.nowMs },
+        { state: new StoreState(), snapshot: null, bootstrap: BOOTSTRAP },
+      ),
       nonceSeed: 1,
       observer: {
         event: () => {},

@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { LARGE_MEMORY, type MemoryPlan } from "../../../src/engine/member/memory/memory-plan.ts";
+import type { MemoryPlan } from "../../../src/engine/member/memory/memory-plan.ts";
 import { parseClimate, periodAt, syncMsOf } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
@@ -23,6 +23,7 @@ interface Options {
   /** The number of voters. Default: 3. */
   readonly size?: number;
   readonly memory?: MemoryPlan;
+  readonly snapshotBytes?: number;
 }
 
 /** Real members without faults, on simulated links and disks. For `climate`, see `parseClimate`. */
@@ -39,14 +40,14 @@ export class SlowCluster {
     return cluster;
   }
 
-  private constructor(text: string, { seed = 1, size = 3, memory = LARGE_MEMORY }: Options) {
+  private constructor(text: string, { seed = 1, size = 3, ...sizes }: Options) {
     const world = (this.world = new World(seed, drainPromises));
     const climate = parseClimate(text);
     const syncMs = (computer: number): number => 0.1 + syncMsOf(periodAt(climate, world.nowMs), computer);
     this.#computers = createComputers(size, {
       world,
       network: () => network,
-      memory,
+      ...sizes,
       segmentBytes: 256 * 1024,
       syncMs,
     });

@@ -3,6 +3,7 @@ import { listKeys } from "../../store/helpers.ts";
 import { crc32 } from "node:zlib";
 import { beforeAll, describe, expect, it, vi } from "vitest";
 import { startNode } from "../../../src/node/start.ts";
+import { readAllRecovered } from "../../../src/simulation/simulator/checked-storage.ts";
 import { restoreState } from "../../../src/engine/member/apply/restore-state.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { decodeValue } from "../../../src/paxos/value.ts";
@@ -73,7 +74,8 @@ async function digestOf(files: FlippedFiles): Promise<string> {
     options: { segmentBytes: SEGMENT_BYTES, timers: { nowMs: () => 0, schedule: () => () => {} } },
   });
   try {
-    const { identity, bootstrap, recovered } = storage;
+    const { identity, bootstrap } = storage;
+    const recovered = await readAllRecovered(storage);
     const state = await restoreState(storage, STORE);
     for (const { slot, value } of recovered.entries) {
       const decoded = decodeValue(value);

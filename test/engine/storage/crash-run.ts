@@ -64,7 +64,9 @@ function stateAfter(records: readonly LogRecord[], { snapshot }: RecoveredState)
   }
   let through = snapshot?.slot ?? 0;
   while (through < summary.chosenThrough && entries.has(through + 1)) through += 1;
-  const sorted = [...entries.values()].sort((a, b) => a.slot - b.slot);
+  const sorted = [...entries.values()]
+    .sort((a, b) => a.slot - b.slot)
+    .map((entry) => (entry.slot > through ? entry : { ...entry, ballot: ZERO_BALLOT, learned: true }));
   return {
     promised: summary.promised,
     ownRound: summary.ownRound,

@@ -6,6 +6,7 @@ import { openStorage, type StorageOptions } from "../../../src/engine/storage/op
 import { ManualClock } from "../../support/manual-clock.ts";
 import type { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { readAllRecovered } from "../../../src/simulation/simulator/checked-storage.ts";
 
 export const FOLDER = "/data";
 export const A = memberId("a".repeat(32));
@@ -104,12 +105,15 @@ export class Recorder implements StorageListener {
 /** One boot of a member: it has the folder open and numbers the records that it appends. */
 export class Boot {
   readonly storage: Storage;
+  /** It includes the chosen entries, as learned ones. */
+  readonly recovered: RecoveredState;
   readonly recorder: Recorder;
   readonly clock: ManualClock;
   #next = 1;
 
-  private constructor(storage: Storage, recorder: Recorder, clock: ManualClock) {
+  private constructor(storage: Storage, recovered: RecoveredState, recorder: Recorder, clock: ManualClock) {
     this.storage = storage;
+    this.recovered = recovered;
     this.recorder = recorder;
     this.clock = clock;
   }
@@ -126,11 +130,7 @@ export class Boot {
       options: { segmentBytes: 8192, timers: clock, ...options },
     });
     if (bootstrapped && storage.bootstrap === null) await storage.saveBootstrap(BOOTSTRAP);
-    return new Boot(storage, recorder, clock);
-  }
-
-  get recovered(): RecoveredState {
-    return this.storage.recovered;
+    return new Boot(storage, await readAllRecovered(storage), recorder, clock);
   }
 
   /** Appends without waiting. Returns the number of the last record. */

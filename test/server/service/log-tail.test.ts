@@ -1,8 +1,7 @@
 import { expect, it } from "vitest";
 import { LogTail } from "../../../src/server/service/log-tail.ts";
-import { LARGE_MEMORY } from "../../../src/engine/member/memory/memory-plan.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
-import type { Position } from "../../../src/store/position.ts";
+import type { Position } from "../../../src/engine/state/position.ts";
 import { SlowCluster } from "../../engine/member/slow-cluster.ts";
 import { put } from "../../store/helpers.ts";
 
@@ -20,8 +19,22 @@ it("continues only a position of its own history, and for two readers at a time"
   expect(reads).toMatchObject([served, served, { reason: { code: "SYNOD_ERR_BUSY" } }]);
 });
 
+it("continues a position from before a restart of all members", async () => {
+  const cluster = await SlowCluster.start("rtt=2");
+  await cluster.write(cluster.leader, put("k", "archived"));
+  const after = positionOf(cluster.leader);
+  await cluster.write(cluster.leader, put("k", "new"));
+  await cluster.pass(1_000);
+  const to = positionOf(cluster.leader);
+  for (const start of cluster.members.map((member) => cluster.kill(member))) start();
+  await cluster.until(() => cluster.members.some(({ leads }) => leads));
+  const read = new LogTail(cluster.leader).read(after);
+  await cluster.pass(100);
+  expect(await read).toMatchObject({ outcome: "complete", to, entries: [{ slot: to.slot }] });
+});
+
 it("reports a gap, not a fork, for the slots that a received snapshot has skipped", async () => {
-  const cluster = await SlowCluster.start("rtt=2", { memory: { ...LARGE_MEMORY, logBytes: 200_000 } });
+  const cluster = await SlowCluster.start("rtt=2", { snapshotBytes: 200_000 });
   const { leader, followers } = cluster;
   const restart = cluster.kill(followers[0]);
   await cluster.write(leader, put("k", "v"));

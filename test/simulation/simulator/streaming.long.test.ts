@@ -133,10 +133,10 @@ describe("a member that is 12 MiB behind, with a round trip of 60 ms", () => {
 });
 
 it("a member catches up from a snapshot while the writes take 70% of its link, and delays none of them", async () => {
-  // The transfer of the snapshot takes as long as the log needs to fill up twice.
-  const memory = { ...planMemory(1_024 * MIB, Infinity), logBytes: 128 * KIB, aheadBytes: 32 * KIB };
+  // The transfer of the snapshot takes so long that the next one becomes due.
+  const memory = { ...planMemory(1_024 * MIB, Infinity), aheadBytes: 32 * KIB };
   const limits = { maxChosenBytes: 32 * KIB, retainedLogBytes: 32 * KIB, maxInflightBytes: 64 * KIB };
-  const sizes = { segmentBytes: 128 * KIB, snapshotPartBytes: 4 * KIB };
+  const sizes = { segmentBytes: 128 * KIB, snapshotBytes: 128 * KIB, snapshotPartBytes: 4 * KIB };
   const cluster = await new Cluster("mbit=9999/9999/2.5,rtt=0/0/60", { memory, limits, ...sizes }).start();
   await cluster.fallBehind(48, 8 * KIB);
   const lag = (): number => cluster.leader.appliedSlot - (cluster.computer(3).member?.appliedSlot ?? 0);

@@ -11,6 +11,7 @@ import type { BootstrapRecord } from "../../storage/interface.ts";
 import type { Timers } from "../../../base/time/clock.ts";
 import type { Epoch } from "../../../paxos/epochs.ts";
 import { extendEpochs, type Timeline } from "../forks/timeline.ts";
+import { RecentPositions } from "./recent-positions.ts";
 
 /** Hears what one call of `Applier.run` does. */
 export interface ApplyListener {
@@ -34,8 +35,6 @@ const SMALL_COMMAND_BYTES = 1_024;
 /** Time in a user's code counts as this much log, so that snapshots keep a replay within seconds. */
 const LOG_BYTES_PER_MS = 8_192;
 
-type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
-
 /**
  * Applies chosen entries to the state in slot order.
  *
@@ -45,7 +44,8 @@ type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
 export class Applier {
   readonly #clock: Pick<Timers, "nowMs">;
   #state: ReplicatedState;
-  #handle: AppliedPrefix;
+  #handle: Omit<SnapshotHandle, "checksum" | "promised">;
+  #positions: RecentPositions;
   #queue: ChosenEntry[] = [];
   #done = 0;
   #waitingBytes = 0;
@@ -73,6 +73,11 @@ export class Applier {
       cluster: start.bootstrap.cluster,
     };
     this.#epochs = this.#handle.epochs;
+    this.#positions = new RecentPositions(this.slot, start.state);
+  }
+
+  get positions(): Omit<RecentPositions, "add"> {
+    return this.#positions;
   }
 
   get state(): ReplicatedState {
@@ -91,7 +96,7 @@ export class Applier {
     return this.#handle.leaderChanges;
   }
 
-  /** It includes the entries that are not applied yet, so a member can compare its log before it has replayed it. */
+  /** It includes the entries that are not applied yet. */
   get timeline(): Timeline {
     return { through: (this.slot + this.waiting) as Slot, epochs: this.#epochs };
   }
@@ -134,6 +139,12 @@ export class Applier {
       this.#epochs = extendEpochs(this.#epochs, entry);
       this.#waitingBytes += entry.value.length;
     }
+  }
+
+  /** Queues values from this member's own log, for the slots after the last queued one. */
+  pushValues(values: readonly Uint8Array[]): void {
+    const { through } = this.timeline;
+    this.push(values.map((value, index) => ({ slot: (through + 1 + index) as Slot, value, proposalId: null })));
   }
 
   /** Applies entries for a few milliseconds, then frees memory. Returns true if more is left to do. */
@@ -183,6 +194,7 @@ export class Applier {
     if (!this.#applyCommands(slot, untilMs, listener)) return false;
     this.#partial = null;
     this.#handle = { ...this.#handle, slot, epochs: extendEpochs(this.#handle.epochs, entry) };
+    this.#positions.add(this.#state);
     listener.applied?.(entry, results ?? []);
     return true;
   }
@@ -237,6 +249,7 @@ export class Applier {
     const { slot, configuration, configurationSlot, leaderBallot, leaderChanges, epochs, cluster } = handle;
     this.#handle = { slot, configuration, configurationSlot, leaderBallot, leaderChanges, epochs, cluster };
     this.#epochs = this.#queue.reduce(extendEpochs, epochs);
+    this.#positions = new RecentPositions(slot, state);
     this.#replacing = false;
   }
 }

@@ -4,7 +4,7 @@ import type { ReplicatedState } from "../../state/replicated-state.ts";
 import { Applier } from "../apply/applier.ts";
 import { restoreState } from "../apply/restore-state.ts";
 import type { Slot } from "../../../paxos/ids.ts";
-import type { RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
+import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { encodeValue } from "../../../paxos/value.ts";
 import { isDamage } from "../../storage/errors.ts";
 import { loadBootstrap } from "../../storage/folder/bootstrap-file.ts";
@@ -24,6 +24,7 @@ import { readIdentity } from "../../storage/folder/identity-file.ts";
 import { foundedAt } from "../../storage/folder/origin.ts";
 import { readProgress } from "../../storage/folder/progress-file.ts";
 import type { BootstrapRecord, FileSystem, Identity } from "../../storage/interface.ts";
+import { type LogFolder, readRun } from "../../storage/log/read-run.ts";
 import { readLog } from "../../storage/recovery/recover-log.ts";
 import { type SalvagedLog, salvageLog } from "../../storage/recovery/salvage-log.ts";
 import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";
@@ -69,17 +70,15 @@ export async function readFolder<S extends ReplicatedState>(
   const bootstrap = record ?? standInRecord(reading, snapshot?.cluster ?? mark?.cluster ?? null);
   const log = { fileSystem, folder: join(folder, LOG_FOLDER), memberId: identity.id };
   const intact = await unlessDamaged(reading, readLog(log, { snapshot, bootstrapped: true, mark: mark?.batch ?? 0 }));
-  const read: SalvagedLog =
-    intact === null ? await salvageLog(log, snapshot) : { ...intact, heldSlot: 0, chosenSlot: 0, snapshotSlot: 0 };
-  const { entries, promised, chosenThrough } = read.state;
-  const [base, lostSlot] = [snapshot?.slot ?? 0, Math.max(newestSlot, read.snapshotSlot)];
-  if (lostSlot > base && entries[0]?.slot !== base + 1)
+  const { segments, summary, heldSlot, snapshotSlot } = await salvageLog(log);
+  const [base, lostSlot] = [snapshot?.slot ?? 0, Math.max(newestSlot, snapshotSlot)];
+  if (lostSlot > base && segments.find(base + 1, base + 1) === null)
     throw beyondSalvage(reading, `The snapshot of slot ${lostSlot} is lost, and the log before it is gone`);
-  if (intact === null && snapshot === null && entries.length === 0)
+  if (intact === null && snapshot === null && segments.highestSlot === 0)
     throw beyondSalvage(reading, "Neither a snapshot nor an entry of the log is left");
   const applier = new Applier({ nowMs: () => 0 }, { state, snapshot, bootstrap });
-  const missing = applyAll(applier, read.state, Math.max(read.heldSlot, read.chosenSlot, lostSlot));
-  const round = Math.max(promised.round, applier.leaderBallot.round);
+  const missing = await applyAll(applier, { ...log, segments }, Math.max(heldSlot, summary.chosenThrough, lostSlot));
+  const round = Math.max(summary.promised.round, applier.leaderBallot.round);
   const found = { missing, fence, damage: reading.damage, logDamaged: intact === null };
   return {
     identity,
@@ -87,7 +86,7 @@ export async function readFolder<S extends ReplicatedState>(
     state,
     handle: applier.handle(),
     round,
-    knownChosen: Math.max(chosenThrough, read.chosenSlot) as Slot,
+    knownChosen: Math.max(base, summary.chosenThrough) as Slot,
     ...found,
   };
 }
@@ -163,16 +162,14 @@ async function readSnapshot<S extends ReplicatedState>(reading: Reading, machine
  * Entries that were accepted but are not known to be chosen are kept: their writes may have been acknowledged. A new
  * leader with no other acceptor to ask would propose them too.
  */
-function applyAll(applier: Applier, { entries }: RecoveredState, heldSlot: number): Slot[] {
-  const values = new Map(entries.map(({ slot, value }) => [slot, value]));
-  const last = Math.max(heldSlot, entries.at(-1)?.slot ?? 0);
-  const noop = encodeValue({ kind: "noop" });
+async function applyAll(applier: Applier, log: LogFolder & Pick<SalvagedLog, "segments">, last: number) {
   const missing: Slot[] = [];
-  for (let slot = (applier.slot + 1) as Slot; slot <= last; slot++) {
-    if (!values.has(slot)) missing.push(slot);
-    applier.push([{ slot, value: values.get(slot) ?? noop, proposalId: null }]);
+  while (applier.slot < last) {
+    const run = log.segments.find(applier.slot + 1, last);
+    if (run === null) missing.push((applier.slot + 1) as Slot);
+    applier.pushValues(run === null ? [encodeValue({ kind: "noop" })] : await readRun(log, run, Infinity));
+    while (applier.run());
   }
-  while (applier.run());
   return missing;
 }
 

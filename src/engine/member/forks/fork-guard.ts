@@ -8,8 +8,7 @@ import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { Context } from "../context.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 import { type Boot, findRollback, mergeBoots, newsIn, overlapping } from "./boots.ts";
-import type { HistoryReport } from "./history-report.ts";
-import { type Checkpoint, RecentChecksums } from "./recent-checksums.ts";
+import type { Checkpoint, HistoryReport } from "./history-report.ts";
 import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "./timeline.ts";
 
 /** A member that has just started gets this many ticks to find its own side, before it gives way to the other. */
@@ -62,8 +61,9 @@ export class ForkGuard {
   readonly #links = new Map<MemberId, Link>();
   /** A dissenter outlasts its link, until the log has an alarm about it. */
   readonly #dissenters = new Map<MemberId, Dissenter>();
-  readonly #checksums = new RecentChecksums();
   readonly #recordsAtStart: number;
+  /** The newest state that peers may hear of. */
+  #verified: Checkpoint;
   #boots: readonly Boot[];
   #reportedEpoch: Epoch | undefined;
   #disputedTicks = 0;
@@ -75,8 +75,9 @@ export class ForkGuard {
     const { storage } = context.parts;
     this.#recordsAtStart = storage.stats().records;
     this.#boots = (storage.progress.peers as readonly Boot[] | null) ?? [];
-    this.#checksums.add(context.applier.slot, context.state.checksum);
-    context.unverified = context.applier.slot < (this.#reached?.slot ?? 0);
+    const { slot = 0 as Slot, checksum = 0 } = storage.recovered.snapshot ?? {};
+    this.#verified = { slot, checksum };
+    context.unverified = slot < (this.#reached?.slot ?? 0);
   }
 
   /** The members with another history: those in the alarms of the state, and those that only this member has met. */
@@ -142,11 +143,12 @@ export class ForkGuard {
       // Peers hear nothing of these states. They would raise an alarm that outlasts a rollback of the code.
       const { slot, checksum } = this.#reached as Checkpoint;
       if (applier.slot < slot || fence !== null) return;
-      if (applier.slot === slot && state.checksum !== checksum) return this.#deps.fence(OTHER_REPLAY);
+      const replayed = applier.positions.at(slot);
+      if (replayed !== null && replayed.checksum !== checksum) return this.#deps.fence(OTHER_REPLAY);
       this.#context.unverified = false;
     }
-    this.#checksums.add(applier.slot, state.checksum);
-    if (machine.runsUserCode) parts.storage.progress.applied = this.#checksums.newest;
+    this.#verified = { slot: applier.slot, checksum: state.checksum };
+    if (machine.runsUserCode) parts.storage.progress.applied = this.#verified;
   }
 
   get #reached(): Checkpoint | undefined {
@@ -180,7 +182,7 @@ export class ForkGuard {
       through,
       epochs: epochsFrom(epochs, report?.through ?? 0),
       name: parts.storage.identity.name,
-      applied: this.#checksums.newest,
+      applied: this.#verified,
       votes: mayBeFirst ? this.#votes() : [],
       boots: mayBeFirst ? [this.#boot, ...this.#boots] : newsIn(this.#boots),
       heard: report !== null,
@@ -194,7 +196,7 @@ export class ForkGuard {
     const checkpoints = link.ahead === null ? [newest] : [link.ahead, newest];
     link.ahead = checkpoints.find(({ slot }) => slot > this.#context.applier.slot) ?? null;
     for (const { slot, checksum } of checkpoints) {
-      const own = this.#checksums.at(slot);
+      const own = slot > this.#verified.slot ? undefined : this.#context.applier.positions.at(slot)?.checksum;
       if (own === checksum) link.sameAt = slot;
       else if (own !== undefined) return slot;
     }

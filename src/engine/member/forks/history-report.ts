@@ -4,8 +4,13 @@ import { readBallot, readMemberId, readSlot, writeBallot, writeMemberId } from "
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { Boot } from "./boots.ts";
-import type { Checkpoint } from "./recent-checksums.ts";
 import type { Timeline, Vote } from "./timeline.ts";
+
+/** The running checksum of a state after `slot`. */
+export interface Checkpoint {
+  readonly slot: Slot;
+  readonly checksum: number;
+}
 
 /** No correct report is this large. The bound limits the work of a comparison (rule 26, bounded work). */
 const MAX_REPORT_BYTES = 32 * 1024;

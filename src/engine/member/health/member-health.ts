@@ -181,10 +181,10 @@ export class MemberHealth {
 }
 
 /** A problem that other components have found. */
-function ownProblem({ stopped, fence, applier, left, replaying, disputed }: Context): Problem | null {
+function ownProblem({ stopped, fence, applier, left, disputed }: Context): Problem | null {
   if (stopped) return "stopping";
   if (fence !== null) return "fenced";
   if (disputed) return "forked";
   if (left) return "removed";
-  return applier.replacing || replaying ? "loading" : null;
+  return applier.replacing ? "loading" : null;
 }

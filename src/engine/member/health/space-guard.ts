@@ -9,11 +9,6 @@ import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
 
 /** How often a member with a full disk takes a snapshot, if it has applied anything since the last one. */
 const FREE_SPACE_MS = 10_000;
-/**
- * The same for a disk with space. The probes of an idle member take up to 50 MiB of log in this time. They hold too few
- * bytes to make a snapshot due, and without one no segment is deleted.
- */
-const FREE_PROBES_MS = 6 * 3_600_000;
 
 /**
  * Handles full disks, this member's own and those of others (rule 15, full disk):
@@ -29,7 +24,7 @@ export class SpaceGuard {
   readonly #space: DiskSpace;
   readonly #backOff = new TransferBackOff(WAITS.handOver.leastMs);
   #handedOverAtMs = -Infinity;
-  #freedSpaceAtMs: number;
+  #freedSpaceAtMs = -Infinity;
   /** The last decision passed to the core. */
   #refusesGrowth = false;
 
@@ -37,7 +32,6 @@ export class SpaceGuard {
     this.#context = context;
     this.#snapshots = snapshots;
     this.#space = new DiskSpace(context.self);
-    this.#freedSpaceAtMs = context.clock.nowMs() - FREE_SPACE_MS;
   }
 
   /** Whether this member's own disk is full. */
@@ -48,6 +42,11 @@ export class SpaceGuard {
   /** Whether this member, as a leader, refuses commands that grow the state. */
   get refusesGrowth(): boolean {
     return this.#refusesGrowth;
+  }
+
+  /** Whether commands that grow the state must wait, because the running snapshot needs the rest of the disk. */
+  get holdsGrowth(): boolean {
+    return this.#snapshots.needsRoom;
   }
 
   /** This member's disk became full except for its reserve, or has free space again. */
@@ -111,7 +110,7 @@ export class SpaceGuard {
   /** Takes a snapshot, so that old log segments can be deleted. That may free enough space. */
   #freeSpace(): void {
     const nowMs = this.#context.clock.nowMs();
-    if (nowMs - this.#freedSpaceAtMs < (this.#space.full ? FREE_SPACE_MS : FREE_PROBES_MS)) return;
+    if (!this.#space.full || nowMs - this.#freedSpaceAtMs < FREE_SPACE_MS) return;
     this.#freedSpaceAtMs = nowMs;
     this.#snapshots.request();
   }

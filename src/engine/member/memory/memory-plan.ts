@@ -9,18 +9,17 @@ const PROCESS_BYTES = 128 * MIB;
 const MIN_REST_BYTES = 32 * MIB;
 
 /**
- * Shares of the remaining memory. They add up to 1 without the share of writes, because the clients' share already
- * counts the requests of waiting writes.
+ * Shares of the remaining memory. An eighth is left for the newest entries of the log, and for garbage. The share of
+ * writes adds nothing, because the clients' share already counts the requests of waiting writes.
  */
 const STATE_SHARE = 10 / 16;
-const LOG_SHARE = 1 / 8;
 const AHEAD_SHARE = 1 / 12;
 const WRITES_SHARE = 1 / 16;
 const CLIENTS_SHARE = 1 / 6;
 
 /** The store can address less than 16 GiB of memory. */
 const MAX_STATE_BYTES = 12 * 1024 * MIB;
-const MAX_LOG_BYTES = 512 * MIB;
+const MAX_AHEAD_BYTES = 512 * MIB;
 const MAX_WRITES_BYTES = 64 * MIB;
 /** Room for a few of the largest requests. */
 const MIN_WRITES_BYTES = 8 * MIB;
@@ -35,11 +34,6 @@ export interface MemoryPlan {
   readonly processBytes: number;
   /** Commands that grow the state are refused once it reaches this size. */
   readonly quotaBytes: number;
-  /**
-   * A snapshot is taken once the log has grown by this much, because a restart loads it into memory. Writes wait once
-   * it reaches 1.5 times this size.
-   */
-  readonly logBytes: number;
   /** The budget for new entries that a member accepts while it still fetches earlier ones. */
   readonly aheadBytes: number;
   /** The budget for client writes that are waiting for a response. */
@@ -62,8 +56,7 @@ export function planMemory(processBytes: number, heapBytes: number): MemoryPlan 
   return {
     processBytes,
     quotaBytes,
-    logBytes: Math.floor(Math.min(rest * LOG_SHARE, MAX_LOG_BYTES)),
-    aheadBytes: Math.floor(Math.min(rest * AHEAD_SHARE, MAX_LOG_BYTES)),
+    aheadBytes: Math.floor(Math.min(rest * AHEAD_SHARE, MAX_AHEAD_BYTES)),
     writesBytes: Math.floor(Math.min(Math.max(rest * WRITES_SHARE, MIN_WRITES_BYTES), MAX_WRITES_BYTES)),
     clientsBytes: Math.floor(Math.min(Math.max(rest * CLIENTS_SHARE, MIN_CLIENTS_BYTES), MAX_CLIENTS_BYTES)),
   };

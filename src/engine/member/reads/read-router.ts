@@ -59,16 +59,6 @@ export class ReadRouter {
     this.#waiting.push({ answer, acceptedAtMs: this.#context.clock.nowMs() });
   }
 
-  /** Holds a read until `slot` is applied, without asking the leader. */
-  submitAt(slot: number, answer: ReadAnswer): void {
-    if (this.#held >= this.#limits.maxReads) return answer(atLimit("pendingReads", new SynodError("SYNOD_ERR_BUSY")));
-    this.#held += 1;
-    const read = { answer, acceptedAtMs: this.#context.clock.nowMs() };
-    const waiting = this.#confirmed.find((confirmed) => confirmed.slot === slot);
-    if (waiting === undefined) this.#confirm(slot, [read]);
-    else waiting.reads.push(read);
-  }
-
   /** Sends the core one request for all reads since the last turn, if there is a leader. */
   route(): void {
     if (this.#waiting.length === 0 || !this.#knowsLeader) return;

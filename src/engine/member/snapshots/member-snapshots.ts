@@ -17,8 +17,6 @@ const KEPT_SNAPSHOTS = 2;
 const KEPT_LOGS = 4;
 /** Room on top of that, because the log grows and shrinks by whole segments. */
 const SEGMENTS_BYTES = bound("spareLogBytes", 128 * 1024 * 1024);
-/** The log that is kept for other readers may exceed two of the longest logs between snapshots by this much. */
-const READERS_BYTES = 192 * 1024 * 1024;
 /** Each start leaves a small segment behind. A snapshot deletes them when there are more than this. */
 const MAX_SEGMENTS_AT_START = bound("segmentsAtStart", 32);
 
@@ -51,11 +49,10 @@ export class MemberSnapshots {
   constructor(context: Context, deps: MemberSnapshotsDeps) {
     this.#context = context;
     const { storage, clock, snapshotBytes, snapshotPartBytes } = context.parts;
-    const maxLogBytes = context.plan.logBytes;
     this.#storage = storage;
     this.#deps = deps;
     this.#partBytes = snapshotPartBytes ?? SNAPSHOT_PART_BYTES;
-    this.#everyBytes = Math.min(snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES, maxLogBytes);
+    this.#everyBytes = snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES;
     this.#taker = new SnapshotTaker(context, this.#everyBytes);
     this.#server = new SnapshotServer(storage, {
       partBytes: this.#partBytes,
@@ -72,6 +69,11 @@ export class MemberSnapshots {
   /** Whether `tick` may have work beyond its periodic checks. */
   get busy(): boolean {
     return this.#taker.busy || this.#server.serves || this.#fetch !== null || this.#wantedAbove !== this.#keptAbove;
+  }
+
+  /** See `SnapshotTaker.needsRoom`. */
+  get needsRoom(): boolean {
+    return this.#taker.needsRoom;
   }
 
   get fetching(): boolean {
@@ -149,8 +151,7 @@ export class MemberSnapshots {
     const { logBytes, snapshotBytes, full } = this.#storage.stats();
     const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value - logBytes;
     // Other readers lose their log first, so that they never cost a peer its own.
-    const fits = room >= SEGMENTS_BYTES.value / 2 && logBytes <= READERS_BYTES + 2 * this.#context.plan.logBytes;
-    const readers = fits ? this.readers : [];
+    const readers = room >= SEGMENTS_BYTES.value / 2 ? this.readers : [];
     const above = Math.min(
       peers,
       ...readers.filter((slot) => slot >= log.truncatedThrough || log.isOnlyOnDisk((slot + 1) as Slot)),

@@ -1,18 +1,27 @@
+import { DEFAULT_SEGMENT_BYTES } from "../../../base/defaults.ts";
 import type { StateSnapshot } from "../../state/snapshot.ts";
 import type { Context } from "../context.ts";
 
 /** The pause after a failed attempt. On a full disk each attempt costs as much as a success. */
 const RETRY_MS = 2_000;
+/**
+ * This many records cost as much as `everyBytes`, however small they are. Each may be a batch of its own, which a
+ * replay checks and decodes, and which takes two sectors with its mark.
+ */
+const EVERY_RECORDS = 16_384;
 
 /**
- * Takes snapshots, one at a time, so that the log stays bounded (rule 20, verified snapshot). One is due when the log
- * has grown by half the size of the last one, and by at least `everyBytes`. A restart loads this part of the log into
- * memory, so the memory plan bounds it (rule 15a, full memory).
+ * Takes snapshots, one at a time, so that the log stays bounded (rule 20, verified snapshot).
+ *
+ * A snapshot is due when a replay would cost as much as the last snapshot did, and at least `everyBytes`. So snapshots
+ * write about as much as the log does. It is due earlier if the disk has no room for such a log.
  */
 export class SnapshotTaker {
   readonly #context: Context;
   readonly #everyBytes: number;
   #running: Promise<void> | null = null;
+  /** The running snapshot fits on the disk beside this much log. */
+  #maxLogBytes = Infinity;
   #requested = false;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
 
@@ -33,25 +42,37 @@ export class SnapshotTaker {
   /** Whether a snapshot is being written or due. */
   get busy(): boolean {
     if (this.#running !== null || this.#requested) return true;
-    const { parts, state, plan } = this.#context;
-    const { snapshotBytes, bytesSinceSnapshot } = parts.storage.stats();
-    // A restart replays the log since the last snapshot, which takes longer than reading a snapshot. On the other
-    // hand, snapshots should not write more than twice as much as the log does. With little memory, the member
-    // cannot wait until the log reaches half the size of a snapshot.
-    const worthwhile = Math.max(this.#everyBytes, snapshotBytes / 2);
-    return bytesSinceSnapshot + state.workSinceSnapshot >= Math.min(worthwhile, plan.logBytes);
+    const { parts, state, applier, core } = this.#context;
+    const { snapshotBytes, bytesSinceSnapshot, recordsSinceSnapshot } = parts.storage.stats();
+    const recordsCost = (recordsSinceSnapshot / EVERY_RECORDS) * this.#everyBytes;
+    const replayCost = bytesSinceSnapshot + recordsCost + state.workSinceSnapshot;
+    const limit = Math.min(Math.max(this.#everyBytes, snapshotBytes), this.#roomBytes);
+    return replayCost >= limit && applier.slot > core.status().snapshotSlot;
+  }
+
+  /** Whether more log could fill the disk before the running snapshot is complete. Then nothing could free it. */
+  get needsRoom(): boolean {
+    return this.#running !== null && this.#context.parts.storage.stats().bytesSinceSnapshot >= this.#maxLogBytes;
+  }
+
+  /**
+   * The disk holds two snapshots for a moment. A third of the rest is for the log until the next one, a third for the
+   * log while that is written, and a third for the growth of the state. No snapshot frees less than a segment.
+   */
+  get #roomBytes(): number {
+    const { disk, storage } = this.#context.parts;
+    return Math.max(DEFAULT_SEGMENT_BYTES, ((disk?.usableBytes ?? Infinity) - 2 * storage.stats().snapshotBytes) / 3);
   }
 
   tick(): void {
-    const { clock, applier, core, disputed, replaying, unverified, fence, parts } = this.#context;
+    const { clock, applier, core, disputed, unverified, fence, parts } = this.#context;
     if (this.#running !== null || clock.nowMs() < this.#notBeforeMs || !this.busy) return;
     const { slot, canSnapshot } = applier;
     if (disputed || !canSnapshot || slot <= core.status().snapshotSlot) return;
-    // After a restart, replay the log on disk first. A snapshot taken halfway would barely shorten it.
-    if (replaying) return;
     // A snapshot would make a wrong replay permanent. But a full disk may need one before the replay can end.
     if (unverified && (fence !== null || !parts.storage.stats().full)) return;
     this.#requested = false;
+    this.#maxLogBytes = 2 * this.#roomBytes;
     this.#running = this.take()
       .catch((error: unknown) => {
         this.#notBeforeMs = clock.nowMs() + RETRY_MS;

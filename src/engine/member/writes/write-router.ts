@@ -122,16 +122,13 @@ export class WriteRouter {
   }
 
   /**
-   * Whether writes must wait, because a member could not hold more of the log in memory. That concerns the entries
-   * since the last snapshot, which a restart loads, those that wait for the disk, and those that a voter cannot apply
-   * yet.
+   * Whether writes must wait, because a member could not hold more of the log. That concerns the room on the disk, the
+   * entries that wait for the disk, and those that a voter cannot apply yet.
    */
   get #logIsFull(): boolean {
-    const { parts, plan, core } = this.#context;
-    const { bytesSinceSnapshot, waitingBytes } = parts.storage.stats();
-    return (
-      bytesSinceSnapshot >= 1.5 * plan.logBytes || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp
-    );
+    const { parts, core } = this.#context;
+    const { waitingBytes } = parts.storage.stats();
+    return this.#space.holdsGrowth || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp;
   }
 
   /** Whether `route` has writes to send and a member that may accept them. */

@@ -29,6 +29,7 @@ export async function holdFencedFolder(
       segments: 0,
       records: 0,
       bytesSinceSnapshot: 0,
+      recordsSinceSnapshot: 0,
       snapshotBytes: 0,
       syncs: 0,
       waitingBytes: 0,

@@ -20,6 +20,9 @@ export class SegmentIndex {
   readonly #segment: number;
   readonly #runs: SlotRun[] = [];
   #end = 0;
+  /** No run reaches back before this position. Only a salvage skips bytes. */
+  #wholeFrom = 0;
+  #lowestSlot = Infinity;
   #highestSlot = 0;
 
   constructor(segment: number) {
@@ -29,6 +32,10 @@ export class SegmentIndex {
   /** In the order in which they were written. */
   get runs(): readonly Readonly<SlotRun>[] {
     return this.#runs;
+  }
+
+  get lowestSlot(): number {
+    return this.#lowestSlot;
   }
 
   /** The highest slot for whose entry the segment is needed; 0 if there is none. */
@@ -43,13 +50,16 @@ export class SegmentIndex {
 
   /** Adds the next batch of the segment. */
   add({ records, offset, end }: { records: readonly LogRecord[]; offset: number; end: number }): void {
+    if (offset !== this.#end) this.#wholeFrom = offset;
     this.#end = end;
     for (const record of records) {
       const slot = entrySlot(record);
       if (slot === 0) continue;
+      this.#lowestSlot = Math.min(this.#lowestSlot, slot);
       this.#highestSlot = Math.max(this.#highestSlot, slot);
       const run = this.#runs.at(-1);
-      if (run?.lastSlot === slot - 1 && (run.end === end || end - run.offset <= RUN_BYTES.value)) {
+      const continues = run?.lastSlot === slot - 1 && run.offset >= this.#wholeFrom;
+      if (continues && (run.end === end || end - run.offset <= RUN_BYTES.value)) {
         run.lastSlot = slot;
         run.end = end;
       } else {

@@ -90,6 +90,10 @@ export class SegmentList {
   find(fromSlot: number, throughSlot: number): SlotRun | null {
     let lastSlot = throughSlot;
     for (const { index } of this.#segments.toReversed()) {
+      if (index.lowestSlot > fromSlot) {
+        lastSlot = Math.min(lastSlot, index.lowestSlot - 1);
+        continue;
+      }
       for (const run of index.runs.toReversed()) {
         if (run.firstSlot > fromSlot) lastSlot = Math.min(lastSlot, run.firstSlot - 1);
         else if (run.lastSlot >= fromSlot)

@@ -1,8 +1,9 @@
-import type { MemberId } from "../../../paxos/ids.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
 import type { LogPosition } from "../log/batch-codec.ts";
 import { corrupt } from "../errors.ts";
 import { join, segmentName, segmentNumbers } from "../folder/folder-layout.ts";
+import type { LogSize } from "../interface.ts";
+import type { SegmentHeader } from "../log/segment-header.ts";
 import type { LogFolder } from "../log/read-run.ts";
 import type { LogSummary } from "../log/log-summary.ts";
 import { SegmentIndex } from "../log/segment-index.ts";
@@ -15,14 +16,12 @@ import {
   recordAfter,
   type ScannedBatch,
   type SegmentBytes,
-  type SegmentStart,
 } from "./segment-scan.ts";
 
 export interface RecoveredLog {
   readonly state: RecoveredState;
   readonly summary: LogSummary;
-  /** Bytes of the records above the snapshot. */
-  readonly bytesAboveSnapshot: number;
+  readonly aboveSnapshot: LogSize;
   /** The segments that remain part of the log. */
   readonly segments: readonly SegmentEntry[];
   /** Segments to delete once the next segment is durable, because it or the snapshot replaces them. */
@@ -48,8 +47,17 @@ export interface LogEvidence {
   readonly mark: number;
 }
 
-interface OpenedSegment extends SegmentStart {
-  readonly source: SegmentBytes;
+interface OpenedSegment {
+  readonly file: string;
+  readonly fileBytes: number;
+  readonly header: SegmentHeader;
+  /** Where the log before this segment ends. */
+  readonly follows: LogPosition;
+}
+
+/** All segments are read into the same memory, so only the one that was read last is valid. */
+interface LogScan extends LogFolder {
+  memory: Uint8Array;
 }
 
 /**
@@ -73,16 +81,18 @@ export async function recoverLog(log: LogFolder, evidence: LogEvidence): Promise
 
 /** Like `recoverLog`, but it only reads. */
 export async function readLog(log: LogFolder, { snapshot, bootstrapped, mark }: LogEvidence): Promise<RecoveredLog> {
-  const { fileSystem, folder, memberId } = log;
+  const { fileSystem, folder } = log;
+  const scan = { ...log, memory: new Uint8Array() };
   const numbers = segmentNumbers(await fileSystem.list(folder));
   const nextSegment = (numbers.at(-1) ?? 0) + 1;
   const builder = new RecoveredStateBuilder(snapshot);
-  const { chain, unopened } = await readChain(log, numbers, snapshot?.slot ?? 0);
+  const { summary, aboveSnapshot } = builder;
+  const { chain, unopened } = await readChain(scan, numbers, snapshot?.slot ?? 0);
   const last = chain.at(-1);
   if (last === undefined) {
     if (snapshot !== null || bootstrapped || mark > 1)
       throw corrupt(folder, 0, "there is no log, but the member has data");
-    for (const source of unopened) checkUnopenedSegment(source, 0);
+    for (const segment of unopened) checkUnopenedSegment(await readSegment(scan, segment), 0);
     const empty = {
       segments: [],
       superseded: numbers,
@@ -93,25 +103,25 @@ export async function readLog(log: LogFolder, { snapshot, bootstrapped, mark }: 
       nextRecord: 1,
       nextSegment,
     };
-    return { ...empty, state: builder.finish(), summary: builder.summary, bytesAboveSnapshot: 0 };
+    return { ...empty, state: builder.finish(), summary, aboveSnapshot };
   }
-  const { segments, tail } = readSegments(chain, memberId, builder);
-  for (const source of unopened) checkUnopenedSegment(source, tail.sequence);
+  const { segments, tail } = await readSegments(scan, chain, builder);
+  for (const segment of unopened) checkUnopenedSegment(await readSegment(scan, segment), tail.sequence);
   checkSize(last);
-  checkMark(last.source, tail, mark);
+  checkMark(last, tail, mark);
   if (!bootstrapped && (snapshot !== null || recordAfter(tail) > 1))
     throw corrupt(folder, 0, "there are records, but the bootstrap record is missing");
   const state = builder.finish();
-  checkChosen(folder, builder.summary, state);
+  checkChosen(folder, summary, state);
   checkOldest(chain, snapshot);
   const kept = tail.offset === 0 ? segments.slice(0, -1) : segments;
   return {
     state,
-    summary: builder.summary,
-    bytesAboveSnapshot: builder.bytesAboveSnapshot,
+    summary,
+    aboveSnapshot,
     segments: kept,
     superseded: numbers.filter((segment) => !kept.some((entry) => entry.segment === segment)),
-    unopened: unopened.map(({ segment }) => segment),
+    unopened,
     synced: tail.synced,
     carried: tail.records,
     nextSequence: tail.sequence,
@@ -125,22 +135,27 @@ export async function readLog(log: LogFolder, { snapshot, bootstrapped, mark }: 
  * oldest, since each names the segment before it. A file is skipped only if its first write failed, so nothing in it
  * ever became durable. The search ends where the snapshot replaces all earlier segments.
  */
-async function readChain(log: LogFolder, numbers: readonly number[], snapshotSlot: number) {
+async function readChain(scan: LogScan, numbers: readonly number[], snapshotSlot: number) {
   const chain: OpenedSegment[] = [];
-  const unopened: SegmentBytes[] = [];
+  const unopened: number[] = [];
   let expected = Number.POSITIVE_INFINITY;
   for (const segment of numbers.toReversed()) {
     if (segment > expected) continue;
-    const source = await readSegment(log, segment);
-    const start = readSegmentStart(source, log.memberId);
+    const source = await readSegment(scan, segment);
+    const start = readSegmentStart(source, scan.memberId);
     if (start !== null) {
       if (chain.length > 0 && segment !== expected)
         throw corrupt(source.file, 0, `segment ${expected}, the next one, is missing`);
-      chain.push({ ...start, source });
+      chain.push({
+        file: source.file,
+        fileBytes: source.bytes.length,
+        header: start.header,
+        follows: start.batch.synced,
+      });
       if (start.header.earlierSlot <= snapshotSlot) break;
       expected = start.batch.synced.segment;
     } else if (chain.length === 0) {
-      unopened.push(source);
+      unopened.push(segment);
     } else {
       throw corrupt(source.file, 0, "the segment has no header, but later segments exist");
     }
@@ -148,11 +163,13 @@ async function readChain(log: LogFolder, numbers: readonly number[], snapshotSlo
   return { chain: chain.toReversed(), unopened };
 }
 
-async function readSegment({ fileSystem, folder }: LogFolder, segment: number): Promise<SegmentBytes> {
-  const file = join(folder, segmentName(segment));
-  const handle = await fileSystem.open(file, "read");
+async function readSegment(scan: LogScan, segment: number): Promise<SegmentBytes> {
+  const file = join(scan.folder, segmentName(segment));
+  const handle = await scan.fileSystem.open(file, "read");
   try {
-    return { file, segment, bytes: await handle.read(0, await handle.size()) };
+    const size = await handle.size();
+    if (size > scan.memory.length) scan.memory = new Uint8Array(size);
+    return { file, segment, bytes: await handle.read(0, size, scan.memory) };
   } finally {
     await handle.close();
   }
@@ -168,60 +185,63 @@ async function syncSegment({ fileSystem, folder }: LogFolder, segment: number): 
 }
 
 /** Reads all batches of the log in order. The tail is the last valid one. */
-function readSegments(chain: readonly OpenedSegment[], memberId: MemberId, builder: RecoveredStateBuilder) {
+async function readSegments(scan: LogScan, chain: readonly OpenedSegment[], builder: RecoveredStateBuilder) {
   const segments: SegmentEntry[] = [];
   let tail: ScannedBatch | null = null;
-  for (const [index, opened] of chain.entries()) {
-    const end = chain[index + 1]?.batch.synced.offset ?? null;
-    checkContinues(opened, tail);
-    const batches = [opened.batch, ...readFollowingBatches(opened.source, memberId, opened.batch, end)];
-    builder.noteHeader(opened.header);
-    for (const batch of batches) for (const record of batch.records) builder.note(record);
-    segments.push(segmentEntry(opened.source, batches, end === null));
-    tail = batches.at(-1) ?? opened.batch;
+  for (const [place, { file, fileBytes, header }] of chain.entries()) {
+    const end = chain[place + 1]?.follows.offset ?? null;
+    const source = await readSegment(scan, header.segment);
+    const first = readSegmentStart(source, scan.memberId)?.batch;
+    if (first === undefined) throw corrupt(file, 0, "the segment has lost its header");
+    checkContinues(file, first, tail);
+    const index = new SegmentIndex(header.segment);
+    builder.summary.merge(header);
+    builder.noteBatch(first);
+    tail = first;
+    for (const batch of readFollowingBatches(source, scan.memberId, first, end)) {
+      index.add(tail);
+      builder.noteBatch(batch);
+      tail = batch;
+    }
+    // The tail may not be durable, so nothing may read it here. The next segment repeats it.
+    if (end !== null) index.add(tail);
+    segments.push({ segment: header.segment, sizeBytes: fileBytes, index });
   }
   return { segments, tail: tail as ScannedBatch };
 }
 
-function segmentEntry({ segment, bytes }: SegmentBytes, batches: ScannedBatch[], hasTail: boolean): SegmentEntry {
-  const index = new SegmentIndex(segment);
-  // The tail may not be durable, so nothing may read it here. The next segment repeats it.
-  for (const batch of hasTail ? batches.slice(0, -1) : batches) index.add(batch);
-  return { segment, sizeBytes: bytes.length, index };
-}
-
 /** Only a segment that has a successor is ever shortened. So the newest one was cut, or its successor is lost. */
-function checkSize({ source: { file, bytes }, header }: OpenedSegment): void {
-  if (bytes.length !== header.sizeBytes)
-    throw corrupt(file, 0, `the newest segment has ${bytes.length} bytes, not ${header.sizeBytes}`);
+function checkSize({ file, fileBytes, header }: OpenedSegment): void {
+  if (fileBytes !== header.sizeBytes)
+    throw corrupt(file, 0, `the newest segment has ${fileBytes} bytes, not ${header.sizeBytes}`);
 }
 
 /** A log that has lost its end looks like a shorter log. Only the synced mark shows the difference. */
-function checkMark({ file }: SegmentBytes, tail: ScannedBatch, mark: number): void {
+function checkMark({ file }: OpenedSegment, tail: ScannedBatch, mark: number): void {
   if (tail.sequence < mark)
     throw corrupt(file, tail.end, `the log ends with batch ${tail.sequence}, but batch ${mark} was synced`);
 }
 
 /** Checks that a segment continues where the previous one ended. */
-function checkContinues({ source, batch }: OpenedSegment, previous: ScannedBatch | null): void {
+function checkContinues(file: string, batch: ScannedBatch, previous: ScannedBatch | null): void {
   if (previous === null) return;
   if (batch.sequence !== previous.sequence + 1) {
-    throw corrupt(source.file, 0, `batch ${batch.sequence} follows batch ${previous.sequence}`);
+    throw corrupt(file, 0, `batch ${batch.sequence} follows batch ${previous.sequence}`);
   }
   if (batch.firstRecord !== recordAfter(previous)) {
-    throw corrupt(source.file, 0, "records before this segment are missing");
+    throw corrupt(file, 0, "records before this segment are missing");
   }
 }
 
 /** Checks the start of the log: if older segments were deleted, the snapshot that covers them must exist. */
 function checkOldest(chain: readonly OpenedSegment[], snapshot: SnapshotHandle | null): void {
   const oldest = chain[0] as OpenedSegment;
-  const before = oldest.batch.synced.segment;
+  const before = oldest.follows.segment;
   if (oldest.header.earlierSlot > (snapshot?.slot ?? 0))
-    throw corrupt(oldest.source.file, 0, `segment ${before} is missing, and there is no snapshot that covers it`);
-  for (const { header, source } of chain) {
+    throw corrupt(oldest.file, 0, `segment ${before} is missing, and there is no snapshot that covers it`);
+  for (const { header, file } of chain) {
     if (header.snapshotSlot > (snapshot?.slot ?? 0))
-      throw corrupt(source.file, 0, `the snapshot of slot ${header.snapshotSlot} is missing`);
+      throw corrupt(file, 0, `the snapshot of slot ${header.snapshotSlot} is missing`);
   }
 }
 

@@ -2,31 +2,41 @@ import { ZERO_BALLOT } from "../../../paxos/ballot.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { LogRecord, RecoveredEntry, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
 import { LogSummary } from "../log/log-summary.ts";
-import { recordBytesBound } from "../log/record-codec.ts";
-import type { SegmentHeader } from "../log/segment-header.ts";
+import type { ScannedBatch } from "./segment-scan.ts";
 
-/** Builds the initial state of the Paxos core from a snapshot and the records of the log, which must come in order. */
+/**
+ * Builds the initial state of the Paxos core from a snapshot and the records of the log, which must come in order. It
+ * forgets each entry once the log marks it as chosen. So it holds no more than the member did when it wrote them.
+ */
 export class RecoveredStateBuilder {
   readonly summary = new LogSummary();
-  /** Bytes of the records above the snapshot. */
-  bytesAboveSnapshot = 0;
+  /** The log from the first entry above the snapshot on. */
+  readonly aboveSnapshot = { bytes: 0, records: 0 };
   readonly #snapshot: SnapshotHandle | null;
-  readonly #entries = new Map<Slot, RecoveredEntry>();
+  readonly #entries = new Map<number, RecoveredEntry>();
+  /** The chosen prefix, as far as the snapshot and the log hold it without a gap. */
+  #chosenThrough: number;
 
   constructor(snapshot: SnapshotHandle | null) {
     this.#snapshot = snapshot;
+    this.#chosenThrough = snapshot?.slot ?? 0;
   }
 
-  noteHeader(header: SegmentHeader): void {
-    this.summary.merge(header);
+  noteBatch({ records, payloadBytes }: ScannedBatch): void {
+    for (const record of records) this.#note(record);
+    if (this.#entries.size > 0 || this.aboveSnapshot.records > 0) {
+      this.aboveSnapshot.bytes += payloadBytes;
+      this.aboveSnapshot.records += records.length;
+    }
+    while (this.#chosenThrough < this.summary.chosenThrough && this.#entries.delete(this.#chosenThrough + 1))
+      this.#chosenThrough += 1;
   }
 
-  note(record: LogRecord): void {
+  #note(record: LogRecord): void {
     this.summary.note(record);
     if (record.type !== "accepted" && record.type !== "learned") return;
     const { slot, value } = record;
-    if (slot <= (this.#snapshot?.slot ?? 0)) return;
-    this.bytesAboveSnapshot += recordBytesBound(record);
+    if (slot <= this.#chosenThrough) return;
     const learned = record.type === "learned";
     this.#entries.set(slot, { slot, ballot: learned ? ZERO_BALLOT : record.ballot, value, learned });
   }
@@ -34,14 +44,6 @@ export class RecoveredStateBuilder {
   finish(): RecoveredState {
     const entries = [...this.#entries.values()].sort((a, b) => a.slot - b.slot);
     const { promised, ownRound } = this.summary;
-    return { promised, ownRound, snapshot: this.#snapshot, entries, chosenThrough: this.#chosenThrough() };
-  }
-
-  /** Limits the chosen prefix to what the snapshot and the entries hold without a gap. */
-  #chosenThrough(): Slot {
-    let through = (this.#snapshot?.slot ?? 0) as Slot;
-    while (through < this.summary.chosenThrough && this.#entries.has((through + 1) as Slot))
-      through = (through + 1) as Slot;
-    return through;
+    return { promised, ownRound, snapshot: this.#snapshot, entries, chosenThrough: this.#chosenThrough as Slot };
   }
 }

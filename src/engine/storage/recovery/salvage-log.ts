@@ -1,49 +1,55 @@
 import type { MemberId } from "../../../paxos/ids.ts";
-import type { LogRecord, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
 import { isDamage } from "../errors.ts";
 import { join, segmentName, segmentNumbers } from "../folder/folder-layout.ts";
 import { readBatch } from "../log/batch-codec.ts";
 import { contentsOf, type LogFolder } from "../log/read-run.ts";
 import { SECTOR_BYTES } from "../log/sector.ts";
 import type { FileHandle } from "../interface.ts";
-import { RecoveredStateBuilder } from "./recovered-state.ts";
+import { LogSummary } from "../log/log-summary.ts";
+import { SegmentIndex } from "../log/segment-index.ts";
+import { type SegmentEntry, SegmentList } from "../log/segment-list.ts";
 
 const PAGE_BYTES = 4096;
 
 export interface SalvagedLog {
-  readonly state: RecoveredState;
+  readonly segments: Pick<SegmentList, "find" | "highestSlot">;
+  /** Its chosen prefix includes the slots that are lost. */
+  readonly summary: LogSummary;
   /** The member once held this slot, according to what is left of its log. */
   readonly heldSlot: number;
-  /** All slots up to this one were chosen, including those that are lost. */
-  readonly chosenSlot: number;
   /** The newest snapshot that a segment header names. */
   readonly snapshotSlot: number;
 }
 
-/** Reads every batch that still matches its checksum. Votes may be missing, so no member may vote with the result. */
-export async function salvageLog(log: LogFolder, snapshot: SnapshotHandle | null): Promise<SalvagedLog> {
-  const builder = new RecoveredStateBuilder(snapshot);
-  // A batch that was written again replaces its earlier attempt, which may have had other records.
-  const batches = new Map<number, readonly LogRecord[]>();
-  let [heldSlot, snapshotSlot] = [0, 0];
-  for (const segment of segmentNumbers(await log.fileSystem.list(log.folder).catch(orElse([])))) {
+/** Finds every batch that still matches its checksum. Votes may be missing, so no member may vote with the result. */
+export async function salvageLog(log: LogFolder): Promise<SalvagedLog> {
+  const summary = new LogSummary();
+  const entries: SegmentEntry[] = [];
+  let [heldSlot, snapshotSlot, firstSequence] = [0, 0, Infinity];
+  for (const segment of segmentNumbers(await log.fileSystem.list(log.folder).catch(orElse([]))).toReversed()) {
     const bytes = await readSegment(log, segment).catch(orElse(new Uint8Array(0)));
-    for (const { sequence, header, records } of validBatches(bytes, log.memberId, segment)) {
-      batches.set(sequence, records);
-      if (header === null) continue;
-      builder.noteHeader(header);
-      heldSlot = Math.max(heldSlot, header.earlierSlot);
-      snapshotSlot = Math.max(snapshotSlot, header.snapshotSlot);
+    const index = new SegmentIndex(segment);
+    // A batch that was written again replaces its earlier attempt, which may have had other records.
+    const replacedFrom = firstSequence;
+    for (const { sequence, header, ...batch } of validBatches(bytes, log.memberId, segment)) {
+      if (sequence >= replacedFrom) break;
+      firstSequence = Math.min(firstSequence, sequence);
+      index.add(batch);
+      for (const record of batch.records) summary.note(record);
+      if (header !== null) summary.merge(header);
+      heldSlot = Math.max(heldSlot, index.highestSlot, header?.earlierSlot ?? 0);
+      snapshotSlot = Math.max(snapshotSlot, header?.snapshotSlot ?? 0);
     }
+    entries.unshift({ segment, sizeBytes: bytes.length, index });
   }
-  for (const records of batches.values()) for (const record of records) builder.note(record);
-  return { state: builder.finish(), heldSlot, chosenSlot: builder.summary.chosenThrough, snapshotSlot };
+  return { segments: new SegmentList(log.fileSystem, log.folder, entries), summary, heldSlot, snapshotSlot };
 }
 
 function* validBatches(bytes: Uint8Array, memberId: MemberId, segment: number) {
   for (let offset = 0; offset < bytes.length;) {
     const read = readBatch(bytes, { memberId, segment, offset });
-    if (read.kind === "batch") yield { sequence: read.batch.sequence, ...contentsOf(read.batch) };
+    if (read.kind === "batch")
+      yield { sequence: read.batch.sequence, offset, end: read.end, ...contentsOf(read.batch) };
     offset = read.kind === "batch" ? read.end : offset + SECTOR_BYTES;
   }
 }

@@ -62,14 +62,13 @@ export function readSegmentStart(source: SegmentBytes, memberId: MemberId): Segm
  * everything before it was synced, so anything invalid is corruption. The last segment has no `end`. Its tail may be a
  * torn write, which is discarded.
  */
-export function readFollowingBatches(
+export function* readFollowingBatches(
   source: SegmentBytes,
   memberId: MemberId,
   first: ScannedBatch,
   end: number | null,
-): ScannedBatch[] {
+): Generator<ScannedBatch, void> {
   const { file, segment, bytes } = source;
-  const batches: ScannedBatch[] = [];
   let last = first;
   while (last.end < (end ?? bytes.length)) {
     const offset = last.end;
@@ -88,10 +87,9 @@ export function readFollowingBatches(
       break;
     }
     last = decodeOrCorrupt(file, offset, () => readFollowing(read.batch, last, { segment, offset }, read.end));
-    batches.push(last);
+    yield last;
   }
   if (end !== null && last.end !== end) throw corrupt(file, end, "a batch crosses the end of the segment");
-  return batches;
 }
 
 /**

@@ -215,7 +215,7 @@ export class Host implements ComputerOwner {
   /** Stands in for the dialers of the former peers, at their slowest. */
   #answerDials(): void {
     const { member } = this.computer;
-    const configuration = member?.replaying === false ? member.status().configuration : null;
+    const configuration = member?.status().configuration ?? null;
     for (const caller of this.#callers) {
       const { id: dialled, address: to } = this.#dialledBy(caller) as MemberInfo;
       const { cluster } = caller.record;

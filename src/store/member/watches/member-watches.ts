@@ -63,9 +63,8 @@ export class MemberWatches extends WatchHub {
    * keys are not changing (rule 24, watches without gaps).
    */
   #refusal(): SynodError | null {
-    const { refusal, replaying, awakeMs, electionMs } = this.#member;
+    const { refusal, awakeMs, electionMs } = this.#member;
     if (refusal !== null) return refusal;
-    if (replaying) return new SynodError("SYNOD_ERR_STARTING");
     if (this.#member.status().inContact) this.#contactMs = awakeMs;
     else if (awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");
     return null;

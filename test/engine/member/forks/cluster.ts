@@ -1,6 +1,6 @@
 import { expect, vi } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
-import { restoreState } from "../../../../src/engine/member/apply/restore-state.ts";
+import { replay } from "../../../../src/engine/member/apply/replay.ts";
 import type { MemberObserver } from "../../../../src/engine/member/member-parts.ts";
 import { Member } from "../../../../src/engine/member/member.ts";
 import { peerCodec } from "../../../../src/engine/member/peers/peer-codec.ts";
@@ -81,7 +81,7 @@ export class Host implements Endpoint {
       storage,
       bootstrap,
       clock,
-      state: await restoreState(storage, this.machine),
+      applier: await replay(storage, this.machine, clock),
       nonceSeed: this.#boot * 1_000_000,
       snapshotBytes: 10_000,
       timings: { tickMs: 40 },

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { planHeap, planMemory } from "../../../../src/engine/member/memory/memory-plan.ts";
 import { allowedBytes } from "../../../../src/server/process/process-memory.ts";
+import { DEFAULT_LIMITS } from "../../../../src/paxos/interface.ts";
 
 const MIB = 1024 * 1024;
 
@@ -15,9 +16,9 @@ describe("the division of a member's memory", () => {
     fc.assert(
       fc.property(fc.integer({ min: 192, max: 2 ** 20 }), fc.integer({ min: 64, max: 8_192 }), (mib, heapMib) => {
         const plan = planMemory(mib * MIB, heapMib * MIB);
-        const { quotaBytes, logBytes, aheadBytes, writesBytes, clientsBytes } = plan;
-        expect(quotaBytes + logBytes + aheadBytes + writesBytes).toBeLessThan((mib - 96) * MIB);
-        expect(quotaBytes + logBytes + aheadBytes + clientsBytes).toBeLessThan((mib - 120) * MIB);
+        const { quotaBytes, aheadBytes, writesBytes, clientsBytes } = plan;
+        expect(quotaBytes + DEFAULT_LIMITS.maxChosenBytes + aheadBytes + writesBytes).toBeLessThan((mib - 96) * MIB);
+        expect(quotaBytes + DEFAULT_LIMITS.maxChosenBytes + aheadBytes + clientsBytes).toBeLessThan((mib - 120) * MIB);
         expect(quotaBytes).toBeLessThanOrEqual(heapMib * MIB);
         for (const bytes of Object.values(plan)) expect(Number.isSafeInteger(bytes) && bytes >= 4 * MIB).toBe(true);
       }),

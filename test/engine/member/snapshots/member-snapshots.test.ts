@@ -10,13 +10,12 @@ const [GONE, OTHER] = [memberIdOf(1), memberIdOf(2)];
 it("a member fetches a snapshot from another peer once the first has not answered for six seconds", () => {
   let nowMs = 0;
   const asked: MemberId[] = [];
-  const stats = { bytesSinceSnapshot: 0, snapshotBytes: 0 };
+  const stats = { bytesSinceSnapshot: 0, recordsSinceSnapshot: 0, snapshotBytes: 0 };
   const clock = { nowMs: () => nowMs };
   const snapshots = new MemberSnapshots(
     fake(() => ({
       clock,
       parts: { clock, storage: { stats: () => fake(() => stats) } },
-      plan: { logBytes: Infinity },
       peers: { send: (to, { type }) => type === "snapshotRequest" && asked.push(to) > 0 },
       state: { workSinceSnapshot: 0 },
       core: { laggingThrough: null },
@@ -49,7 +48,7 @@ it.each([
     let attempts = 0;
     let lagging: number | null = null;
     const told: unknown[] = [];
-    const stats = { bytesSinceSnapshot: 200, logBytes: 0, snapshotBytes: 9, full: false };
+    const stats = { bytesSinceSnapshot: GIB, recordsSinceSnapshot: 0, logBytes: 0, snapshotBytes: 9, full: false };
     const reader = { handle: snapshotHandle(5), size: 9, read: async () => new Uint8Array() };
     const storage = {
       stats: () => stats,
@@ -59,6 +58,7 @@ it.each([
     const clock = { nowMs: () => 0 };
     // Each attempt at a snapshot asks whether the state is between two entries.
     const applier = {
+      slot: slot(6),
       get canSnapshot() {
         attempts += 1;
         return false;
@@ -69,10 +69,13 @@ it.each([
         clock,
         applier,
         parts: { clock, storage: storage as never, snapshotBytes: 100 },
-        plan: { logBytes: 200 },
         peers: { send: () => true },
         state: { workSinceSnapshot: 0 },
-        core: { laggingThrough: lagging === null ? null : slot(lagging), step: () => {} },
+        core: {
+          laggingThrough: lagging === null ? null : slot(lagging),
+          step: () => {},
+          status: () => ({ snapshotSlot: 5 }) as never,
+        },
       })),
       fake(() => ({ busy: () => false })),
     );

@@ -1,18 +1,34 @@
 import { expect, it } from "vitest";
-import { SnapshotTaker } from "../../../../src/engine/member/snapshots/snapshot-taker.ts";
-import { fake } from "../fake.ts";
+import { slot } from "../../../../src/paxos/ids.ts";
+import { encodeValue } from "../../../../src/paxos/value.ts";
+import { put } from "../../../store/helpers.ts";
+import { LEADER, LoneMember } from "../lone-member.ts";
 
-it("a snapshot is due once the log has grown by half the size of the last one, within bounds", () => {
-  const dueAt = (snapshotBytes: number): number => {
-    let bytesSinceSnapshot = 0;
-    const storage = { stats: () => ({ snapshotBytes, bytesSinceSnapshot }) as never };
-    const context = { parts: { storage }, state: { workSinceSnapshot: 0 }, plan: { logBytes: 200 } };
-    const taker = new SnapshotTaker(
-      fake(() => context),
-      30,
-    );
-    while (!taker.busy) bytesSinceSnapshot += 1;
-    return bytesSinceSnapshot;
+const MIB = 1024 * 1024;
+const ballot = { round: 1, memberId: LEADER };
+
+it.each([
+  ["64 MiB of log for a small state", { snapshotMib: 1, dueMib: 64 }],
+  ["a log as large as the last snapshot", { snapshotMib: 3_000, dueMib: 3_000 }],
+  ["half as much log if it has many small records", { snapshotMib: 1, records: 8_192, dueMib: 32 }],
+  ["a third of the room beside two snapshots", { snapshotMib: 200, diskMib: 700, dueMib: 100 }],
+  ["one segment if the disk has no room", { snapshotMib: 200, diskMib: 400, dueMib: 8 }],
+])("a snapshot is due after %s", async (_, given) => {
+  const { snapshotMib, dueMib, records, diskMib } = { records: 0, diskMib: Infinity, ...given };
+  let snapshots = 0;
+  const lone = new LoneMember(
+    { writeSnapshot: async () => void snapshots++ },
+    { disk: { usableBytes: diskMib * MIB } },
+  );
+  const values = [encodeValue({ kind: "commands", origin: ballot, commands: [put("k", "v")] })];
+  await lone.receive({
+    type: "paxos",
+    message: { type: "accept", ballot, firstSlot: slot(1), values, chosenThrough: slot(1) },
+  });
+  const snapshotsAt = async (bytesSinceSnapshot: number): Promise<number> => {
+    lone.stats = { ...lone.stats, snapshotBytes: snapshotMib * MIB, recordsSinceSnapshot: records, bytesSinceSnapshot };
+    await lone.passes(100);
+    return snapshots;
   };
-  expect([0, 20, 100, 300, 10_000].map(dueAt)).toEqual([30, 30, 50, 150, 200]);
+  expect([await snapshotsAt(dueMib * MIB - 1), await snapshotsAt(dueMib * MIB)]).toEqual([0, 1]);
 });

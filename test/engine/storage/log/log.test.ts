@@ -38,10 +38,11 @@ it("recovers all records after a restart", async () => {
   await first.storage.close();
   const second = await Boot.start(disk);
   expect(second.storage.identity).toEqual(first.storage.identity);
-  expect(entriesOf(second.recovered)).toEqual(["1:5:uno", "2:4:two", "4:learned:four"]);
+  expect(entriesOf(second.recovered)).toEqual(["1:learned:uno", "2:learned:two", "4:learned:four"]);
+  expect(entriesOf(second.storage.recovered)).toEqual(["4:learned:four"]);
   expect(second.recovered).toMatchObject({ promised: ballot(5), ownRound: 4, chosenThrough: 2 });
   second.storage.forgetEntries();
-  expect(second.recovered).toMatchObject({ entries: [], chosenThrough: 2 });
+  expect(second.storage.recovered).toMatchObject({ entries: [], chosenThrough: 2 });
 });
 
 it("recovers a record after a power loss once it was reported durable", async () => {

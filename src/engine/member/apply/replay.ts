@@ -1,0 +1,35 @@
+import { assert } from "../../../base/codec/assert.ts";
+import { bound } from "../../../base/codec/bound.ts";
+import type { Slot } from "../../../paxos/ids.ts";
+import type { StateMachine } from "../../state-machine.ts";
+import type { ReplicatedState } from "../../state/replicated-state.ts";
+import type { Storage } from "../../storage/interface.ts";
+import type { MemberClock } from "../member-parts.ts";
+import { Applier } from "./applier.ts";
+import { restoreState } from "./restore-state.ts";
+
+/** A replay holds this much of the log at a time. It exceeds a batch, so that none is read twice. */
+const READ_BYTES = bound("replayReadBytes", 1280 * 1024);
+
+/**
+ * Restores the newest snapshot, and applies every entry that the log marks as chosen. A member is created only after
+ * that, so nobody sees its state go back (rule 11a, no read before the replay). The memory that this needs does not
+ * depend on the length of the log. Throws `SYNOD_ERR_CORRUPT`.
+ */
+export async function replay(
+  storage: Pick<Storage, "bootstrap" | "recovered" | "openSnapshot" | "readValues">,
+  machine: StateMachine<ReplicatedState>,
+  clock: Pick<MemberClock, "nowMs" | "defer">,
+): Promise<Applier> {
+  const { bootstrap } = storage;
+  const { snapshot, chosenThrough } = storage.recovered;
+  assert(bootstrap !== null, "only a member of a cluster replays its log");
+  const applier = new Applier(clock, { state: await restoreState(storage, machine), snapshot, bootstrap });
+  while (applier.slot < chosenThrough) {
+    applier.pushValues(await storage.readValues((applier.slot + 1) as Slot, chosenThrough, READ_BYTES.value));
+    assert(applier.waiting > 0, "the log holds every chosen slot above the snapshot");
+    // The process answers its probes in between.
+    while (applier.run()) await new Promise<void>((resolve) => clock.defer(resolve));
+  }
+  return applier;
+}
