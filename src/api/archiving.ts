@@ -1,7 +1,7 @@
 // The messages between members and archivers.
 import { ByteReader } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
-import type { Position } from "../engine/state/position.ts";
+import type { Position } from "../store/position.ts";
 
 export const MAX_REPORTED_CHARS = 1_000;
 

@@ -4,7 +4,7 @@ import type { ChainEnd } from "../store/backup/catalog.ts";
 import type { Piece } from "../store/backup/piece.ts";
 import { digestOfRules } from "../store/backup/rules-digest.ts";
 import { addSegment, type SegmentEntry } from "../store/backup/segment.ts";
-import type { Position } from "../engine/state/position.ts";
+import type { Position } from "../store/position.ts";
 import { continues } from "./members.ts";
 
 /** The archiver reads no further page while this much waits for the archive. */

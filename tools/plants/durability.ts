@@ -84,7 +84,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A starting member treats everything that it reads as durable, without syncing or rewriting it.",
     patches: [
       { file: "engine/storage/recovery/recover-log.ts", replace: "    await handle.datasync();\n", by: "" },
-      { file: "engine/storage/recovery/recover-log.ts", replace: "batches, end === null)", by: "batches, false)" },
+      { file: "engine/storage/recovery/recover-log.ts", replace: "if (end !== null) index", by: "index" },
       {
         file: "engine/storage/recovery/recover-log.ts",
         replace: "  const kept = tail.offset === 0 ? segments.slice(0, -1) : segments;\n",

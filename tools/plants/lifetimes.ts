@@ -97,8 +97,8 @@ export const LIFETIMES: readonly Plant[] = [
     patches: [
       {
         file: "engine/storage/recovery/recover-log.ts",
-        replace: "checkMark(last.source, tail, mark);",
-        by: "checkMark(last.source, tail, 0 * mark);",
+        replace: "checkMark(last, tail, mark);",
+        by: "checkMark(last, tail, 0 * mark);",
       },
     ],
   },

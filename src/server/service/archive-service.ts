@@ -7,7 +7,7 @@ import { type ArchiveMark, NO_MARK } from "../../store/archive-table.ts";
 import { digestOfRules } from "../../store/backup/rules-digest.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
-import type { Position } from "../../engine/state/position.ts";
+import type { Position } from "../../store/position.ts";
 import type { DiskGauge } from "./disk-gauge.ts";
 import { LogTail } from "./log-tail.ts";
 import type { ServiceParts } from "./member-service.ts";

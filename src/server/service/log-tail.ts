@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import { holdsCommands } from "../../paxos/value.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
-import type { Position } from "../../engine/state/position.ts";
+import type { Position } from "../../store/position.ts";
 
 /** A page ends once it has reached one of these sizes (rule 26, bounded work). */
 const PAGE = { bytes: 3 * 1024 * 1024, entries: 8_192 };

@@ -4,8 +4,6 @@ import { encodeEngineCommand, type Fork } from "../../engine/state/commands.ts";
 import type { ReplicatedState, ResultOf } from "../../engine/state/replicated-state.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { LIMITS } from "../../base/limits.ts";
-import { systemClock } from "../../base/system/system-clock.ts";
-import { atMost } from "../../base/time/clock.ts";
 import { DiskGauge } from "./disk-gauge.ts";
 import { EventHistory } from "./event-history.ts";
 import type {
@@ -118,7 +116,7 @@ export class MemberService<M extends Member = Member> implements Service {
     this.#storage = parts.storage;
     this.eventHistory = new EventHistory(parts.storage.identity.name, () => Date.now());
     this.memberMetrics = new MemberMetrics(() => this.#sample());
-    this.disk = new DiskGauge(parts);
+    this.disk = new DiskGauge(parts.files.folder, parts.storage);
     this.peerClocks = new PeerClocks(parts.fetch);
     this.membership = new MembershipService({
       machine: parts.machine.name,
@@ -202,7 +200,7 @@ export class MemberService<M extends Member = Member> implements Service {
 
   /** Waits for a member that is starting, at most as long as a request may wait. */
   awaitReplay(): Promise<void> {
-    return atMost(systemClock, LIMITS.writeWaitMs.value, this.#bootstrap);
+    return Promise.race([this.#bootstrap, pause(LIMITS.writeWaitMs.value, undefined, { ref: false })]);
   }
 
   /** A record can arrive while the process still starts. Only one of the two may create the member. */

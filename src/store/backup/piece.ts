@@ -1,7 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { MAX_RESTORED_COUNTER } from "../foreign-state.ts";
 import type { BackupFacts } from "./backup-format.ts";
-import type { Position } from "../../engine/state/position.ts";
+import type { Position } from "../position.ts";
 
 export type { Position };
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { LogTail } from "../../../src/server/service/log-tail.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
-import type { Position } from "../../../src/engine/state/position.ts";
+import type { Position } from "../../../src/store/position.ts";
 import { SlowCluster } from "../../engine/member/slow-cluster.ts";
 import { put } from "../../store/helpers.ts";
 

@@ -1,4 +1,6 @@
-import type { Position } from "../../state/position.ts";
+import type { ReplicatedState } from "../../state/replicated-state.ts";
+
+type Position = Pick<ReplicatedState, "slot" | "revision" | "checksum">;
 
 /** An archiver can be this many slots behind. Their positions take 4 MiB. */
 const KEPT_SLOTS = 256 * 1024;
