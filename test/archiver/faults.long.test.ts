@@ -35,10 +35,12 @@ it("bounds the log and its memory while the archive is absent, and then shows a 
     await rm(site.archive, { recursive: true });
     await writeFile(site.archive, "");
     let lost = 0;
-    for (let write = 0; write < 500; write++) {
+    for (let write = 0; write < 700; write++) {
       const revision = await site.write(MIB);
       if (write === 250) lost = revision;
-      if (write % 20 === 0) expect(await metric(url, "synod_log_bytes")).toBeLessThan(350 * MIB);
+      if (write % 20 !== 0) continue;
+      const logBytes = await metric(url, "synod_log_bytes");
+      expect(logBytes - 2 * (await metric(url, "synod_snapshot_bytes"))).toBeLessThan(128 * MIB);
     }
     await site.until(({ error }) => error?.startsWith("SYNOD_ERR_DISK"));
     expect(peakMib(archiver.child.pid ?? null)).toBeLessThan(300);
