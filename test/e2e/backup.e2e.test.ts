@@ -69,10 +69,16 @@ describe("backups, as their page says", () => {
     return cluster;
   };
 
-  test("a new cluster starts from the end of that archive", async () => {
+  test("a new cluster starts from the end of that archive, and survives the loss of the restored volume", async () => {
     await archiveTreasure(release.cluster, "gold");
     await type((await commandsIn("### Restore into a new cluster")).replaceAll("demo", release.cluster.name));
-    expect(await new Keys(await started("copy")).get("treasure")).toBe("gold");
+    const copy = await started("copy");
+    expect(await new Keys(copy).get("treasure")).toBe("gold");
+
+    // The finished pod of the restore job must not hold the claim.
+    await copy.deleteWithVolume("copy-0");
+    await copy.untilFullStrength(START_BOUND_MS);
+    expect(copy.condition("Restored")).toMatchObject({ status: "True" });
   });
 
   test("a backup from another machine can be restored, too", async () => {

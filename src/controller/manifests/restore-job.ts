@@ -8,7 +8,7 @@ import { DATA_FOLDER, DATA_MOUNT } from "./member-container.ts";
 import { ownedMetadata } from "./owner.ts";
 import { dataClaim } from "./stateful-set.ts";
 
-/** The job stays for a day, so that its log can be read. */
+/** The controller deletes the job when the cluster has started. Otherwise Kubernetes does, after this time. */
 const KEEP_SECONDS = 86_400;
 /** The kubelet waits up to five minutes between two attempts, so these last for days. */
 const ATTEMPTS = 1_000;

@@ -28,3 +28,15 @@ export function doomedVolumes(situation: Situation): Reason | null {
       "Each pod gets a new volume and copies the data.",
   };
 }
+
+/** Names the deleted claims that outlive their members' pods. The StatefulSet waits for them. */
+export function heldClaims({ observed: { claims, cluster }, pods, desired }: Situation): string | null {
+  const names = claims
+    .filter(({ ordinal, terminating }) => terminating && ordinal < desired && !pods.has(ordinal))
+    .map(({ name }) => name);
+  if (names.length === 0) return null;
+  return (
+    "A deleted claim stays while any pod uses it, even a finished one. Delete the pods that " +
+    `"kubectl describe pvc -n ${cluster.metadata.namespace} ${names.join(" ")}" lists under "Used By".`
+  );
+}

@@ -6,7 +6,7 @@ import type { Difference } from "../manifests/subset.ts";
 import { namesOf } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
 import { type Drift, driftOf, problemsOfDrift, stampOf } from "./drift.ts";
-import { finishedRestore, planRestore } from "./restore.ts";
+import { needsFinishedJob, planRestore } from "./restore.ts";
 import { retryPodCreation } from "./retry-pod-creation.ts";
 import { retryScheduling } from "./retry-scheduling.ts";
 import { statefulSetReplicas } from "./replicas.ts";
@@ -171,7 +171,7 @@ function deleteUnwanted(situation: Situation, desired: readonly KubernetesObject
     `NetworkPolicy/${backupNetworkPolicy}`,
     `Deployment/${archiver}`,
     // A job that keeps trying must not reach a volume that is now in other use.
-    ...(finishedRestore(situation.observed) === undefined ? [`Job/${restoreJob}`] : []),
+    ...(needsFinishedJob(situation.observed) ? [] : [`Job/${restoreJob}`]),
   ]
     .filter((key) => !wanted.has(key))
     .flatMap((key) => {

@@ -4,7 +4,7 @@ import { faultOf } from "../resource/access.ts";
 import { claimName, namesOf, podName } from "../resource/names.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
 import { recoverCommand, restoreCommand } from "./disaster-commands.ts";
-import { doomedVolumes } from "./doomed-volumes.ts";
+import { doomedVolumes, heldClaims } from "./doomed-volumes.ts";
 import { nodeProblems } from "./lost-nodes.ts";
 import { strandedMembers } from "./nodes.ts";
 import type { ObservedPod } from "./observed.ts";
@@ -274,7 +274,7 @@ function missingPods(situation: Situation): readonly Reason[] {
     .map((ordinal) => podName(name, ordinal));
   if (missing.length === 0 || unreadyMs(situation.observed) < UNSTARTED_MS) return [];
   const set = namesOf(name).statefulSet;
-  const why = situation.observed.reports.get(`StatefulSet/${set}`);
+  const why = heldClaims(situation) ?? situation.observed.reports.get(`StatefulSet/${set}`);
   const where = `The events in "kubectl describe statefulset ${set}" say why.`;
   return [
     {

@@ -62,6 +62,16 @@ export function finishedRestore(observed: Observed): V1Job | undefined {
   return (job?.status?.succeeded ?? 0) > 0 ? job : undefined;
 }
 
+/**
+ * The job is the record of the restore until the status names the cluster. It must not stay longer. Even its finished
+ * pod holds a deleted claim, and the StatefulSet creates no pod while that claim exists.
+ */
+export function needsFinishedJob(observed: Observed): boolean {
+  const { cluster, claims } = observed;
+  const isInTheWay = claims.some(({ ordinal, terminating }) => ordinal === 0 && terminating);
+  return finishedRestore(observed) !== undefined && cluster.status?.clusterId === undefined && !isInTheWay;
+}
+
 /** The value for `status.restoredAccess`. The status keeps the rules after the job is gone. */
 export function restoredAccess({ backupRules, cluster }: Observed): readonly AccessRuleSpec[] | undefined {
   if (backupRules === undefined || backupRules === "unreadable")

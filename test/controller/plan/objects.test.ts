@@ -9,12 +9,13 @@ import {
   configuration,
   liveObjects,
   member,
+  message,
   NOW_MS,
   observe,
   planned,
   pod,
-  voter,
   UNSTARTED,
+  voter,
 } from "./observation.ts";
 import { resource } from "./resource.ts";
 
@@ -281,6 +282,10 @@ describe("Kubernetes objects", () => {
     };
     expect(condition(observe({ status: { conditions: ready(10) } }, without2), "Degraded")).toBe("False AsExpected");
     expect(condition(observe({ status: { conditions: ready(40) } }, without2), "Degraded")).toBe("True PodsNotCreated");
+    const held = { ...without2, claims: [claim(0), claim(1), claim(2, { terminating: true })] };
+    expect(message(observe({ status: { conditions: ready(40) } }, held), "Degraded")).toMatch(
+      /describe pvc .* data-demo-2"/,
+    );
   });
 
   it("stay unchanged while the PaxosCluster is being deleted or paused", () => {

@@ -108,3 +108,26 @@ describe("a cluster that was restored to a revision", () => {
     expect(condition(asking(more), "Degraded")).toBe(expected);
   });
 });
+
+describe("the finished job, whose pod holds the first claim", () => {
+  const spec = { restoreFrom: SOURCE };
+  const withJob = (observed: Observed): Observed => ({
+    ...observed,
+    objects: new Map([...observed.objects, [JOB, succeeded(restoreJob(observed.cluster, SOURCE, false))]]),
+  });
+  const deletes = (observed: Observed): boolean =>
+    plan(withJob(observed)).actions.some((action) => action.type === "deleteObject" && action.kind === "Job");
+
+  it("goes as soon as the status has its outcome", () => {
+    const started = observe({ spec, status: {} });
+    expect(deletes(started)).toBe(false);
+    const { status = {} } = later(withJob(started), 1).cluster;
+    expect(status.restoredFrom).toBeDefined();
+    expect(deletes(observe({ spec, status }))).toBe(true);
+  });
+
+  it.each([false, true])("goes before the first start only if its claim is deleted: %s", (terminating) => {
+    const claims = [{ ...claim(0), terminating }];
+    expect(deletes(observe({ spec, status: {} }, { ...UNSTARTED, claims }))).toBe(terminating);
+  });
+});
