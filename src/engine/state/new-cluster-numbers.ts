@@ -2,23 +2,25 @@
 const NUMBERS_OF_A_LOST_CLUSTER = 10 ** 12;
 
 /**
- * An upper bound on the revisions or session ids that a cluster issues per millisecond. At this rate, safe integers
- * last for two centuries.
+ * We assume that a cluster issues fewer than 100,000 revisions or session ids a second, on average since it began. At
+ * this rate, the numbers stay below 10^14 until September 2056. Lua's cjson rounds a number with more digits.
  */
-const NUMBERS_PER_MS = 1_000;
+const NUMBERS_PER_MS = 100;
+/** The start of 2025. A later value would let a restore begin below an earlier one. */
+const EPOCH_MS = 1_735_689_600_000;
 
 /**
  * The number from which revisions or session ids continue after a restore or a recovery. `last` is the number in the
  * saved state, and `nowMs` is in milliseconds since 1970.
  *
  * The state knows neither what the lost cluster did later, nor how often it was restored before. So the number comes
- * from the clock. A cluster's counters always grow more slowly than this clock-based number, so a later restore starts
- * above all earlier ones. Adding a margin would put a cluster ahead of the clock and break that guarantee.
+ * from the clock. A cluster's counters grow more slowly than this clock-based number, so a later restore starts above
+ * all earlier ones. Adding a margin would put a cluster ahead of the clock and break that guarantee.
  */
 export function continueAfter(last: number, nowMs: number): number {
-  const byClock = nowMs * NUMBERS_PER_MS;
+  const byClock = (nowMs - EPOCH_MS) * NUMBERS_PER_MS;
   if (byClock > Math.max(last, 2 * NUMBERS_OF_A_LOST_CLUSTER)) return byClock;
-  // Either this clock is behind, or the clock at an earlier restore was ahead. The modulo term still gives two restores
-  // different starting numbers.
-  return last + NUMBERS_OF_A_LOST_CLUSTER + (byClock % NUMBERS_OF_A_LOST_CLUSTER);
+  // This clock is behind, an earlier one was ahead, or the revisions were imported. Fencing tokens must grow, even
+  // beyond 14 digits. The modulo term still gives two restores different starting numbers.
+  return last + NUMBERS_OF_A_LOST_CLUSTER + ((nowMs * NUMBERS_PER_MS) % NUMBERS_OF_A_LOST_CLUSTER);
 }

@@ -1,4 +1,5 @@
 import type { ServiceEvent } from "../../api/service.ts";
+import { continueAfter } from "../../engine/state/new-cluster-numbers.ts";
 
 const DEFAULT_CAPACITY = 512;
 
@@ -14,14 +15,13 @@ export class EventHistory {
   #nextId: number;
 
   /**
-   * `nowMs` is the wall clock. Ids start at the current time in microseconds, so that they keep increasing after a
-   * restart.
+   * `nowMs` is the wall clock. The first id comes from it, so that ids keep increasing after a restart.
    */
   constructor(member: string, nowMs: () => number, capacity = DEFAULT_CAPACITY) {
     this.#member = member;
     this.#nowMs = nowMs;
     this.#capacity = capacity;
-    this.#nextId = Math.max(1, Math.floor(nowMs() * 1000));
+    this.#nextId = continueAfter(0, nowMs());
   }
 
   /** Stores an event and passes it to all listeners. */
