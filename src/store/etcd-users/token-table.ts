@@ -17,6 +17,11 @@ export interface Token extends UserCaller {
 /** At this limit, a new login evicts the oldest token, whose client then logs in again. */
 export const MAX_TOKENS = LIMITS.logInTokens.value;
 
+/**
+ * Only evictions remove tokens, so every table fills up with time. The eviction of an older token than this is routine,
+ * and must raise no alert. It is etcd's default lifetime of a token.
+ */
+const ROUTINE_AGE_MS = 300_000;
 const RECORD_KIND = 10;
 /** The approximate size of a token, in bytes. */
 const TOKEN_BYTES = 256;
@@ -44,15 +49,17 @@ export class TokenTable implements StateTable {
 
   add(token: Token): void {
     if (this.#byHash.has(token.hash)) return;
-    if (this.size === MAX_TOKENS) this.#evictOldest();
+    if (this.size === MAX_TOKENS) this.#makeRoomFor(token);
     this.#byAge.set(this.#next++, token);
     this.#byHash.set(token.hash, token);
   }
 
-  #evictOldest(): void {
-    limitReached("logInTokens");
+  #makeRoomFor(newest: Token): void {
     const oldest = this.#byAge.minKey() as number;
-    this.#byHash.delete((this.#byAge.get(oldest) as Token).hash);
+    const { hash, expiresAtMs } = this.#byAge.get(oldest) as Token;
+    // Both tokens got the same lifetime, so the difference is the age of the older one.
+    if (newest.expiresAtMs - expiresAtMs < ROUTINE_AGE_MS) limitReached("logInTokens");
+    this.#byHash.delete(hash);
     this.#byAge.delete(oldest);
   }
 

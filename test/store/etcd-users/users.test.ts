@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import { isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/store/command-table.ts";
 import { encodeCommand, validateCommand } from "../../../src/store/commands.ts";
 import { growsState } from "../../../src/store/growth.ts";
@@ -18,7 +19,7 @@ import { bytesOfSnapshot, put, restore, withKey } from "../helpers.ts";
 const retry = { kind: "none" } as const;
 const range = (start: string, end = ""): KeyRange => ({ start: bytesOf(start), end: bytesOf(end) });
 const change = (made: UserChange): Uint8Array => encodeCommand({ type: "changeUsers", change: made });
-const logIn = (tokenHash: string): Uint8Array => change({ kind: "logIn", tokenHash, expiresAtMs: 1 });
+const logIn = (tokenHash: string, expiresAtMs = 1): Uint8Array => change({ kind: "logIn", tokenHash, expiresAtMs });
 const grantLease = (id: bigint): Uint8Array => encodeCommand({ type: "grantLease", id, ttlMs: 9_000, nonce: 0, retry });
 const read = (start: string, end = ""): Operation => ({ type: "range", ...range(start, end), revision: 0, limit: 1 });
 
@@ -118,6 +119,17 @@ test("merged permissions cover exactly the keys that one of them covers", () => 
       expect(new KeySpans(permissions).covers(range(asked))).toBe(covered);
     }),
   );
+});
+
+test.each([
+  [1_000, 0],
+  [10, 5],
+])("with a login every %i ms, a full table of tokens reports its limit %i times", (everyMs, times) => {
+  const [state, reported] = [protectedState(), vi.fn()];
+  onTestFinished(onLimitReached(reported));
+  for (let index = 0; index < MAX_TOKENS + 5; index++) run(state, "alice", logIn(`t${index}`, index * everyMs));
+  expect(state.tokens.get("t4")).toBeUndefined();
+  expect(reported).toHaveBeenCalledTimes(times);
 });
 
 test("a snapshot keeps users, roles and tokens as they were, and both copies evict the same token", () => {
