@@ -888,6 +888,8 @@ export class PaxosCore {
 
   #linkChanged(peer: MemberId, up: boolean): void {
     if (!up) this.#noteHealth(peer, { works: true, behind: false });
+    // Each replaced member has a new id, so former peers would pile up.
+    for (const old of this.#linksDown) if (!this.peers.some(({ id }) => id === old)) this.#linksDown.delete(old);
     if (up) this.#linksDown.delete(peer);
     else this.#linksDown.add(peer);
     this.#catchUpServer.linkChanged(peer);

@@ -134,6 +134,9 @@ export class Reconciler {
     const cluster = await this.#readCluster(key, reader);
     const requestMs = clock.nowMs() - askedAt;
     if (cluster === null) return this.#forget(key);
+    const lastUid = this.#uids.get(key);
+    // No pass sees the deletion if the PaxosCluster is created again at once.
+    if (lastUid !== undefined && lastUid !== cluster.metadata.uid) this.#rejections.delete(lastUid);
     this.#uids.set(key, cluster.metadata.uid);
     if (await this.#leaveAlone(key, cluster)) return resyncMs;
     const { observed: seen, ...secrets } = await this.#observe(cluster, reader, false);

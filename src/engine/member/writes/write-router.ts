@@ -499,6 +499,7 @@ export class WriteRouter {
   linkClosed(peer: MemberId): void {
     for (const [id, batch] of this.#batches) if (batch.leader === peer) this.#retryOrGiveUp(id);
     this.#pacers.delete(peer);
+    this.#refusals.delete(peer);
   }
 
   /** Answers writes whose deadline has passed. */
