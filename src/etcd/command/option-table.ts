@@ -64,7 +64,7 @@ export const OPTIONS = {
   "host-whitelist": honoured("text", "The host names that HTTP requests without TLS may use. Default: all."),
 
   // TLS on all ports
-  "self-signed-cert-validity": honoured("integer", "The lifetime of self-signed certificates in years. Default: 1."),
+  "self-signed-cert-validity": honoured("integer", "The lifetime of self-signed certificates in years. Default: 100."),
   "cipher-suites": honoured("text", "The cipher suites for TLS 1.2. RC4 and 3DES are never offered."),
   "tls-min-version": honoured("text", "TLS1.2 or TLS1.3. Default: TLS1.2."),
   "tls-max-version": honoured("text", "TLS1.2 or TLS1.3. Default: TLS1.3."),

@@ -3,6 +3,7 @@ import { type DialTls, serverNameOf } from "../../net/dialer.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
 import {
   type AllowedNames,
+  checkExpiry,
   contextOptions,
   createTlsServer,
   isValidFor,
@@ -66,9 +67,12 @@ export class PeerTls {
     return this.#loaded.server;
   }
 
-  /** Applies to new connections. If it rejects, the last valid files stay in use. */
+  /** Applies to new connections. If it rejects, the last valid files stay in use. It also rejects if they expire soon. */
   async reload(): Promise<void> {
     this.#loaded = await load(this.#options, this.#policy, this.#loaded);
+    const { files, clientFiles } = this.#options;
+    if (files !== undefined) checkExpiry(files, this.#loaded.serving);
+    if (clientFiles !== undefined) checkExpiry(clientFiles, this.#loaded.dialling);
   }
 
   /** Why the other end of an inbound connection is no peer, or null if it counts as one. */

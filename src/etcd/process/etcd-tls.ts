@@ -5,7 +5,12 @@ import { nameOf } from "../../net/listen.ts";
 import type { SecurityFiles } from "../../security/access/tls-and-access-files.ts";
 import { autoTls } from "../../security/certificates/auto-tls.ts";
 import { tlsPolicy, type TlsPolicyOptions } from "../../security/certificates/tls-policy.ts";
-import { readTlsFiles, type TlsFiles, type TlsMaterial } from "../../security/certificates/tls-settings.ts";
+import {
+  checkExpiry,
+  readTlsFiles,
+  type TlsFiles,
+  type TlsMaterial,
+} from "../../security/certificates/tls-settings.ts";
 import { type Listener, type ListenerOptions, listenersOf } from "../port/listeners.ts";
 
 export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
@@ -15,7 +20,7 @@ export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
   readonly etcdKeyFile?: string;
   /** Without those files, the member makes a self-signed certificate. */
   readonly etcdAutoTls?: boolean;
-  /** The lifetime of that certificate, in years. Default: 1. */
+  /** The lifetime of that certificate, in years. */
   readonly selfSignedCertValidity?: number;
   /** Clients need a certificate from a CA in this file. */
   readonly etcdTrustedCaFile?: string;
@@ -65,7 +70,7 @@ export class EtcdTls {
     if (files === null) return;
     const read = async (): Promise<TlsMaterial> => (this.#own = await readTlsFiles(files, this.#own));
     await read();
-    this.#stopReloading = reloadFiles(read, onProblem);
+    this.#stopReloading = reloadFiles(async () => checkExpiry(files, await read()), onProblem);
   }
 
   /** Null means no TLS. `closed` means that a certificate is needed, but missing. */

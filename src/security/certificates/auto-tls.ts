@@ -5,12 +5,14 @@ import { readTlsFiles, type TlsFiles } from "./tls-settings.ts";
 
 /** A unit of time. */
 const YEAR_MS = 365 * 24 * 3_600_000;
+/** etcd has one year. But a renewal would lock out every client that has a copy of the certificate. */
+const DEFAULT_YEARS = 100;
 
 /**
  * A self-signed certificate for `hosts`. It stays in `folder`, because clients may trust that file. A start replaces it
  * if it has expired, or if a crash has left it incomplete.
  */
-export async function autoTls(folder: string, hosts: readonly string[], years = 1): Promise<TlsFiles> {
+export async function autoTls(folder: string, hosts: readonly string[], years = DEFAULT_YEARS): Promise<TlsFiles> {
   const paths = { cert: join(folder, "cert.pem"), key: join(folder, "key.pem") };
   const stored = await readTlsFiles(paths, null).catch(() => null);
   if (certificatesIn(stored?.cert ?? "").some(({ validToDate }) => validToDate > new Date())) return paths;

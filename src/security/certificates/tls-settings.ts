@@ -63,6 +63,19 @@ export async function readTlsFiles(paths: TlsFiles, known: TlsMaterial | null): 
   }
 }
 
+/** A unit of time. */
+const DAY_MS = 86_400_000;
+
+/** Throws in the last tenth of a certificate's life. The message changes daily, so `reloadFiles` repeats it. */
+export function checkExpiry(paths: TlsFiles, { cert }: TlsMaterial): void {
+  const { validFromDate: from, validToDate: to } = new X509Certificate(cert);
+  const leftMs = to.getTime() - Date.now();
+  if (leftMs > (to.getTime() - from.getTime()) / 10) return;
+  const days = Math.ceil(leftMs / DAY_MS);
+  const when = days > 0 ? `expires within ${days === 1 ? "a day" : `${days} days`}` : "has expired";
+  throw new Error(`The certificate in ${paths.cert} ${when}, at ${to.toJSON()}. New connections need a valid one.`);
+}
+
 /** OpenSSL's errors name neither the file nor what it should hold. */
 function parse<T>(read: () => T, problem: string): T {
   try {

@@ -3,9 +3,12 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { expect, test } from "vitest";
+import { issueSelfSigned } from "../../../src/security/certificates/issue.ts";
+import { freeUrl } from "../peer-port/members.ts";
 import { cousin, intermediate, issue, revoke } from "../../support/chain.ts";
 import { dial, grpcAt, PortMember } from "./port-member.ts";
 
+const DAY_MS = 86_400_000;
 const key = Buffer.from("a");
 const admin = await issue("root", "leaf", intermediate);
 const app = await issue("app", "leaf", intermediate);
@@ -78,13 +81,36 @@ test("the port prefers h2, and keeps to the given versions and cipher suites", a
   await expect(put({ ...app, maxVersion: "TLSv1.2" })).rejects.toThrow();
 });
 
-test("--auto-tls makes a certificate that lasts through restarts", async () => {
+test.each([
+  [100, {}],
+  [3, { "self-signed-cert-validity": 3 }],
+])("--auto-tls makes a certificate that lasts %i years, and through restarts", async (years, validity) => {
   const { member, url, put } = prepare();
-  const flags = { "listen-client-urls": url, "auto-tls": true, "self-signed-cert-validity": 3 };
+  const flags = { "listen-client-urls": url, "auto-tls": true, ...validity };
   await member.start(flags);
   const ca = readFileSync(`${member.folder}/data/fixtures/client/cert.pem`);
-  expect((new X509Certificate(ca).validToDate.getTime() - Date.now()) / 86_400_000).toBeCloseTo(3 * 365, 0);
+  expect((new X509Certificate(ca).validToDate.getTime() - Date.now()) / DAY_MS).toBeCloseTo(years * 365, 0);
   await member.stop();
   await member.start(flags);
   await put({ ca });
 });
+
+test.each(["", "peer-", "peer-client-"])(
+  "the log warns before the certificate in --%scert-file expires",
+  async (kind) => {
+    const { member, flags } = prepare();
+    const old = await issueSelfSigned(["localhost"], { now: Date.now() - 345 * DAY_MS, lifetimeMs: 365 * DAY_MS });
+    const peerUrl = await freeUrl();
+    await member.start({
+      ...flags,
+      "listen-peer-urls": peerUrl,
+      "initial-advertise-peer-urls": peerUrl,
+      "peer-cert-file": flags["cert-file"],
+      "peer-key-file": flags["key-file"],
+      [`${kind}cert-file`]: member.file("old.crt", old.cert),
+      [`${kind}key-file`]: member.file("old.key", old.key),
+    });
+    await member.logged("old.crt expires within 20 days");
+    expect(readFileSync(`${member.folder}/log`, "utf8")).not.toContain("tls.crt expires");
+  },
+);
