@@ -30,6 +30,11 @@ function finishRead(core: LoneCore, ...slots: number[]): LoneCore {
 }
 
 describe("a member with more chosen entries than it keeps in memory", () => {
+  it("keeps at most 4,096 of them, however small they are", () => {
+    const core = choose(new LoneCore(), ...Array.from({ length: 5_000 }, (_, index) => index + 1));
+    expect(catchUp(core, 1).logReads).toMatchObject([{ throughSlot: 5_000 - 4_096 }]);
+  });
+
   it("sends the newest from memory, and reads older ones from its disk", () => {
     const core = catchUp(choose(follower(), 1, 2, 3, 4, 5), 4);
     expect([core.last("chosenEntries").values, core.logReads]).toEqual([values(4, 5), []]);

@@ -2,8 +2,11 @@ import { bound } from "../../../base/codec/bound.ts";
 import { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import { CHUNK_BYTES, chunkChecksum, SEALED_CHUNK_BYTES } from "./snapshot-format.ts";
 
-/** This many chunks are written at once, because each write has to wake another thread. */
-const CHUNKS_PER_WRITE = bound("chunksPerWrite", 4);
+/**
+ * This many chunks are written at once. A write takes a turn of the event loop, in which a flood adds as much to the
+ * log. With less, the log would outrun the snapshot.
+ */
+const CHUNKS_PER_WRITE = bound("chunksPerWrite", 16);
 
 /** Splits the state of a snapshot into chunks, each with its checksum, and collects them for one write. */
 export class SealedChunks {

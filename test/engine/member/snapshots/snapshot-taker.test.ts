@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { put } from "../../../store/helpers.ts";
+import { follow, startLeader } from "../lone-leader.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
 
 const MIB = 1024 * 1024;
@@ -31,4 +32,24 @@ it.each([
     return snapshots;
   };
   expect([await snapshotsAt(dueMib * MIB - 1), await snapshotsAt(dueMib * MIB)]).toEqual([0, 1]);
+});
+
+it("writes wait for a slow snapshot only when they would take its room on the disk", async () => {
+  const snapshot = Promise.withResolvers<void>();
+  const lone = await startLeader({ disk: { usableBytes: 3_000 * MIB } }, { writeSnapshot: () => snapshot.promise });
+  const answered: number[] = [];
+  const run = async (): Promise<number[]> => {
+    for (let turns = 0; turns < 3; turns++) await lone.passes(50).then(() => follow(lone));
+    return [...answered];
+  };
+  for (const mib of [64, 1_999, 2_000]) {
+    lone.stats = { ...lone.stats, bytesSinceSnapshot: mib * MIB };
+    lone.member.write(put("k", "v"), () => answered.push(mib));
+    await run();
+  }
+  const during = await run();
+  lone.stats = { ...lone.stats, bytesSinceSnapshot: 0 };
+  snapshot.resolve();
+  expect(during).toEqual([64, 1_999]);
+  expect(await run()).toEqual([64, 1_999, 2_000]);
 });
