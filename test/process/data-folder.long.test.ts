@@ -5,6 +5,7 @@ import { type TestCluster, until, withCluster } from "../../tools/harness/proces
 import { call, get, put } from "../../tools/harness/process/http.ts";
 import { memberProgram, SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
 import { AdminClient } from "../../src/client/admin/admin.ts";
+import { contentsOf } from "../support/folder-contents.ts";
 
 function onRealDisks(nodes: number, body: (cluster: TestCluster) => Promise<void>): Promise<void> {
   return withCluster({ nodes, disk: "real" }, body);
@@ -31,6 +32,37 @@ it("a member whose data folder is deleted while it runs acknowledges nothing mor
     expect(await put(url, "k", "w")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
     expect((await cluster.status("n1")).fence?.reason).toContain("the data folder was deleted, moved or unmounted");
   }));
+
+it.each([true, false])(
+  "a member (bootstrapped: %s) stops and touches nothing when other data takes its path",
+  (joins) =>
+    SeparateMembers.use(async (members) => {
+      const member = await members.add("alone");
+      const data = members.dataFolder("alone");
+      await members.bootstrap();
+      await member.untilServing();
+      expect((await put(member.url, "k", "the only copy")).status).toBe(200);
+      await member.stop();
+      await rename(data, `${data}-real`);
+      const before = contentsOf(`${data}-real`);
+
+      await member.start();
+      if (joins) await members.bootstrap();
+      member.pause();
+      await rename(data, `${data}-hidden`);
+      await rename(`${data}-real`, data);
+      member.resume();
+      await member.untilRole("fenced");
+      expect((await member.status()).fence?.reason).toContain("no longer leads to the files that this member locked");
+      await member.stop();
+      expect(await member.exited()).toBe(0);
+      expect(contentsOf(data)).toEqual(before);
+
+      await member.start();
+      await member.untilServing();
+      expect((await get(member.url, "k")).body).toBe("the only copy");
+    }),
+);
 
 it("a member with an empty folder waits to be bootstrapped, even after a restart", () =>
   SeparateMembers.use(async (members) => {

@@ -78,6 +78,9 @@ interface Unfinished {
 export function parseTrace(trace: string): SystemCall[] {
   const calls: SystemCall[] = [];
   const unfinished = new Map<string, Unfinished>();
+  /** The path behind each file descriptor. A member names its files through the descriptor of its folder. */
+  const opened = new Map<string, string>();
+  const real = (path: string): string => path.replace(/^\/proc\/self\/fd\/(\d+)/, (link, fd) => opened.get(fd) ?? link);
   trace.split("\n").forEach((text) => {
     const [, thread = "", time = "", rest = ""] = LINE.exec(text) ?? [];
     if (rest.endsWith("<unfinished ...>")) {
@@ -89,7 +92,9 @@ export function parseTrace(trace: string): SystemCall[] {
     if (begun === undefined) return;
     const whole = begun.text + (resumed === null ? rest : rest.slice(resumed[0].length));
     const call = parseCall(whole, begun, resumed === null ? null : Number(time));
-    if (call !== null) calls.push(call);
+    const [, fd, path = ""] = /^open.*\) += (\d+)<(.*?)>/.exec(whole) ?? [];
+    if (fd !== undefined) opened.set(fd, unescape(path).toString("utf8"));
+    if (call !== null) calls.push({ ...call, target: real(call.target), to: call.to && real(call.to) });
   });
   return calls.sort((a, b) => a.beganAt - b.beganAt);
 }

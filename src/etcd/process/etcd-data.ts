@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
+import type { FileSystem } from "../../engine/storage/interface.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { shellWord } from "../../base/text/printable.ts";
 import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/folder/folder-layout.ts";
@@ -92,10 +92,13 @@ export function refuseFolderAboveData(data: string, flag: string): void {
  * After a rollback of the image, etcd would skip synod's files, and serve an empty store without passwords. It stops
  * instead if a file has the name of its subfolder.
  */
-export async function keepEtcdOut(data: string, log: Logger): Promise<void> {
+export async function keepEtcdOut(fileSystem: FileSystem, data: string, log: Logger): Promise<void> {
   const text = "etcd cannot read synod's data, so this file stops it. To go back to etcd, restore a snapshot.\n";
-  await writeFile(join(data, NO_ETCD_FILE), text, { flag: "wx", mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
-    // A member must start on a full disk too.
-    if (error.code !== "EEXIST") log.warn({ err: error }, "cannot write the file that keeps etcd out of this folder");
-  });
+  await fileSystem
+    .open(join(data, NO_ETCD_FILE), "create")
+    .then((file) => file.write(Buffer.from(text), 0).finally(() => file.close()))
+    .catch((error: NodeJS.ErrnoException) => {
+      // A member must start on a full disk too.
+      if (error.code !== "EEXIST") log.warn({ err: error }, "cannot write the file that keeps etcd out of this folder");
+    });
 }

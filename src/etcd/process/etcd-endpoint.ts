@@ -63,7 +63,8 @@ export class EtcdEndpoint {
 
   /** `data` is the member's folder. Throws `SYNOD_ERR_BAD_REQUEST` if a file or an address cannot be used. */
   async listen(data: string): Promise<void> {
-    await this.#tls.load({ ...this.#options, data }, ({ message }) => this.#parts.log.warn(message));
+    const { fileSystem, log } = this.#parts;
+    await this.#tls.load({ ...this.#options, data, fileSystem }, ({ message }) => log.warn(message));
     for (const listener of listenersOf(this.#options)) {
       const address = await this.#port.listen(listener);
       if (listener.serves === "all" || listener.serves === "grpc") this.#listening.push({ ...listener, address });

@@ -46,7 +46,7 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
     async afterFolderOpens({ fileSystem, log }) {
       if (unixPeers) await saveSocketFolder(fileSystem, data);
       if (!asEtcd) return;
-      await keepEtcdOut(data, log);
+      await keepEtcdOut(fileSystem, data, log);
       await rememberFlag(fileSystem, data, forceNewCluster !== undefined);
     },
     attach: (host) => new AttachedEtcd(options, etcdSettings, host, removed.resolve),

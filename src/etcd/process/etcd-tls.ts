@@ -1,6 +1,8 @@
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { badRequest } from "../../base/input/checks.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
 import { nameOf } from "../../net/listen.ts";
 import type { SecurityFiles } from "../../security/access/tls-and-access-files.ts";
 import { autoTls } from "../../security/certificates/auto-tls.ts";
@@ -30,6 +32,11 @@ export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
   readonly etcdCrlFile?: string;
   /** A client certificate must be valid for one of these names, which are separated by commas. */
   readonly etcdAllowedHostnames?: string;
+}
+
+interface DataFolder {
+  readonly data: string;
+  readonly fileSystem: FileSystem;
 }
 
 /** Returns warnings. Throws `SYNOD_ERR_BAD_REQUEST`. */
@@ -65,7 +72,7 @@ export class EtcdTls {
   }
 
   /** Reads the port's own files, now and whenever they change. Throws `SYNOD_ERR_BAD_REQUEST`. */
-  async load(options: EtcdTlsOptions & { readonly data: string }, onProblem: (error: Error) => void): Promise<void> {
+  async load(options: EtcdTlsOptions & DataFolder, onProblem: (error: Error) => void): Promise<void> {
     const files = givenFiles(options) ?? (options.etcdAutoTls === true ? await automaticFiles(options) : null);
     if (files === null) return;
     const read = async (): Promise<TlsMaterial> => (this.#own = await readTlsFiles(files, this.#own));
@@ -105,9 +112,13 @@ function givenFiles(options: EtcdTlsOptions): TlsFiles | null {
   return cert === undefined || key === undefined ? null : { cert, key, ca, crl };
 }
 
-async function automaticFiles(options: EtcdTlsOptions & { readonly data: string }): Promise<TlsFiles> {
+async function automaticFiles(options: EtcdTlsOptions & DataFolder): Promise<TlsFiles> {
   const hosts = listenersOf(options).flatMap(({ address }) => ("host" in address ? address.host : []));
   const names = [...new Set(["localhost", "127.0.0.1", ...hosts])];
-  const pair = await autoTls(join(options.data, "fixtures", "client"), names, options.selfSignedCertValidity);
+  const save = async (path: string, text: string): Promise<void> => {
+    await options.fileSystem.makeFolder(dirname(path));
+    await replaceFile(options.fileSystem, path, (file) => file.write(Buffer.from(text), 0));
+  };
+  const pair = await autoTls(join(options.data, "fixtures", "client"), names, save, options.selfSignedCertValidity);
   return { ...pair, ca: options.etcdTrustedCaFile, crl: options.etcdCrlFile };
 }

@@ -1,4 +1,3 @@
-import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { certificatesIn } from "./pem.ts";
 import { readTlsFiles, type TlsFiles } from "./tls-settings.ts";
@@ -12,14 +11,18 @@ const DEFAULT_YEARS = 100;
  * A self-signed certificate for `hosts`. It stays in `folder`, because clients may trust that file. A start replaces it
  * if it has expired, or if a crash has left it incomplete.
  */
-export async function autoTls(folder: string, hosts: readonly string[], years = DEFAULT_YEARS): Promise<TlsFiles> {
+export async function autoTls(
+  folder: string,
+  hosts: readonly string[],
+  save: (path: string, text: string) => Promise<void>,
+  years = DEFAULT_YEARS,
+): Promise<TlsFiles> {
   const paths = { cert: join(folder, "cert.pem"), key: join(folder, "key.pem") };
   const stored = await readTlsFiles(paths, null).catch(() => null);
   if (certificatesIn(stored?.cert ?? "").some(({ validToDate }) => validToDate > new Date())) return paths;
   const { issueSelfSigned } = await import("./issue.ts");
   const { cert, key } = await issueSelfSigned(hosts, { lifetimeMs: years * YEAR_MS });
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await writeFile(paths.key, key, { mode: 0o600, flush: true });
-  await writeFile(paths.cert, cert, { flush: true });
+  await save(paths.key, key);
+  await save(paths.cert, cert);
   return paths;
 }

@@ -1,45 +1,20 @@
-import { join, LOCK_FILE } from "../../engine/storage/folder/folder-layout.ts";
-import type { FileSystem } from "../../engine/storage/interface.ts";
-import type { MemberClock } from "../../engine/member/member-parts.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import type { Cancel } from "../../base/time/clock.ts";
+import type { PinnedFolder } from "../../engine/storage/disk/pinned-folder.ts";
 
-/** How often a member checks that its data folder exists. */
+/** How often a member checks that its data folder is in place. */
 const LOOK_MS = 1_000;
 
-/**
- * Calls `lost` if the data folder of a running member is deleted, moved or unmounted. The disk does not report that:
- * the log's file is still open, so writes succeed, but are lost when the process ends. Returns a function that stops
- * the checks.
- */
-export function monitorFolder(
-  fileSystem: Pick<FileSystem, "list">,
-  folder: string,
-  clock: Pick<MemberClock, "every">,
-  lost: (error: Error) => void,
-): () => void {
-  // A check can take longer than a second, for example while no more files can be opened.
+/** The log's file stays open when its folder goes. So writes succeed, but the next process would not find them. */
+export function monitorFolder(folder: PinnedFolder): Cancel {
+  // A disk that hangs must not collect a check for each second.
   let looking = false;
   const look = async (): Promise<void> => {
     if (looking) return;
     looking = true;
-    looking = await isMissing(fileSystem, folder);
-    if (looking) lost(new Error(explain(folder)));
+    // The log itself notices a disk that fails.
+    await folder.check().catch(() => {});
+    looking = false;
   };
-  return clock.every(LOOK_MS, () => void look());
-}
-
-/** Never opens the lock file: closing it would release the lock. */
-async function isMissing(fileSystem: Pick<FileSystem, "list">, folder: string): Promise<boolean> {
-  try {
-    return !(await fileSystem.list(folder)).includes(LOCK_FILE);
-  } catch (error) {
-    // The log itself notices all other errors.
-    return (error as NodeJS.ErrnoException).code === "ENOENT";
-  }
-}
-
-function explain(folder: string): string {
-  return (
-    `${join(folder, LOCK_FILE)} is missing, so the data folder was deleted, moved or unmounted while the member ran. ` +
-    "Bring the folder back and restart the member, or replace it"
-  );
+  return systemClock.every(LOOK_MS, () => void look());
 }

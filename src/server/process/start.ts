@@ -13,6 +13,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { allMembers } from "../../paxos/configuration.ts";
 import { type Fence, fenceOf, saveFence } from "../../engine/storage/folder/fence-file.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import { PinnedFolder } from "../../engine/storage/disk/pinned-folder.ts";
 import { commitReset } from "../../engine/storage/folder/folder-swap.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { PEER_PATH } from "../../engine/transport/address.ts";
@@ -88,21 +89,23 @@ export async function startMember<S extends MemberService>(
   for (const source of [options, plugin, settings]) for (const warning of source?.warnings ?? []) log.warn(warning);
   await tryPorts([settings.address, ...settings.moreAddresses, ...(plugin?.addresses ?? [])], options.data);
   const limits = new LimitReports(log, () => systemClock.nowMs(), options.sharesThread);
-  const fileSystem = options.fileSystem ?? new NodeFileSystem(() => limits.report("files"));
+  const pinned = new PinnedFolder(new NodeFileSystem(() => limits.report("files")), options.data);
+  const fileSystem = options.fileSystem ?? pinned;
   const names = new NameLookup();
   // Every HTTP call to another member must use this, so that it is as safe as a link.
   const fetch = fetchForPeers(settings, plugin?.peerTls ?? null, names);
   const disk = new DeferredListener();
-  const parts = { options, machine, plugin, settings, output, log, limits, fileSystem, names, fetch, disk };
+  const parts = { options, machine, plugin, settings, output, log, limits, pinned, fileSystem, names, fetch, disk };
   return limits.within(async () => {
-    await plugin?.beforeFolderOpens(parts);
-    const folder = await openFolder(options, machine, fileSystem, disk, log);
+    let folder: Folder | undefined;
     try {
+      await plugin?.beforeFolderOpens(parts);
+      folder = await openFolder(options, machine, fileSystem, disk, log);
       await plugin?.afterFolderOpens(parts);
       const note = "fence" in folder ? null : await loadNote(fileSystem, options.data, folder);
       return await new MemberProcess({ ...parts, folder, note }, createService).start();
     } catch (error) {
-      await folder.close();
+      await Promise.resolve(folder?.close()).finally(() => pinned.close());
       throw error;
     }
   });
@@ -115,6 +118,7 @@ interface ProcessParts<S> extends FolderParts {
   readonly output: LogOutput;
   readonly limits: LimitReports;
   readonly names: NameLookup;
+  readonly pinned: PinnedFolder;
   readonly folder: Folder;
   readonly note: RestoreNote | null;
   readonly disk: DeferredListener;
@@ -167,6 +171,7 @@ class MemberProcess<S extends MemberService> {
     this.#api.server.on("connection", (socket) => parts.limits.adopt(socket));
     this.#joiner = createJoiner(this.#joinParts());
     this.#gatherer = createGatherer(this.#joinParts());
+    void parts.pinned.lost.then(({ message }) => this.#fence({ kind: "disk", reason: message }));
   }
 
   async start(): Promise<RunningMember<S>> {
@@ -200,13 +205,13 @@ class MemberProcess<S extends MemberService> {
   }
 
   #startMonitors(): void {
-    const { settings, fileSystem, options, disk, limits, log } = this.#parts;
+    const { settings, pinned, options, limits, log } = this.#parts;
     limits.start();
     this.#monitors.push(
       followKeys(settings.keys, options.keyFolder, log),
       followAccess(this.#access, log, this.#service),
       systemClock.every(SAMPLE_MS, () => void this.#cpu.sample()),
-      monitorFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error)),
+      monitorFolder(pinned),
     );
     if (settings.peers !== null) this.#monitors.push(monitorList(this.#service, log, options.onVoteLost));
     if (options.sharesThread !== true) this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
@@ -254,7 +259,7 @@ class MemberProcess<S extends MemberService> {
   }
 
   async #stop(): Promise<void> {
-    const { folder, output, limits } = this.#parts;
+    const { folder, pinned, output, limits } = this.#parts;
     this.#log.info("stopping");
     this.#joining.abort();
     for (const stop of this.#monitors) stop();
@@ -272,9 +277,9 @@ class MemberProcess<S extends MemberService> {
     await this.#transport?.close();
     answered.resolve();
     await closed;
-    await folder.close();
     limits.stop();
     this.#service.close();
+    await folder.close().finally(() => pinned.close());
     this.#log.info("stopped");
     if (!(await output.flush(LOG_FLUSH_MS)))
       throw new Error("The last log lines are lost: nothing reads the log output any more.");
@@ -440,6 +445,12 @@ class MemberProcess<S extends MemberService> {
     this.#transport = transport;
     transport.start();
     return { member, links: () => transport.links() };
+  }
+
+  /** Also works before the member has begun. */
+  #fence(fence: Fence): void {
+    if (this.#service.member !== null) this.#service.member.fence(fence);
+    else if (this.#service.fence === null) this.#reportFence(fence);
   }
 
   /** Reports that the member no longer votes, and saves a permanent fence in the data folder. */

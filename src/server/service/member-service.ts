@@ -216,6 +216,8 @@ export class MemberService<M extends Member = Member> implements Service {
     this.#links = links;
     void this.disk.measure();
     member.listen({ everySecond: () => void this.disk.measure() });
+    // The fence may have come while the state was being restored.
+    if (this.#fence !== null) member.fence(this.#fence);
   }
 
   /** Counts and publishes a core event. */

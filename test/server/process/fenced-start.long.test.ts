@@ -6,8 +6,6 @@ import { call, get, put } from "../../../tools/harness/process/http.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 async function start(disk: SimulatedDisk, name = "one") {
-  // The simulated lock has no file. Without one, the member would find its folder deleted after a second.
-  disk.plant(`${FOLDER}/lock`, new Uint8Array(0));
   const node = await startNode({
     name,
     data: FOLDER,
