@@ -70,7 +70,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
   archiver: `base/errors base/time base/text store store/backup ${KEYS} api api/calls server/process
     server/recovery client`,
-  local: `base/errors paxos base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
+  local: `base/errors base/time paxos base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
   controller: `base/errors base/input ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",

@@ -25,6 +25,7 @@ Copy that folder to every machine, and add --key-folder key. To run without a ke
 const EXIT_CODES = `
 Exit codes:
   0   stopped
+  74  a write or sync failed, so start it again
   75  the member was reset, so start it again
   2   wrong usage
   1   any other failure

@@ -28,6 +28,7 @@ export class MemberThread {
     });
     this.#worker.on("message", (report: Report) => {
       if (report.type === "listening") this.#listening.resolve(report.url);
+      else if (report.type === "warning") process.emitWarning(fromErrorBody(report.error));
       else this.#fail(fromErrorBody(report.error));
     });
     this.#worker.on("error", (cause) => this.#fail(Object.assign(ended(String(cause)), { cause })));

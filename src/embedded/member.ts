@@ -10,7 +10,7 @@ import { type MemberOptions, readOptions } from "./options.ts";
 export class Member implements AsyncDisposable {
   /** A client of the cluster. It tries this member first, and fails over to the others. */
   readonly client: SynodClient;
-  /** Resolves if the member's thread dies, if its disk fails, or if the cluster has removed it. It never rejects. */
+  /** Resolves if the member's thread dies, if it stays fenced, or if the cluster has removed it. It never rejects. */
   readonly failed: Promise<SynodError>;
   readonly #thread: MemberThread;
 

@@ -1,7 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { backOffMs } from "../base/time/back-off.ts";
 import { LogFile } from "./log-file.ts";
-import { parseListeningLine } from "../server/process/run.ts";
+import { parseListeningLine, RESTART_BACK_OFF, RESTART_EXIT_CODES } from "../server/process/run.ts";
 
 /** How much of the output before the start is kept. */
 const MAX_STARTUP_CHARS = 16_384;
@@ -16,7 +17,10 @@ export interface ChildCommand {
   readonly readyTimeoutMs: number;
 }
 
-/** The process of one node, across restarts. Its state tells how the last process ended. */
+/**
+ * The process of one node, across restarts. Its state tells how the last process ended. After a disk failure, the node
+ * starts again by itself.
+ */
 export class ChildNode {
   readonly name: string;
   readonly #log: LogFile;
@@ -28,6 +32,8 @@ export class ChildNode {
   #url = "";
   /** The state to enter when the process ends. */
   #endsAs: NodeState = "crashed";
+  /** The timer of the next start after a disk failure. */
+  #restart: NodeJS.Timeout | null = null;
 
   constructor(name: string, logPath: string, onChange: () => void) {
     this.name = name;
@@ -45,8 +51,9 @@ export class ChildNode {
   get listening(): boolean {
     return this.#listening;
   }
+  /** Whether the node has a process, or is about to start one. */
   get alive(): boolean {
-    return this.#child !== null;
+    return this.#child !== null || this.#restart !== null;
   }
   /** Where the latest process listened. Empty before the first one does. */
   get url(): string {
@@ -61,8 +68,10 @@ export class ChildNode {
    * Starts a process and resolves once it is listening. Rejects with `SYNOD_ERR_NODE_STATE` if it exits or times out
    * first.
    */
-  start({ command, env, readyTimeoutMs }: ChildCommand): Promise<void> {
+  start(what: ChildCommand, restarts = 0): Promise<void> {
+    const { command, env, readyTimeoutMs } = what;
     this.#require(this.#child === null, "is already running");
+    this.#cancelRestart();
     this.#log.rotate();
     this.#endsAs = "crashed";
     const [program = "", ...args] = command;
@@ -73,6 +82,8 @@ export class ChildNode {
     const ready = this.#untilListening(child, readyTimeoutMs);
     this.#exited = new Promise((resolve) => {
       const ended = (): void => {
+        const diskFails = child.exitCode === RESTART_EXIT_CODES.disk || (restarts > 0 && !this.#listening);
+        if (diskFails && this.#child === child && this.#endsAs === "crashed") this.#restartLater(what, restarts + 1);
         this.#ended(child);
         resolve(child.exitCode);
       };
@@ -84,7 +95,7 @@ export class ChildNode {
 
   /** Stops the process gracefully, resuming it first if it is paused. Kills it after `timeoutMs`. */
   async stop(timeoutMs: number): Promise<void> {
-    this.#require(this.#child !== null, "is not running");
+    this.#require(this.alive, "is not running");
     this.#end("stopped", "SIGTERM");
     if (this.#state === "paused") this.#child?.kill("SIGCONT");
     const timer = setTimeout(() => this.#child?.kill("SIGKILL"), timeoutMs);
@@ -93,7 +104,7 @@ export class ChildNode {
   }
 
   async kill(): Promise<void> {
-    this.#require(this.#child !== null, "is not running");
+    this.#require(this.alive, "is not running");
     this.#end("killed", "SIGKILL");
     await this.#exited;
   }
@@ -112,7 +123,20 @@ export class ChildNode {
 
   #end(endsAs: NodeState, signal: NodeJS.Signals): void {
     this.#endsAs = endsAs;
-    this.#child?.kill(signal);
+    this.#cancelRestart();
+    if (this.#child === null) this.#become(endsAs);
+    else this.#child.kill(signal);
+  }
+
+  #restartLater(what: ChildCommand, restarts: number): void {
+    // The log says why a start has failed, and the end of its process leads to the next one.
+    const start = (): void => void this.start(what, restarts).catch(() => {});
+    this.#restart = setTimeout(start, backOffMs(RESTART_BACK_OFF, restarts, Math.random()));
+  }
+
+  #cancelRestart(): void {
+    if (this.#restart !== null) clearTimeout(this.#restart);
+    this.#restart = null;
   }
 
   #ended(child: ChildProcess): void {

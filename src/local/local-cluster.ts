@@ -11,6 +11,7 @@ import { endLeftovers } from "./leftovers.ts";
 import { joinCluster, leaveCluster, type MembershipTask } from "./membership.ts";
 import { NodeProcesses, type NodeProcessesOptions } from "./node-processes.ts";
 import { claimPorts, findPorts, HOST } from "./ports.ts";
+import { ifPossible } from "./if-possible.ts";
 import { writeJson } from "./json-file.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { keptForkError, readFence } from "../engine/storage/folder/fence-file.ts";
@@ -56,7 +57,9 @@ export class LocalCluster extends NodeProcesses {
     this.#options = options;
     this.#folder = new DevFolder(options.folder);
     // Only the owner may read the token in the link.
-    this.on("change", () => writeJson(this.#folder.clusterFile, { manager: this.#managerLink, nodes: this.list() }));
+    this.on("change", () =>
+      ifPossible(() => writeJson(this.#folder.clusterFile, { manager: this.#managerLink, nodes: this.list() })),
+    );
   }
 
   /** The credentials folder for clients, if the cluster is secure. */

@@ -3,9 +3,9 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { aFunction, oneOf } from "../base/input/checks.ts";
 import { requireMemberPlatform } from "../base/system/platform.ts";
 import { soon, systemClock } from "../base/system/system-clock.ts";
-import { atMost } from "../base/time/clock.ts";
 import { type MemberOptions, readOptions } from "../embedded/options.ts";
 import type { Member } from "../engine/member/member.ts";
+import { keepRunning, type Reopening } from "../server/process/keep-running.ts";
 import { type RunningMember, startMember } from "../server/process/start.ts";
 import { MemberService } from "../server/service/member-service.ts";
 import { adapt, type UserState } from "./adapter.ts";
@@ -43,10 +43,9 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
   readonly #calls: Calls<Command, Result, Q>;
   readonly #listeners = { change: new Set<Function>(), leader: new Set<Function>(), warning: new Set<Function>() };
   readonly #failed = Promise.withResolvers<SynodError>();
-  readonly #closing = Promise.withResolvers<void>();
+  readonly #closing = new AbortController();
   #running!: RunningMember<MemberService<Member<UserState>>>;
   #stopped!: Promise<void>;
-  #isClosed = false;
   #hasChanged = false;
   #leader: string | null = null;
 
@@ -59,7 +58,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     void this.failed.then((error) => this.#warn(error));
   }
 
-  /** Resolves if the member's disk fails, if its state has forked, or if the cluster has removed it. It never rejects. */
+  /** Resolves if the member stays fenced, as after a fork, or if the cluster has removed it. It never rejects. */
   get failed(): Promise<SynodError> {
     return this.#failed.promise;
   }
@@ -101,9 +100,8 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
 
   /** Refuses new calls, hands leadership over, waits briefly for open calls, and stops. The data stays. */
   close(): Promise<void> {
-    this.#isClosed = true;
     this.#calls.refuse(closed());
-    this.#closing.resolve();
+    this.#closing.abort();
     return this.#stopped;
   }
 
@@ -113,34 +111,34 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
 
   /** @internal */
   async start(): Promise<this> {
-    await this.#startMember();
-    this.#stopped = this.#supervise()
-      .catch((error) => this.#failed.resolve(fromErrorBody(toErrorBody(error))))
-      .then(() => this.#calls.close(closed()));
+    this.#stopped = keepRunning(await this.#startMember({}), {
+      closing: this.#closing.signal,
+      start: (again) => this.#startMember(again),
+      stopped: (cause) => {
+        this.#setLeader(null);
+        // The empty member may join another cluster, where the session's id is somebody else's.
+        if (cause === "reset") this.#calls.forgetSession();
+      },
+      warn: (error) => this.#warn(fromErrorBody(toErrorBody(error))),
+    }).then(() => this.#calls.close(closed()));
     return this;
   }
 
-  async #startMember(): Promise<void> {
-    const options = { ...this.#options, sharesThread: true, logOutput: { fd: 2 }, onVoteLost: this.#failed.resolve };
+  async #startMember(again: Reopening): Promise<RunningMember<MemberService>> {
+    const options = {
+      ...this.#options,
+      ...again,
+      sharesThread: true,
+      logOutput: { fd: 2 },
+      onVoteLost: this.#failed.resolve,
+    };
     const machine = adapt(this.#machine, { changed: () => this.#changed(), warning: (error) => this.#warn(error) });
     this.#running = await startMember(options, machine, (parts) => new MemberService<Member<UserState>>(parts));
     const { service } = this.#running;
     const follow = (): void => this.#setLeader(service.leaderNews().leader);
     service.events(follow);
     follow();
-  }
-
-  /** A reset deletes the member's data at its next start. No process manager does that here. */
-  async #supervise(): Promise<void> {
-    for (;;) {
-      await Promise.race([this.#closing.promise, this.#running.reset]);
-      await atMost(systemClock, this.#running.stopTimeoutMs(), this.#running.stop());
-      this.#setLeader(null);
-      if (this.#isClosed) return;
-      // The empty member may join another cluster, where the session's id is somebody else's.
-      this.#calls.forgetSession();
-      await this.#startMember();
-    }
+    return this.#running;
   }
 
   #setLeader(leader: string | null): void {
@@ -152,7 +150,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     this.#hasChanged = true;
     soon(() => {
       this.#hasChanged = false;
-      if (!this.#isClosed) this.#emit("change");
+      if (!this.#closing.signal.aborted) this.#emit("change");
     });
   }
 
@@ -164,7 +162,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
   /** All members hear of the same change. A listener that throws must not end all their processes. */
   #emit(name: keyof ReplicaEvents, event?: unknown): void {
     const report = (cause: unknown): void => {
-      if (this.#isClosed && cause instanceof SynodError && cause.code === "SYNOD_ERR_CLOSED") return;
+      if (this.#closing.signal.aborted && cause instanceof SynodError && cause.code === "SYNOD_ERR_CLOSED") return;
       const error = failureOf(`A listener for "${name}"`, cause, "The replica goes on.");
       if (name === "warning") process.emitWarning(error);
       else this.#warn(error);

@@ -144,22 +144,19 @@ describe.skipIf(!mountable("tmpfs"))("a real file system that fills", () => {
 });
 
 describe.skipIf(!mountable("ext4"))("a real file system that becomes read-only", () => {
-  it("fences the leader until it restarts on a repaired disk, and the others keep working", () =>
+  it("ends the leader, which cannot start until its disk is repaired, and the others keep working", () =>
     onSmallDisks(3, ext4, async (cluster, diskOf) => {
       const { name: broken, url } = await cluster.leader();
       const [other = ""] = cluster.names.filter((name) => name !== broken);
       expect((await put(url, "k", "before")).status).toBe(200);
+      const { pid } = cluster.node(broken);
       diskOf(broken).abort();
       await untilTrue("another member leads", async () => {
         const { leader } = await cluster.status(other);
         return leader !== broken && leader !== null;
       });
-      const { fence, role } = await cluster.status(broken);
-      expect(role).toBe("fenced");
-      expect(fence?.reason).toMatch(/EROFS|EIO/);
-      expect((await call(`${url}/metrics`)).body).toContain('synod_fenced{reason="disk"} 1');
-      await cluster.untilLogged(broken, /SYNOD_ERR_FENCED.*the disk failed/);
-      expect(await put(url, "k", "x")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
+      await untilTrue("its process has ended", async () => cluster.node(broken).pid !== pid);
+      await cluster.untilLogged(broken, /SYNOD_ERR_DISK.*(EROFS|EIO)/);
       expect((await put(cluster.node(other).url, "k", "after")).status).toBe(200);
       await cluster.kill(broken);
       diskOf(broken).repair();

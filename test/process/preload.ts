@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Whether `failingCall` and `shiftedClock` work here. */
+/** Whether the functions of this file work here. */
 export const canPreload = process.platform === "linux" && hasCompiler();
 
 function hasCompiler(): boolean {
@@ -65,6 +65,26 @@ time_t time(time_t *now) {
 }
 `,
   );
+}
+
+/** Returns the environment variables for a process that lacks `space`, `syncs` or `names` while `folder` has that file. */
+export function missingResources(folder: string): Readonly<Record<string, string>> {
+  const fails = (name: string, resource: string, failure: string, when = "1"): string => `
+long own_${name}(long, long, long, long) __asm__("${name}");
+long own_${name}(long a, long b, long c, long d) {
+  static long (*real)(long, long, long, long);
+  if (access("${join(folder, resource)}", F_OK) == 0 && ${when}) return ${failure};
+  if (!real) real = dlsym(RTLD_NEXT, "${name}");
+  return real(a, b, c, d);
+}`;
+  const parts = [
+    ...["errno", "netdb", "sys/stat", "unistd"].map((header) => `#include <${header}.h>`),
+    "static int is_file(int fd) { struct stat found; return fstat(fd, &found) == 0 && S_ISREG(found.st_mode); }",
+    ...["write", "pwrite", "pwrite64"].map((name) => fails(name, "space", "errno = ENOSPC, -1", "is_file(a)")),
+    ...["fsync", "fdatasync"].map((name) => fails(name, "syncs", "errno = EIO, -1")),
+    fails("getaddrinfo", "names", "EAI_AGAIN"),
+  ];
+  return preload(folder, parts.join("\n"));
 }
 
 /** Compiles functions that replace those of the C library in a process with the returned environment variables. */

@@ -44,7 +44,7 @@ export const CI_SUITES: readonly Suite[] = [
     "{base/input,client/coordination,server/recovery,store,store/owners,store/member/watches}/*",
     "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
-  long("faults", "process/{faults,sync-order,missing-sync,membership}", "replica/tutorial"),
+  long("faults", "process/{faults,sync-order,missing-sync,membership,resources}", "replica/tutorial"),
   long("archive", "store/backup/random-histories", "revert/revert"),
   long("page", "page/{page,live}"),
   long("tools", "chart/{subchart,argo-cd,notes,kustomizations,demo}", "monitoring/{rules,panels,chart}", "tools/*"),

@@ -4,7 +4,7 @@ import { changeAddress } from "./addresses.ts";
 import { adoptedCluster } from "./adoption.ts";
 import { forgetArchive } from "./backups.ts";
 import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.ts";
-import { replaceOutdatedPod, restartFenced } from "./broken-pods.ts";
+import { replaceOutdatedPod } from "./broken-pods.ts";
 import { doomedPods } from "./doomed-volumes.ts";
 import { removeStaleLearner, retryInterruptedJoin } from "./joining.ts";
 import { awaitKey, planKeys } from "./key-rotation.ts";
@@ -52,7 +52,6 @@ const NOTHING: Plan = { actions: [], notices: [], status: null, againMs: null };
 const PARTS: readonly ((situation: Situation) => Step | null)[] = [
   planBootstrap,
   confirmBootstrap,
-  restartFenced,
   awaitStableConfiguration,
   retryInterruptedJoin,
   planReset,
@@ -65,7 +64,7 @@ const PARTS: readonly ((situation: Situation) => Step | null)[] = [
 ];
 
 /** The parts that lead to the deletion of a pod. */
-const DELETING_PODS = new Set([replaceOutdatedPod, restartFenced, planScaleDown, planRollout]);
+const DELETING_PODS = new Set([replaceOutdatedPod, planScaleDown, planRollout]);
 
 /**
  * Decides what to do next to bring a cluster in line with its spec. A pure function of one observation.

@@ -223,7 +223,7 @@ function fencedMembers({ members }: Situation): readonly Reason[] {
             reason: "MemberFenced",
             message: `${name} has stopped voting (${fence.kind}): ${asSentence(fence.reason)} ${
               fence.kind === "disk"
-                ? "The controller restarts it once a minute. Check its volume."
+                ? "If it does not restart by itself, check its volume and delete its pod."
                 : "The controller replaces it once the other members have a live majority."
             }`,
           },

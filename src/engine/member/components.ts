@@ -149,7 +149,7 @@ export class Components {
     for (const listener of this.#context.listeners) listener.readsEnded?.(error);
   }
 
-  fence(cause: Fence): void {
+  fence(cause: Fence, mayPass = false): void {
     if (this.#context.fence !== null || this.#context.stopped) return;
     // One side of a fork must be kept, whatever else is wrong with it.
     const fence: Fence = this.#context.disputed && isDisposable(cause) ? { ...cause, kind: "forked" } : cause;
@@ -157,7 +157,7 @@ export class Components {
     this.#context.core.step({ type: "syncFailed" });
     this.endReads(fenceError(fence));
     this.writes.stop();
-    this.#context.parts.observer.fenced(fence);
+    this.#context.parts.observer.fenced(fence, mayPass);
     this.#context.schedule();
   }
 }

@@ -62,8 +62,8 @@ export interface MemberObserver<R extends Result = Result> {
   repaired?(): void;
   /** A peer answered a ping. */
   roundTrip?(peer: MemberId, seconds: number): void;
-  /** The member stopped voting and serving. */
-  fenced(fence: Fence): void;
+  /** The member stopped voting and serving. With `mayPass`, a restart loses nothing and may mend it. */
+  fenced(fence: Fence, mayPass: boolean): void;
   /** Something failed that an operator may want to know about. The member keeps running. */
   warning(message: string, error?: unknown): void;
 }

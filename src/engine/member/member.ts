@@ -287,9 +287,11 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#context.schedule();
   }
 
-  /** The disk failed: this member neither votes nor serves until its process restarts. */
-  syncFailed(error: Error): void {
-    this.fence({ kind: "disk", reason: `the disk failed: ${error.message}` });
+  /** The disk failed: this member neither votes nor serves until it restarts (rule 15, full disk). */
+  syncFailed(error: Error & { readonly code?: string }): void {
+    // A start on damaged files would fence the member for good, and one without files would make a new member.
+    const isDamaged = this.#components.repair.busy || error.code === "ENOENT";
+    this.#components.fence({ kind: "disk", reason: `the disk failed: ${error.message}` }, !isDamaged);
   }
 
   /** Stops this member from voting and serving. Later calls do not change the reason. */
@@ -315,7 +317,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
         if (this.#context.stopped) return;
         this.#install(handle, state);
       } catch (error) {
-        this.fence(fenceOf(error) ?? { kind: "disk", reason: `the snapshot cannot be read: ${String(error)}` });
+        if (error instanceof Error && "syscall" in error) this.syncFailed(error);
+        else this.fence(fenceOf(error) ?? { kind: "disk", reason: `the snapshot cannot be read: ${String(error)}` });
         throw error;
       }
     }

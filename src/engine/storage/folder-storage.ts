@@ -211,11 +211,15 @@ export class FolderStorage implements Storage {
 
   async #close(): Promise<void> {
     const { log, segments, snapshots, unlock } = this.#parts;
-    await this.#writing;
-    await log.close();
-    await this.progress.close();
-    await segments.truncate(0, 0);
-    await snapshots.close();
-    await unlock();
+    try {
+      await this.#writing;
+      await log.close();
+      await this.progress.close();
+      await segments.truncate(0, 0);
+      await snapshots.close();
+    } finally {
+      // The same process may open the folder again.
+      await unlock();
+    }
   }
 }

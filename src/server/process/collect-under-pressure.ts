@@ -25,6 +25,17 @@ export function collectUnderPressure(
   let leastBytes = Infinity;
   let timer = setTimeout(check, CHECK_MS).unref();
   function check(): void {
+    let delayMs = CHECK_MS;
+    try {
+      delayMs = collectIfDue();
+    } catch (error) {
+      // Linux tells the size through a file, and the process may have no descriptor left.
+      if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    }
+    timer = setTimeout(check, delayMs).unref();
+  }
+  /** Returns the time until the next check. */
+  function collectIfDue(): number {
     const bytes = residentBytes();
     leastBytes = Math.min(leastBytes, bytes);
     if (bytes >= Math.max(processBytes * PRESSURE, leastBytes + processBytes * GROWTH)) {
@@ -32,7 +43,7 @@ export function collectUnderPressure(
       leastBytes = residentBytes();
     }
     const bursts = Math.max(1, Math.floor((processBytes * PRESSURE - bytes) / BURST_BYTES));
-    timer = setTimeout(check, Math.min(bursts * CHECK_MS, MAX_CHECK_MS)).unref();
+    return Math.min(bursts * CHECK_MS, MAX_CHECK_MS);
   }
   return () => clearTimeout(timer);
 }

@@ -5,6 +5,10 @@ import { type Fence, fenceOf } from "../../engine/storage/folder/fence-file.ts";
 import { holdFencedFolder } from "../../engine/storage/folder/fenced-folder.ts";
 import type { FileSystem, MemberFolder, Storage, StorageListener } from "../../engine/storage/interface.ts";
 import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { PinnedFolder } from "../../engine/storage/disk/pinned-folder.ts";
+import { readIdentity } from "../../engine/storage/folder/identity-file.ts";
+import type { MemberOptions } from "./options.ts";
 import { openWhenFree } from "./folder-wait.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 
@@ -38,6 +42,18 @@ export function openFolder(
       ),
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   });
+}
+
+/** A bare mount point must not become a new member, which could found an empty cluster. */
+export async function requireOwnFolder(pinned: PinnedFolder, { data, reopens }: MemberOptions): Promise<void> {
+  if (reopens === undefined) return;
+  try {
+    await pinned.pin();
+    if (reopens !== "anyMember" && (await readIdentity(pinned, data))?.identity.id !== reopens.id)
+      throw new Error("it does not hold this member's data");
+  } catch (error) {
+    throw new SynodError("SYNOD_ERR_DISK", `The member cannot open ${data} again yet: ${(error as Error).message}`);
+  }
 }
 
 async function openOrFence(

@@ -10,6 +10,8 @@ export interface MemberOptions {
   readonly name: string;
   /** The data folder, created if missing. */
   readonly data: string;
+  /** The data folder must exist already, and belong to this member. */
+  readonly reopens?: { readonly id: string } | "anyMember";
   /** host:port to listen on; port 0 picks a free one. The default follows from this member's entry in `peers`. */
   readonly listen?: string;
   /** More addresses that serve the same as `listen`. */
@@ -34,7 +36,10 @@ export interface MemberOptions {
   readonly warnings?: readonly string[];
   readonly logLevel?: string;
   readonly logOutput?: LogOutputOptions;
-  /** Called when the member is fenced, or when a member with `peers` finds itself removed. It may repeat. */
+  /**
+   * Called when the member is fenced and asks for no restart, or when a member with `peers` finds itself removed. It
+   * may repeat.
+   */
   readonly onVoteLost?: (why: SynodError) => void;
   /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
   readonly waitForFolder?: number;

@@ -8,7 +8,7 @@ const KILL_DELAY_MS = 100;
 export interface RunningNode {
   readonly url: string;
   /** Resolves when the process must exit and be started again. Absent if that never happens. */
-  readonly reset?: Promise<void>;
+  readonly restart?: Promise<RestartCause>;
   /** Resolves when the process should exit for good. */
   readonly removed?: Promise<void>;
   stop(): Promise<void>;
@@ -16,8 +16,11 @@ export interface RunningNode {
   stopTimeoutMs(): number;
 }
 
-/** Asks the process manager for a restart: EX_TEMPFAIL of sysexits.h. */
-const RESTART_EXIT_CODE = 75;
+/** Each asks the process manager for a restart. They are EX_IOERR and EX_TEMPFAIL of sysexits.h. */
+export const RESTART_EXIT_CODES = { disk: 74, reset: 75 } as const;
+export type RestartCause = keyof typeof RESTART_EXIT_CODES;
+/** The pauses between starts, where synod itself restarts a member. */
+export const RESTART_BACK_OFF = { firstMs: 250, mostMs: 10_000 };
 
 export interface NodeProcessOptions {
   readonly name: string;
@@ -32,7 +35,8 @@ export interface NodeProcessOptions {
  * Runs one node in this process: starts it, prints the line with its URL that the process manager waits for, and stops
  * it on SIGTERM, SIGINT or SIGHUP. Those signals also abort the signal given to `start`.
  *
- * Exit codes: 0 stopped, 1 could not start, 75 must be started again. A node that does not stop in time is killed.
+ * Exit codes: 0 stopped, 1 could not start, 74 and 75 must be started again. A node that does not stop in time is
+ * killed.
  */
 export async function runNodeProcess(
   start: (signal: AbortSignal) => Promise<RunningNode>,
@@ -60,7 +64,7 @@ export async function runNodeProcess(
     // Do not use process.stdout: it blocks while nothing reads from it.
     write(1, listeningLine(options.name, node.url), () => {});
     void node.removed?.then(stop);
-    void node.reset?.then(() => stopWith(RESTART_EXIT_CODE));
+    void node.restart?.then((cause) => stopWith(RESTART_EXIT_CODES[cause]));
   } catch (error) {
     // Nothing else keeps the process alive: it exits by itself, after the caller has handled the error.
     if (options.stopWithParent) process.stdin.pause();

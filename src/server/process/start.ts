@@ -39,10 +39,11 @@ import { monitorList } from "./peer-list-monitor.ts";
 import { LogOutput } from "./log-output.ts";
 import { Ledger } from "../../net/ledger/ledger.ts";
 import { connectionLimit, openFilesLimit } from "./open-files.ts";
-import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
+import { DeferredListener, type Folder, openFolder, requireOwnFolder } from "./open-folder.ts";
 import { createListener, createTransport, fetchForPeers } from "./peer-transport.ts";
 import { memberObserver, storageListener } from "./observers.ts";
 import { WAITS } from "../../engine/member/request-timeouts.ts";
+import type { RestartCause } from "./run.ts";
 import { readSettings } from "./settings.ts";
 import { tryPorts } from "./try-ports.ts";
 import { VERSION } from "./version.ts";
@@ -63,8 +64,8 @@ const MAX_GUEST_CONNECTIONS = 256;
 export interface RunningMember<S> {
   readonly url: string;
   readonly service: S;
-  /** Resolves once the member's data is marked for deletion. The member must then stop and start again. */
-  readonly reset: Promise<void>;
+  /** Resolves once the member must stop and start again: its data is marked for deletion, or its disk has failed. */
+  readonly restart: Promise<RestartCause>;
   /** Hands leadership over, answers open requests, and closes all sockets and files. */
   stop(): Promise<void>;
   /** How long `stop` may take at the measured speed of disks and links, in milliseconds. */
@@ -99,6 +100,7 @@ export async function startMember<S extends MemberService>(
   return limits.within(async () => {
     let folder: Folder | undefined;
     try {
+      await requireOwnFolder(pinned, options);
       await plugin?.beforeFolderOpens(parts);
       folder = await openFolder(options, machine, fileSystem, disk, log);
       await plugin?.afterFolderOpens(parts);
@@ -132,7 +134,7 @@ class MemberProcess<S extends MemberService> {
   readonly #searchDomains = readSearchDomains();
   readonly #addresses: PeerAddresses;
   readonly #cpu = new CpuThrottling();
-  readonly #reset = Promise.withResolvers<void>();
+  readonly #restart = Promise.withResolvers<RestartCause>();
   readonly #service: S;
   readonly #access: Gate;
   readonly #ledger: Ledger;
@@ -198,7 +200,7 @@ class MemberProcess<S extends MemberService> {
     return {
       url,
       service: this.#service,
-      reset: this.#reset.promise,
+      restart: this.#restart.promise,
       stop: () => (this.#stopping ??= this.#stop()),
       stopTimeoutMs: () => this.#service.member?.waitMs("stop") ?? WAITS.stop.leastMs,
     };
@@ -412,8 +414,8 @@ class MemberProcess<S extends MemberService> {
       codec: this.#codec,
       observer: {
         ...memberObserver(this.#service, this.#log),
-        fenced: (fence) => {
-          this.#reportFence(fence);
+        fenced: (fence, mayPass) => {
+          this.#reportFence(fence, mayPass);
           if (fence.kind !== "disk") void this.#transport?.close();
         },
       },
@@ -454,15 +456,25 @@ class MemberProcess<S extends MemberService> {
   }
 
   /** Reports that the member no longer votes, and saves a permanent fence in the data folder. */
-  #reportFence(fence: Fence): void {
+  #reportFence(fence: Fence, mayPass = false): void {
     const { fileSystem, options } = this.#parts;
     this.#log.error({ fence: fence.kind }, `SYNOD_ERR_FENCED: this member no longer votes: ${fence.reason}`);
     this.#service.noteFence(fence);
+    if (mayPass) return void this.#restartInPlace();
     options.onVoteLost?.(new SynodError("SYNOD_ERR_FENCED", `This member no longer votes: ${fence.reason}`));
     if (fence.kind === "disk") return;
     saveFence(fileSystem, options.data, fence).catch((error: unknown) =>
       this.#log.error({ err: error }, "the fence could not be saved in the data folder"),
     );
+  }
+
+  /** A disk that fails may have taken its mount with it. A restart could then found an empty cluster. */
+  async #restartInPlace(): Promise<void> {
+    const lost = await this.#parts.pinned.check().catch(() => null);
+    if (this.#stopping !== null) return;
+    if (lost !== null) return this.#reportFence({ kind: "disk", reason: lost.message });
+    this.#log.warn("this member stops, because only a new start can tell whether its disk works again");
+    this.#restart.resolve("disk");
   }
 
   async #deleteData(): Promise<void> {
@@ -472,6 +484,6 @@ class MemberProcess<S extends MemberService> {
       { memberId: folder.identity.id },
       "reset: at the next start the data is deleted and the member gets a new id",
     );
-    this.#reset.resolve();
+    this.#restart.resolve("reset");
   }
 }

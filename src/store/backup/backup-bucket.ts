@@ -111,8 +111,9 @@ export class BackupBucket implements BackupStore {
   #upload(name: string, open: () => Readable, { bytes, md5 }: Measured): Promise<boolean> {
     const headers = { ...this.#object(name), ContentLength: bytes, ContentMD5: md5, IfNoneMatch: "*" };
     return this.#request("upload", name, async ({ abortSignal, track }) => {
-      const file = open();
       const unreadable = Promise.withResolvers<never>();
+      // Opening the file can fail before the request reads from it.
+      const file = open().on("error", unreadable.reject);
       const body = Readable.from(track(file), { objectMode: false }).on("error", unreadable.reject);
       try {
         await Promise.race([this.#s3.putObject({ ...headers, Body: body }, { abortSignal }), unreadable.promise]);

@@ -47,7 +47,8 @@ export class BackupFolder implements BackupStore {
     return reading(path, async () => {
       // Most segments are tiny, and each read allocates a whole buffer.
       const highWaterMark = Math.min((await stat(path)).size || READ_BYTES, READ_BYTES);
-      return consume(createReadStream(path, { highWaterMark }));
+      // Opening the file can fail before `consume` reads from it. Its first read then throws.
+      return consume(createReadStream(path, { highWaterMark }).on("error", () => {}));
     });
   }
 

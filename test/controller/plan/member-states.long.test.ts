@@ -98,9 +98,6 @@ function combinations(count: number): State[][] {
 
 /** The expected actions, derived independently of the plan. */
 function expected(states: readonly State[]): string[] {
-  const restarting = states.includes("ending");
-  const failed = states.indexOf("disk");
-  if (failed >= 0 && !restarting) return [`deletePod demo-${failed}`];
   if (states.filter((state) => state === "well").length <= states.length / 2) return [];
   const corrupt = states.indexOf("corrupt");
   if (corrupt >= 0) return [`resetMember ${corrupt} i${corrupt}`];

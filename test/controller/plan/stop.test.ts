@@ -2,7 +2,7 @@ import type { V1StatefulSet } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import { claim, CLUSTER, condition, later, member, message, observe, planned, pod, replaced } from "./observation.ts";
+import { claim, CLUSTER, condition, later, message, observe, planned, pod, replaced } from "./observation.ts";
 
 const STOP = { replicas: 0, storage: { size: "1Gi", whenScaled: "Delete" } } as const;
 
@@ -49,7 +49,6 @@ describe("spec.replicas: 0", () => {
 
 describe("claims that were deleted under running pods", () => {
   const claims = [0, 1, 2].map((ordinal) => claim(ordinal, { terminating: true }));
-  const fence = { kind: "disk", reason: "EIO." } as const;
 
   it("are reported at once, with the way out", () => {
     expect(condition(observe({}, { claims }), "Degraded")).toBe("True VolumesBeingDeleted");
@@ -74,7 +73,6 @@ describe("claims that were deleted under running pods", () => {
       "the update of a crashed pod",
       observe({}, { pods: [pod(0), pod(1), pod(2, { revision: "r0", running: false })] }),
     ],
-    ["the restart of a fenced member", observe({}, { members: [member(0), member(1), member(2, { fence })] })],
     ["scaling down", observe({ spec: { replicas: 1 }, replicas: 3 })],
     ["a stop while a pod is missing", observe({ spec: STOP, replicas: 3 }, { pods: [pod(0), pod(1)] })],
     ["a stop", observe({ spec: STOP, replicas: 3 })],

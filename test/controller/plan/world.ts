@@ -241,9 +241,9 @@ export class World {
       pod.running = true;
       pod.keys = [];
       claim.volume ??= this.blankVolume();
-      // A failed disk may work again after a restart.
-      if (claim.volume.fence?.kind === "disk" && this.random.chance(0.7)) claim.volume.fence = null;
     }
+    // A member whose disk failed exits. The kubelet restarts it, and the disk may work again.
+    if (pod.running && claim?.volume?.fence?.kind === "disk" && this.random.chance(0.7)) claim.volume.fence = null;
     if (pod.running && this.secret !== null) {
       const { current, previous } = this.secret;
       const known = [current, ...(previous === null ? [] : [previous]), ...pod.keys];

@@ -48,6 +48,7 @@ export class LoneMember {
   readonly member: StoreMember;
   readonly records: LogRecord[] = [];
   readonly sent: PeerMessage[] = [];
+  asksForRestart = false;
   readonly fences: Fence[] = [];
   readonly folderEvents: string[] = [];
   readonly warnings: unknown[] = [];
@@ -86,7 +87,10 @@ export class LoneMember {
         scrubbed: () => void this.folderEvents.push("scrubbed"),
         damaged: () => void this.folderEvents.push("damaged"),
         repaired: () => void this.folderEvents.push("repaired"),
-        fenced: (fence) => void this.fences.push(fence),
+        fenced: (fence, mayPass) => {
+          this.fences.push(fence);
+          this.asksForRestart = mayPass;
+        },
       },
       links: {
         send: (_to, bytes) => this.sent.push(decodePeerMessage(bytes, STORE.results)) > 0,

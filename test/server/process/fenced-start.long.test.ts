@@ -84,6 +84,7 @@ it.each(["EIO", "EROFS"] as const)(
       fence: { reason: expect.stringContaining(code) },
     });
     expect((await call(`${node.url}/metrics`)).body).toContain('synod_fenced{reason="disk"} 1');
+    expect(await node.restart).toBe("disk");
     expect(disk.paths()).not.toContain(`${FOLDER}/fenced.json`);
     await node.stop();
     disk.fail = () => false;
@@ -110,7 +111,7 @@ it("a corrupt sole member is reset only by force and under its own id, and comes
   expect(await reset("this one")).toMatchObject({ status: 400 });
   expect(await reset(memberId)).toMatchObject({ status: 409, code: "SYNOD_ERR_MEMBER_NEEDED" });
   expect(JSON.parse((await reset(memberId, true)).body)).toEqual({ name: "one", reset: memberId });
-  await node.reset;
+  expect(await node.restart).toBe("reset");
   await node.stop();
   const again = await start(disk);
   const born = await statusOf(again.url);

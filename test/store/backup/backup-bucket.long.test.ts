@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -60,6 +60,15 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     expect(denied).toEqual({ code: 1, output: expect.stringContaining("HTTP 403 SignatureDoesNotMatch") });
     expect(denied.output).not.toContain("needle");
     expect(await namesIn(bucket())).toEqual([]);
+  });
+
+  it("fails, and ends no process, if a retry cannot open its file", async () => {
+    const file = staged();
+    server.faults = { PUT: always(500) };
+    const adding = new BackupBucket(BUCKET, prefix, { attempts: 10, backOffMs: 50, idleMs: 120_000 }).add(NAME, file);
+    await expect.poll(() => server.faults.PUT?.length, { interval: 1, timeout: 60_000 }).toBeLessThan(10);
+    rmSync(file);
+    await expect(adding).rejects.toThrow("ENOENT");
   });
 
   it("replays and prunes an archive of more than one page", { timeout: 300_000 }, async () => {

@@ -10,8 +10,8 @@ import { readSealed, writeSealed } from "./sealed-document.ts";
  * - `copied`: its folder is a copy, or was restored from a backup. Permanent.
  * - `forked`: its history differs from the cluster's. Permanent, and only a person may delete the folder.
  * - `usurper`: it began a cluster alone, at an address that another cluster still lists. Permanent.
- * - `disk`: a write or sync failed, or a user's code cannot rebuild the state. Ends with a restart, which syncs
- *   everything that it reads (rule 5b, sync what was read).
+ * - `disk`: a write or sync failed, the folder has gone, or a user's code cannot rebuild the state. Ends with a restart,
+ *   which syncs everything that it reads (rule 5b, sync what was read).
  */
 const FENCE_KINDS = ["corrupt", "copied", "forked", "usurper", "disk"] as const;
 export type FenceKind = (typeof FENCE_KINDS)[number];

@@ -188,7 +188,7 @@ export class SegmentAllocator {
     const bytes =
       (await file.size()) === this.#segmentBytes ? await file.read(0, this.#segmentBytes).catch(() => null) : null;
     if (bytes !== null && isZero(bytes, 0, bytes.length)) {
-      await file.datasync();
+      await file.datasync().catch((error: unknown) => file.close().then(() => Promise.reject(error)));
       return file;
     }
     await file.close();

@@ -67,6 +67,16 @@ describe("a repair", () => {
     return stored;
   }
 
+  it("that is due keeps the process alive after a failed write", async () => {
+    const asks = ({ lone }: Stored, code: string): boolean => {
+      lone.member.syncFailed(Object.assign(new Error(code), { code }));
+      return lone.asksForRestart;
+    };
+    expect(asks(await foundDamage("snapshot", "flipped"), "EIO")).toBe(false);
+    expect(asks(await storedMember(), "ENOENT")).toBe(false);
+    expect(asks(await storedMember(), "EIO")).toBe(true);
+  });
+
   it.each([
     ["newest segment", "deleted", ["SYNOD_ERR_CORRUPT", "intact"]],
     ["snapshot", "flipped", ["SYNOD_ERR_CORRUPT", "intact"]],
