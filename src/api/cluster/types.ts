@@ -163,8 +163,8 @@ export interface Status {
   readonly configuration: { readonly voters: readonly MemberStatus[]; readonly learners: readonly MemberStatus[] };
   readonly peers: readonly PeerStatus[];
   /**
-   * Why the member has fenced itself, or null. A restart can clear a `disk` fence. A member that is `corrupt`, `copied`
-   * or `forked` never votes again under this id.
+   * Why the member has fenced itself, or null. A restart can clear a `disk` or `usurper` fence. A member that is
+   * `corrupt`, `copied` or `forked` never votes again under this id.
    */
   readonly fence: {
     readonly kind: "corrupt" | "copied" | "forked" | "usurper" | "disk";

@@ -25,21 +25,25 @@ export function describeCaller({ name, cluster }: Call): string {
   return `${name} of cluster ${cluster}`;
 }
 
+export function isStillAlone(configuration: Configuration): boolean {
+  return allMembers(configuration).length === 1 && configuration.removed.length === 0;
+}
+
 /** Why a running member must stop serving now that a former peer has called. Null if it goes on. */
 export function reasonToStop(
   call: Call,
   { cluster, origin }: BootstrapRecord,
   configuration: Configuration,
   wallMs: number,
+  wasStopped = false,
 ): string | null {
-  const isStillAlone = allMembers(configuration).length === 1 && configuration.removed.length === 0;
-  const isYoung = Math.abs(ageMs(origin, wallMs)) < PROBATION_MS;
+  const isYoung = wasStopped || Math.abs(ageMs(origin, wallMs)) < PROBATION_MS;
   // A snapshot of etcd names no cluster, so an import may descend from any caller.
   const isAncestor = origin.how === "imported" || origin.ancestors.some((one) => one.cluster === call.cluster);
-  if (!isStillAlone || !isYoung || call.cluster === cluster || isAncestor) return null;
+  if (!isStillAlone(configuration) || !isYoung || call.cluster === cluster || isAncestor) return null;
   return (
     `This member began a second cluster: ${describeCaller(call)} still lists its address. ` +
     "To return to that cluster, empty this folder, which discards its writes. " +
-    "To keep the new cluster, stop the former peers and this member, and run `synod recover` on this folder."
+    "To keep the new cluster, stop the former peers, and restart this member."
   );
 }

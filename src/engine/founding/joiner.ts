@@ -57,7 +57,9 @@ export interface JoinerParts extends Pace {
   nowMs(): number;
   /** Milliseconds since 1970. */
   wallMs(): number;
-  /** Fences this member for good. */
+  /** Whether an earlier process stopped as a second cluster, and this one is still on probation. */
+  wasStopped?(): boolean;
+  /** Fences this member until it restarts. */
   stopServing(reason: string): void;
   onProgress(level: "info" | "warn", message: string): void;
 }
@@ -117,10 +119,14 @@ export class Joiner {
     );
   }
 
-  /** Gives former peers time to call a member that may found a cluster. The time runs from the first call of this. */
+  /**
+   * Gives former peers time to call a member that may found a cluster, or that they have stopped before. The time runs
+   * from the first call of this.
+   */
   async listen(): Promise<void> {
     const { existing, listenMs } = this.#parts;
-    if (listenMs > 0 && !existing && this.#parts.record() === null)
+    const mayFound = !existing && this.#parts.record() === null;
+    if (listenMs > 0 && (mayFound || this.#parts.wasStopped?.() === true))
       await (this.#listening ??= this.#parts.pause(listenMs));
   }
 
@@ -129,8 +135,10 @@ export class Joiner {
     if (!isFormerPeer(call, this.#parts.self)) return;
     const record = this.#parts.record();
     if (record === null && this.#callers.size < MAX_MEMBERS) this.#callers.set(call.from, call);
-    if (record === null || configuration === null) return;
-    const reason = reasonToStop(call, record, configuration, this.#parts.wallMs());
+    const wasStopped = this.#parts.wasStopped?.() ?? false;
+    if (record === null || (configuration === null && !wasStopped)) return;
+    // A member that was stopped was still alone, as its record says.
+    const reason = reasonToStop(call, record, configuration ?? record.configuration, this.#parts.wallMs(), wasStopped);
     if (reason !== null) this.#parts.stopServing(reason);
   }
 

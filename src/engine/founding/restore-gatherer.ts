@@ -28,7 +28,9 @@ export interface GathererParts extends Pace {
   forget(): Promise<void>;
   /** False once the member was removed, is fenced or stops. */
   isActive(): boolean;
-  /** Fences this member for good. */
+  /** An earlier process stopped as a second cluster, so this one asks again before it serves. */
+  readonly wasStopped?: boolean;
+  /** Fences this member until it restarts. */
   stopServing(reason: string): void;
   /** Milliseconds since 1970. */
   wallMs(): number;
@@ -55,10 +57,10 @@ export class Gatherer {
     const { note, record, listed } = parts;
     this.#others = note.peers.filter(({ name }) => name !== record.configuration.voters[0]?.name);
     this.#bystanders = listed.filter((address) => !note.peers.some((peer) => peer.address === address));
-    this.#releasedAtMs = note.releasedAtMs;
+    this.#releasedAtMs = parts.wasStopped === true ? undefined : note.releasedAtMs;
   }
 
-  /** The member has never run, and must not start yet. An earlier restore may be serving on the listed members. */
+  /** The member must not start yet. An earlier restore may be serving on the listed members. */
   get holds(): boolean {
     return this.#releasedAtMs === undefined && this.#others.length + this.#bystanders.length > 0;
   }

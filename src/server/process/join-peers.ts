@@ -9,6 +9,8 @@ import type { FileSystem, MemberFolder } from "../../engine/storage/interface.ts
 import { Joiner, type PeerCalls } from "../../engine/founding/joiner.ts";
 import { ownEntry } from "../../engine/founding/peer-list.ts";
 import type { MemberService } from "../service/member-service.ts";
+import type { Fence } from "../../engine/storage/folder/fence-file.ts";
+import type { Probation } from "./probation.ts";
 import type { Settings } from "./settings.ts";
 import { waitReporter } from "./wait-reporter.ts";
 import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
@@ -42,6 +44,8 @@ export interface JoinParts {
   readonly fetch: Fetch;
   readonly log: Logger;
   readonly signal: AbortSignal;
+  readonly probation: Probation;
+  fence(fence: Fence): void;
 }
 
 /** Null unless this member brings the state of a new cluster. */
@@ -58,7 +62,8 @@ export function createGatherer(parts: JoinParts): Gatherer | null {
     own: () => service.status(),
     ask: (address) => peerCalls(`http://${address}`, parts).status(),
     begin: () => service.bootstrap(record, folder.identity.id),
-    stopServing: (reason) => service.member?.fence({ kind: "usurper", reason }),
+    wasStopped: parts.probation.isRenewed,
+    stopServing: (reason) => parts.fence({ kind: "usurper", reason }),
     wallMs: Date.now,
     save: (next) => saveNote(fileSystem, options.data, next),
     forget: () => removeNote(fileSystem, options.data),
@@ -86,7 +91,8 @@ export function createJoiner(parts: JoinParts): Joiner | null {
     hasKey: settings.keys !== null,
     // No peer can remember a port that the kernel has just picked.
     listenMs: "port" in settings.address && settings.address.port === 0 ? 0 : LISTEN_MS,
-    stopServing: (reason) => service.member?.fence({ kind: "usurper", reason }),
+    wasStopped: () => parts.probation.isRenewed,
+    stopServing: (reason) => parts.fence({ kind: "usurper", reason }),
     record: () => folder.bootstrap,
     accept: (record) => service.bootstrap(record, id),
     wantsVote: () => !signal.aborted && service.status().role === "learner",

@@ -26,6 +26,7 @@ import { collectUnderPressure } from "./collect-under-pressure.ts";
 import { fetchMembers } from "../../engine/membership/reset.ts";
 import type { MemberService, ServiceParts } from "../service/member-service.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
+import { Probation } from "./probation.ts";
 import { Relocation } from "./relocation.ts";
 import { codecUpTo, type PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../metrics/cpu-throttling.ts";
@@ -105,7 +106,9 @@ export async function startMember<S extends MemberService>(
       folder = await openFolder(options, machine, fileSystem, disk, log);
       await plugin?.afterFolderOpens(parts);
       const note = "fence" in folder ? null : await loadNote(fileSystem, options.data, folder);
-      return await new MemberProcess({ ...parts, folder, note }, createService).start();
+      const probation = new Probation(fileSystem, options.data);
+      if (!("fence" in folder)) await probation.load();
+      return await new MemberProcess({ ...parts, folder, note, probation }, createService).start();
     } catch (error) {
       await Promise.resolve(folder?.close()).finally(() => pinned.close());
       throw error;
@@ -123,6 +126,7 @@ interface ProcessParts<S> extends FolderParts {
   readonly pinned: PinnedFolder;
   readonly folder: Folder;
   readonly note: RestoreNote | null;
+  readonly probation: Probation;
   readonly disk: DeferredListener;
 }
 
@@ -207,7 +211,7 @@ class MemberProcess<S extends MemberService> {
   }
 
   #startMonitors(): void {
-    const { settings, pinned, options, limits, log } = this.#parts;
+    const { settings, pinned, probation, options, limits, log } = this.#parts;
     limits.start();
     this.#monitors.push(
       followKeys(settings.keys, options.keyFolder, log),
@@ -215,6 +219,7 @@ class MemberProcess<S extends MemberService> {
       systemClock.every(SAMPLE_MS, () => void this.#cpu.sample()),
       monitorFolder(pinned),
     );
+    if (probation.isRenewed) this.#monitors.push(probation.monitor(systemClock, this.#service));
     if (settings.peers !== null) this.#monitors.push(monitorList(this.#service, log, options.onVoteLost));
     if (options.sharesThread !== true) this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
   }
@@ -226,8 +231,9 @@ class MemberProcess<S extends MemberService> {
   }
 
   #listenForFormerPeers(): void {
-    const { folder, settings } = this.#parts;
-    if (this.#joiner === null || folder.bootstrap !== null || this.#transport !== null) return;
+    const { folder, settings, probation } = this.#parts;
+    if (this.#joiner === null || (folder.bootstrap !== null && !probation.isRenewed) || this.#transport !== null)
+      return;
     this.#transport = createListener(folder.identity, settings.keys, (frame) => this.#onCall(frame));
     this.#transport.start();
     void this.#joiner.listen();
@@ -251,7 +257,13 @@ class MemberProcess<S extends MemberService> {
 
   #joinParts(): JoinParts {
     const options = { data: this.#parts.options.data, ...this.#parts.plugin?.founding };
-    return { ...this.#parts, options, service: this.#service, signal: this.#joining.signal };
+    return {
+      ...this.#parts,
+      options,
+      service: this.#service,
+      signal: this.#joining.signal,
+      fence: (fence) => this.#fence(fence),
+    };
   }
 
   /** This member's address in the configuration; null if it is not a member. */
@@ -379,7 +391,8 @@ class MemberProcess<S extends MemberService> {
   async #beginUnlessFenced(): Promise<void> {
     const { folder } = this.#parts;
     if ("fence" in folder) return this.#reportFence(folder.fence);
-    if (this.#gatherer?.holds === true) return;
+    if (this.#parts.probation.isRenewed) await this.#joiner?.listen();
+    if (this.#gatherer?.holds === true || this.#service.fence !== null) return;
     try {
       await this.#service.beginIfBootstrapped();
     } catch (error) {

@@ -11,6 +11,7 @@ import {
   RECOVERED_FOLDER,
   SNAPSHOT_FOLDER,
   SWAP_FILE,
+  USURPER_FILE,
 } from "../../engine/storage/folder/folder-layout.ts";
 import { isResetPending } from "../../engine/storage/folder/folder-swap.ts";
 import { readIdentity } from "../../engine/storage/folder/identity-file.ts";
@@ -62,7 +63,7 @@ async function listFiles(fileSystem: FileSystem, folder: string): Promise<string
 async function hasData(fileSystem: FileSystem, folder: string, paths: readonly string[]): Promise<boolean> {
   const has = (name: string): boolean => paths.some((path) => path.split("/")[0] === name);
   if (has(SWAP_FILE)) return !(await isResetPending(fileSystem, folder));
-  if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), SNAPSHOT_FOLDER].some(has)) return true;
+  if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), USURPER_FILE, SNAPSHOT_FOLDER].some(has)) return true;
   if (!has(LOG_FOLDER)) return false;
   // The bootstrap record may be lost, so the other files must agree.
   const owner = await readIdentity(fileSystem, folder);

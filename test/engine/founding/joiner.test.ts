@@ -1,7 +1,8 @@
 import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MAX_MEMBERS } from "../../../src/base/limits.ts";
-import type { Call } from "../../../src/engine/founding/former-peers.ts";
+import { beginCluster } from "../../../src/api/cluster/begin-cluster.ts";
+import { type Call, PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
 import type { Report } from "../../../src/engine/founding/founding.ts";
 import { Joiner, type JoinerParts } from "../../../src/engine/founding/joiner.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
@@ -133,3 +134,19 @@ it.each([
   const [, reason = ""] = await play([{}, {}], { hasKey, duringSurvey });
   expect(reason.match(/The process at 5:/g) ?? []).toHaveLength(count);
 });
+
+it.each([true, false])(
+  "a call stops an old lone founder before it begins only if it was stopped before: %s",
+  async (was) => {
+    const record = beginCluster({ cluster: "a".repeat(32), voters: [memberInfo(1)], nowMs: 0 });
+    let stops = false;
+    await play([{}], {
+      duringSurvey: [CALL],
+      record: () => record,
+      wallMs: () => 2 * PROBATION_MS,
+      wasStopped: () => was,
+      stopServing: () => void (stops = true),
+    });
+    expect(stops).toBe(was);
+  },
+);

@@ -37,6 +37,7 @@ interface Case {
   readonly third?: Partial<Report>;
   readonly list?: Partial<Members>;
   readonly nowMs?: number;
+  readonly wasStopped?: boolean;
 }
 
 /** Returns the steps of one round of member 1, or why it waits. Its start command lists 2 and 3. */
@@ -51,6 +52,7 @@ async function round(note: Partial<RestoreNote>, found: Case): Promise<string> {
   await new Gatherer({
     note: { source: "backup", peers: [SELF], ...note },
     record,
+    wasStopped: found.wasStopped ?? false,
     listed: ["2:1", "3:1"],
     membership: {
       members: async () => members,
@@ -140,4 +142,10 @@ it.each<[string, string | null, Partial<MemberEntry> | null]>([
   const members = entry === null ? [VOTER] : [VOTER, { ...LEARNER, ...entry }];
   const steps = await round({ peers: [SELF, LEARNER], releasedAtMs: 0 }, { second: { cluster }, list: { members } });
   expect(steps.replace("It is adding the listed members. ", "")).toBe(step);
+});
+
+it("a member that has stopped as a second cluster asks again before it serves, at any age", async () => {
+  const later = { wasStopped: true, nowMs: 2 * PROBATION_MS };
+  expect(await round({ releasedAtMs: 0 }, { ...later, second: TWIN })).toMatch("would begin a second cluster");
+  expect(await round({ releasedAtMs: 0 }, later)).toMatch(BEGINS);
 });

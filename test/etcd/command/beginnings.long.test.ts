@@ -37,11 +37,11 @@ test("a first member that lost its folder never serves beside the members that w
   await expect(m0.call("kv/put", KEY)).rejects.toThrow("second cluster");
   await expect(m0.call("kv/range", { ...KEY, serializable: true })).rejects.toThrow("second cluster");
   alone.child.kill();
-  await Promise.all([alone.ended, m1.kill()]);
-  await m0.start().says(/"usurper".*began a second cluster/);
-  await m0.kill();
+  await alone.ended;
 
-  expect(await synod(["recover", "--yes", "--data", m0.data])).toMatchObject({ code: 0 });
+  // Each restart asks again.
+  await m0.start().says(/"usurper".*began a second cluster/);
+  await Promise.all([m0.kill(), m1.kill()]);
   await m0.start().says(READY);
   expect(await m0.call("kv/range", KEY)).toMatchObject({ kvs: [{ value: btoa("ben") }] });
 }, 240_000);

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { keepRunning, type Reopening } from "../../../src/server/process/keep-running.ts";
-import { startStore } from "../../../src/server/process/start-store.ts";
+import { startNode } from "../../../src/node/start.ts";
 import { Scratch } from "../../../tools/harness/program.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
@@ -13,7 +13,7 @@ async function loneMember() {
   const lost = Promise.withResolvers<Error>();
   const options = { name: "one", data, listen: "127.0.0.1:0", logLevel: "silent", storage: { segmentBytes: 16_384 } };
   async function start(again: Reopening) {
-    const member = await startStore({ ...options, ...again, onVoteLost: lost.resolve });
+    const member = await startNode({ ...options, ...again, onVoteLost: lost.resolve });
     scratch.onClean(member.stop);
     return member;
   }

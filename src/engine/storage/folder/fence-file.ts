@@ -1,5 +1,5 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { FENCE_FILES, join } from "./folder-layout.ts";
+import { FENCE_FILES, join, USURPER_FILE } from "./folder-layout.ts";
 import type { FileSystem } from "../interface.ts";
 import { readSealed, writeSealed } from "./sealed-document.ts";
 
@@ -9,7 +9,7 @@ import { readSealed, writeSealed } from "./sealed-document.ts";
  * - `corrupt`: its data is damaged. Permanent.
  * - `copied`: its folder is a copy, or was restored from a backup. Permanent.
  * - `forked`: its history differs from the cluster's. Permanent, and only a person may delete the folder.
- * - `usurper`: it began a cluster alone, at an address that another cluster still lists. Permanent.
+ * - `usurper`: it began a cluster alone, at an address that another cluster still lists. A restart asks again.
  * - `disk`: a write or sync failed, the folder has gone, or a user's code cannot rebuild the state. Ends with a restart,
  *   which syncs everything that it reads (rule 5b, sync what was read).
  */
@@ -23,10 +23,10 @@ export interface Fence {
   readonly chosen?: number;
 }
 
-/** Fences the folder durably, so that its member never votes again. Keeps the reason of an earlier fence. */
+/** Saves the fence for the next start. Keeps the reason of an earlier fence. */
 export async function saveFence(fileSystem: FileSystem, folder: string, fence: Fence): Promise<void> {
   if ((await readFence(fileSystem, folder)) !== null) return;
-  const name = FENCE_FILES[fence.kind === "forked" || fence.kind === "usurper" ? fence.kind : "corrupt"];
+  const name = fence.kind === "usurper" ? USURPER_FILE : FENCE_FILES[fence.kind === "forked" ? fence.kind : "corrupt"];
   await writeSealed(fileSystem, join(folder, name), { ...fence });
 }
 

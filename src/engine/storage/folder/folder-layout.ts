@@ -2,7 +2,9 @@
 export const IDENTITY_FILE = "identity.json";
 export const BOOTSTRAP_FILE = "bootstrap.json";
 /** A fence that keeps the folder has a name of its own, so that damage to the file cannot release the folder. */
-export const FENCE_FILES = { forked: "forked.json", usurper: "usurper.json", corrupt: "fenced.json" } as const;
+export const FENCE_FILES = { forked: "forked.json", corrupt: "fenced.json" } as const;
+/** The member has stopped as a second cluster. The file fences nothing, but makes the next start ask again. */
+export const USURPER_FILE = "usurper.json";
 export const SOCKETS_FILE = "sockets.json";
 export const PROGRESS_FILE = "progress.json";
 export const RESTORE_FILE = "restoring.json";

@@ -12,13 +12,21 @@ import {
   RESTORE_FILE,
   SNAPSHOT_FOLDER,
   SWAP_FILE,
+  USURPER_FILE,
 } from "./folder-layout.ts";
 import type { FileSystem } from "../interface.ts";
 import { readSealed, writeSealed } from "./sealed-document.ts";
 
 const INVALID = "this is not a valid swap note";
 
-const DOCUMENTS = [...Object.values(FENCE_FILES), PROGRESS_FILE, RESTORE_FILE, BOOTSTRAP_FILE, IDENTITY_FILE];
+const DOCUMENTS = [
+  ...Object.values(FENCE_FILES),
+  USURPER_FILE,
+  PROGRESS_FILE,
+  RESTORE_FILE,
+  BOOTSTRAP_FILE,
+  IDENTITY_FILE,
+];
 /** Everything that a member stores. The identity comes last: a folder that has it is complete. */
 const CONTENTS = [LOG_FOLDER, SNAPSHOT_FOLDER, ...DOCUMENTS];
 

@@ -59,6 +59,8 @@ export class Host implements ComputerOwner {
   fence: Fence | null = null;
   /** An earlier state of the folder, for a rollback. */
   copy: { readonly files: SimulatedDisk; readonly atMs: number; readonly configurationSlot: number } | null = null;
+  /** Whether the folder says that its member has stopped as a second cluster. */
+  #wasStopped = false;
   /** The fences that the faults of this disk justify. */
   readonly excuses = new Set<FenceKind>();
   #record: BootstrapRecord | null = null;
@@ -124,7 +126,8 @@ export class Host implements ComputerOwner {
     this.#firstCallers = this.#callers.map(({ member }) => member);
     this.#joiner = this.#createJoiner();
     this.#gatherer = this.note === null ? null : this.#createGatherer(this.note);
-    if (this.#gatherer?.holds !== true) this.#begin();
+    if (this.#wasStopped) void this.#joiner.listen().then(() => this.#beginUnlessHeld());
+    else this.#beginUnlessHeld();
     this.later(() => this.#answerDials())(DEFAULT_LIMITS.backoffMaxMs * site.world.random.next());
     site.world.expectPromises();
     void (this.#gatherer ?? this.#joiner).run();
@@ -139,7 +142,8 @@ export class Host implements ComputerOwner {
       record: () => this.#record,
       accept: (record) => this.accept(record),
       wantsVote: () => this.fence === null && (this.computer.member?.status().role ?? "learner") === "learner",
-      stopServing: (reason) => this.visit((member) => member.fence({ kind: "usurper", reason })),
+      wasStopped: () => this.#wasStopped,
+      stopServing: (reason) => this.#stopServing({ kind: "usurper", reason }),
       call: (address) => site.calls(this, address),
       drawClusterId: () => site.drawClusterId(),
       nowMs: () => site.world.nowMs,
@@ -160,7 +164,8 @@ export class Host implements ComputerOwner {
       own: () => this.status(),
       ask: (address) => site.calls(this, address).status(),
       begin: async () => this.#begin(),
-      stopServing: (reason) => this.visit((member) => member.fence({ kind: "usurper", reason })),
+      wasStopped: this.#wasStopped,
+      stopServing: (reason) => this.#stopServing({ kind: "usurper", reason }),
       wallMs: () => site.wallMs,
       save: async (next) => void (this.note = next),
       forget: async () => void (this.note = null),
@@ -168,6 +173,16 @@ export class Host implements ComputerOwner {
       pause: (ms) => this.sleep(ms),
       onWait: (reason) => site.log(`${this.label} waits. ${reason}`),
     });
+  }
+
+  #stopServing(fence: Fence): void {
+    this.#wasStopped = true;
+    if (this.computer.member !== null) this.visit((member) => member.fence(fence));
+    else if (this.fence === null) this.fenced(fence);
+  }
+
+  #beginUnlessHeld(): void {
+    if (this.#gatherer?.holds !== true && this.fence === null) this.#begin();
   }
 
   #begin(): void {

@@ -13,19 +13,16 @@ it("keeps the first reason for a permanent fence, because later ones follow from
   expect(await readFence(disk.fileSystem(), FOLDER)).toEqual({ kind: "copied", reason: "the first" });
 });
 
-it.each(["forked", "usurper", "corrupt"] as const)(
-  "no damage changes a %s fence, and a reset ends it",
-  async (kind) => {
-    const disk = new SimulatedDisk();
-    await (await Boot.start(disk)).storage.close();
-    await saveFence(disk.fileSystem(), FOLDER, { kind, reason: "why" });
-    for (const path of [...disk.paths(), `${FOLDER}/pending-swap.json`])
-      for (const remains of [new Uint8Array(0), new Uint8Array(80)]) {
-        disk.plant(path, remains);
-        await expect(Boot.start(disk), path).rejects.toMatchObject({ details: { kind } });
-      }
-    await commitReset(disk.fileSystem(), FOLDER);
-    await Boot.start(disk);
-    expect(await readFence(disk.fileSystem(), FOLDER)).toBeNull();
-  },
-);
+it.each(["forked", "corrupt"] as const)("no damage changes a %s fence, and a reset ends it", async (kind) => {
+  const disk = new SimulatedDisk();
+  await (await Boot.start(disk)).storage.close();
+  await saveFence(disk.fileSystem(), FOLDER, { kind, reason: "why" });
+  for (const path of [...disk.paths(), `${FOLDER}/pending-swap.json`])
+    for (const remains of [new Uint8Array(0), new Uint8Array(80)]) {
+      disk.plant(path, remains);
+      await expect(Boot.start(disk), path).rejects.toMatchObject({ details: { kind } });
+    }
+  await commitReset(disk.fileSystem(), FOLDER);
+  await Boot.start(disk);
+  expect(await readFence(disk.fileSystem(), FOLDER)).toBeNull();
+});
