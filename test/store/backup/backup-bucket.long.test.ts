@@ -66,7 +66,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     const file = staged();
     server.faults = { PUT: always(500) };
     const adding = new BackupBucket(BUCKET, prefix, { attempts: 10, backOffMs: 50, idleMs: 120_000 }).add(NAME, file);
-    await expect.poll(() => server.faults.PUT?.length, { interval: 1, timeout: 60_000 }).toBeLessThan(10);
+    await expect.poll(() => server.faults["PUT"]?.length, { interval: 1, timeout: 60_000 }).toBeLessThan(10);
     rmSync(file);
     await expect(adding).rejects.toThrow("ENOENT");
   });
