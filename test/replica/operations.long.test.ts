@@ -80,7 +80,7 @@ it("a member that lost its disk returns from the user's snapshot, and a broken r
     unknown[]
   >;
   const [a, , c] = await startThree(padded);
-  for (let count = 0; count < 60; count++) await a.execute([`word ${count}`, new Uint8Array(1e6)]);
+  for (let count = 0; count < 70; count++) await a.execute([`word ${count}`, new Uint8Array(1e6)]);
   await expect.poll(() => globSync("[ab]/**/*.snap", { cwd: folder }).length).toBeGreaterThan(1);
   await c.close();
   rmSync(join(folder, "c"), { recursive: true });

@@ -181,7 +181,9 @@ class MemberProcess<S extends MemberService> {
   }
 
   async start(): Promise<RunningMember<S>> {
-    const { folder, settings } = this.#parts;
+    const { folder, settings, options } = this.#parts;
+    // A replay makes garbage too.
+    if (options.sharesThread !== true) this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
     let url: string;
     try {
       url = await this.#listen(settings.address);
@@ -191,6 +193,7 @@ class MemberProcess<S extends MemberService> {
       await this.#beginUnlessFenced();
       await this.#discover();
     } catch (error) {
+      this.#stopCollecting();
       await this.#plugin?.close();
       await this.#transport?.close();
       await this.#api.close();
@@ -221,7 +224,6 @@ class MemberProcess<S extends MemberService> {
     );
     if (probation.isRenewed) this.#monitors.push(probation.monitor(systemClock, this.#service));
     if (settings.peers !== null) this.#monitors.push(monitorList(this.#service, log, options.onVoteLost));
-    if (options.sharesThread !== true) this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
   }
 
   /** Returns the URL. */

@@ -33,7 +33,7 @@ const RECLAIM_STEPS = bound("reclaimSteps", 1_024);
 const COMMANDS_PER_TIME_CHECK = bound("commandsPerTimeCheck", 64);
 const SMALL_COMMAND_BYTES = 1_024;
 /** Time in a user's code counts as this much log, so that snapshots keep a replay within seconds. */
-const LOG_BYTES_PER_MS = 8_192;
+const LOG_BYTES_PER_MS = 32_768;
 
 /**
  * Applies chosen entries to the state in slot order.
