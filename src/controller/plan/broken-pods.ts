@@ -1,6 +1,9 @@
 import { byOrdinal, type Situation } from "./situation.ts";
 import { act, type Step } from "./step.ts";
 
+/** A pod gets this long before it is replaced for its disk, so that a lasting failure shows in the conditions. */
+const REMOUNT_MS = 300_000;
+
 /**
  * Replaces an outdated pod that is not running, with or without a quorum. Replacing it does no harm, and the new
  * revision may fix it. This is how a cluster recovers from a broken image once a working one is set.
@@ -21,4 +24,18 @@ export function replaceOutdatedPod({ observed: { statefulSet, pods } }: Situatio
     "RollingUpdate",
     `Replacing the outdated pod ${name}, which is not running (${waiting ?? "not started"}).`,
   );
+}
+
+/**
+ * Replaces a pod whose member cannot start on its volume. After an I/O error, a file system may refuse writes until it
+ * is mounted again. The kubelet does that for a new pod, but not for a new container.
+ */
+export function remountVolume({ observed: { pods, nowMs } }: Situation): Step | null {
+  const failed = byOrdinal(pods)
+    .filter(({ running, terminating, createdMs }) => !running && !terminating && nowMs - createdMs >= REMOUNT_MS)
+    .find(({ explanation }) => /^SYNOD_ERR_DISK: (EROFS|EIO)/.test(explanation ?? ""));
+  if (failed === undefined) return null;
+  const { name, uid, explanation } = failed;
+  const message = `Replacing the pod ${name}, so that its volume is mounted again. ${explanation}`;
+  return act([{ type: "deletePod", name, uid }], "RestartingMember", message);
 }

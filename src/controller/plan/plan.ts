@@ -4,7 +4,7 @@ import { changeAddress } from "./addresses.ts";
 import { adoptedCluster } from "./adoption.ts";
 import { forgetArchive } from "./backups.ts";
 import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.ts";
-import { replaceOutdatedPod } from "./broken-pods.ts";
+import { remountVolume, replaceOutdatedPod } from "./broken-pods.ts";
 import { doomedPods } from "./doomed-volumes.ts";
 import { removeStaleLearner, retryInterruptedJoin } from "./joining.ts";
 import { awaitKey, planKeys } from "./key-rotation.ts";
@@ -52,6 +52,7 @@ const NOTHING: Plan = { actions: [], notices: [], status: null, againMs: null };
 const PARTS: readonly ((situation: Situation) => Step | null)[] = [
   planBootstrap,
   confirmBootstrap,
+  remountVolume,
   awaitStableConfiguration,
   retryInterruptedJoin,
   planReset,
@@ -64,7 +65,7 @@ const PARTS: readonly ((situation: Situation) => Step | null)[] = [
 ];
 
 /** The parts that lead to the deletion of a pod. */
-const DELETING_PODS = new Set([replaceOutdatedPod, planScaleDown, planRollout]);
+const DELETING_PODS = new Set([replaceOutdatedPod, remountVolume, planScaleDown, planRollout]);
 
 /**
  * Decides what to do next to bring a cluster in line with its spec. A pure function of one observation.
