@@ -33,7 +33,7 @@ export interface CommandRules {
   grows(command: Uint8Array): boolean;
   /** Whether it may be sent again when its outcome is unknown (rule 22, exactly once). */
   isSafeToRetry(command: Uint8Array): boolean;
-  /** Whether the leader must set log time right before it. Other commands may see a time that is a second old. */
+  /** Whether the leader must set log time right before it. Other commands may see a time that is 250 ms old. */
   needsLogTime?(command: Uint8Array): boolean;
   /** The first state version that knows it. It is refused until the state has that version. */
   versionOf?(command: Uint8Array): number;

@@ -394,9 +394,6 @@ export class PaxosCore {
         return this.#election.setPeerDiskFull(input.peer, input.full);
       case "health":
         return this.#noteHealth(input.member, input);
-      case "probeDisk":
-        if (!this.#fenced) this.#diskStall.probeIfQuiet();
-        return;
       case "logRead":
         return this.#answerFromDisk(input.read, input.values);
       case "snapshotTaken":
@@ -480,7 +477,16 @@ export class PaxosCore {
     const { leader } = this.#election;
     const readsMs =
       this.#readRounds?.quietUntilMs ?? (leader === null ? Infinity : this.#forwardedReads.quietUntilMs(leader));
-    return Math.min(this.#roleQuietUntilMs(), this.#learner.quietUntilMs, readsMs);
+    return Math.min(this.#roleQuietUntilMs(), this.#learner.quietUntilMs, readsMs, this.#probeAtMs);
+  }
+
+  /**
+   * A follower's full disk keeps its reserve for promises and deletes. A member without a leader may be on a restored
+   * volume. Probes would raise the number of records by which its peers notice that (rule 13, lost disk, new member).
+   */
+  get #probeAtMs(): number {
+    const probes = this.#leader !== null || (this.#election.inContactWithLeader && !this.#diskFull && !this.#fenced);
+    return probes ? this.#diskStall.probeAtMs : Infinity;
   }
 
   #roleQuietUntilMs(): number {
@@ -497,6 +503,7 @@ export class PaxosCore {
     this.#context.nowMs = nowMs;
     this.#context.random = random;
     if (this.#fenced) return;
+    if (nowMs >= this.#probeAtMs) this.#outbox.record({ type: "probe" });
     if (this.#leader !== null) return this.#tickLeader(this.#leader);
     if (this.#phaseOne !== null) return this.#tickCandidate(this.#phaseOne);
     if (this.#diskStall.isSyncing(this.#promiseRecord)) this.#election.extendSupport();
@@ -509,7 +516,6 @@ export class PaxosCore {
     if (!leader.inContactWithQuorum()) return this.#stepDown("quorumLost", "later");
     if (this.#diskStall.isStalled()) return this.#stepDown("diskStalled", "later");
     if (leader.diskLags) this.#handOver(leader);
-    this.#diskStall.probeIfIdle();
     leader.tick();
   }
 

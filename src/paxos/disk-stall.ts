@@ -1,11 +1,11 @@
 import type { Context } from "./context.ts";
 
-/** A disk that responded within this time needs no probe. */
-const QUIET_MS = 500;
+/** A disk that responded within this time needs no probe. With the wait for it, a hung disk is found within 10 s. */
+export const PROBE_MS = 3_000;
 
 /**
  * Detects when this member's disk no longer responds (rule 9, stalled disk): records are waiting, and none became
- * durable for `diskStallMs`. An idle leader writes a probe periodically; otherwise a dead disk would go unnoticed until
+ * durable for `diskStallMs`. An idle member writes a probe periodically; otherwise a dead disk would go unnoticed until
  * the next write.
  *
  * `#durable <= #recordedThrough`
@@ -14,7 +14,6 @@ export class DiskStall {
   readonly #context: Context;
   #durable = 0;
   #progressAtMs = 0;
-  #recordedAtMs = 0;
   #recordedThrough = 0;
 
   constructor(context: Context) {
@@ -32,7 +31,6 @@ export class DiskStall {
     if (outbox.lastRecord === this.#recordedThrough) return;
     if (this.#durable === this.#recordedThrough) this.#progressAtMs = nowMs;
     this.#recordedThrough = outbox.lastRecord;
-    this.#recordedAtMs = nowMs;
   }
 
   /** For how many milliseconds records have waited without any progress. 0: none waits. */
@@ -50,22 +48,13 @@ export class DiskStall {
     return this.#durable < record && !this.isStalled();
   }
 
-  /** The earliest time at which the disk could be considered stalled or a probe is due. */
+  /** The earliest time at which the disk could be considered stalled. */
   get quietUntilMs(): number {
-    const { diskStallMs } = this.#context.timeouts;
-    const stalledAtMs = this.#durable < this.#recordedThrough ? this.#progressAtMs + diskStallMs : Infinity;
-    return Math.min(stalledAtMs, this.#recordedAtMs + diskStallMs / 2);
+    return this.#durable < this.#recordedThrough ? this.#progressAtMs + this.#context.timeouts.diskStallMs : Infinity;
   }
 
-  /** Writes a probe unless a record is waiting, or became durable a moment ago. */
-  probeIfQuiet(): void {
-    const { outbox, nowMs } = this.#context;
-    if (this.#durable === outbox.lastRecord && nowMs - this.#progressAtMs >= QUIET_MS) outbox.record({ type: "probe" });
-  }
-
-  /** Writes a probe if nothing was recorded for half of `diskStallMs`. */
-  probeIfIdle(): void {
-    const { outbox, nowMs, timeouts } = this.#context;
-    if (nowMs - this.#recordedAtMs >= timeouts.diskStallMs / 2) outbox.record({ type: "probe" });
+  /** When the disk needs a probe. It needs none while a record is waiting. */
+  get probeAtMs(): number {
+    return this.#durable === this.#context.outbox.lastRecord ? this.#progressAtMs + PROBE_MS : Infinity;
   }
 }

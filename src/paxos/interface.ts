@@ -49,8 +49,6 @@ export type Input =
    * which membership changes are safe and who may take over, and never what counts as a quorum.
    */
   | { readonly type: "health"; readonly member: MemberId; readonly works: boolean; readonly behind: boolean }
-  /** Write a probe if the disk is idle, to find out whether it still responds. */
-  | { readonly type: "probeDisk" }
   /**
    * The result of a `LogRead`: the values of consecutive slots, from the first one that was requested. There are none
    * if the disk has deleted that slot by now.

@@ -48,7 +48,11 @@ export function adapt(machine: Machine, observer: MachineObserver = {}): StateMa
     runsUserCode: true,
     create: () => new UserState(adapted, machine, observer),
     // `Calls` makes all retries. So it knows whether a command that meets an expired session has run before.
-    commands: { grows: (command) => command[0] === COMMAND.execute, isSafeToRetry: () => false },
+    commands: {
+      grows: (command) => command[0] === COMMAND.execute,
+      isSafeToRetry: () => false,
+      needsLogTime: () => true,
+    },
     results: RESULTS,
   };
   return adapted;
@@ -83,8 +87,13 @@ export class UserState extends ReplicatedState<UserResult> {
     return { ...super.memory, heap: super.memory.heap + this.#table.state.weight };
   }
 
+  /** The user's state may hold deadlines that the engine cannot see. */
   override get hasDeadlines(): boolean {
-    return this.#table.compareAtMs > 0;
+    return this.started;
+  }
+
+  override nextDeadlineMs(): number {
+    return this.#table.compareAtMs || Infinity;
   }
 
   protected execute(command: Uint8Array): Execution<UserResult> {
@@ -124,7 +133,7 @@ export class UserState extends ReplicatedState<UserResult> {
   }
 
   protected override timeAdvanced(): Steps<void> | null {
-    return this.hasDeadlines && this.logTimeMs >= this.#table.compareAtMs ? this.#hashState() : null;
+    return this.logTimeMs >= this.nextDeadlineMs() ? this.#hashState() : null;
   }
 
   *#hashState(): Steps<void> {

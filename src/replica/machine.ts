@@ -15,7 +15,7 @@ import { isContainer, kindOf } from "./state/plain-data.ts";
 export interface ApplyContext {
   /** What `Date.now()` returned when the command was sent. Clocks differ, so a later command can have less. */
   readonly timeMs: number;
-  /** The total time with a leader. It never decreases, and can lag by a second. Use it for expiry. */
+  /** The total time with a leader. It never decreases, and also runs while nobody writes. Use it for expiry. */
   readonly logTimeMs: number;
   /** A number from [0, 1), in place of `Math.random()`. It is not fit for secrets. */
   readonly random: () => number;

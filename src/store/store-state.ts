@@ -114,6 +114,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#tables.leases.size > 0;
   }
 
+  override nextDeadlineMs(): number {
+    return this.#tables.leases.nextEndMs();
+  }
+
   get roster(): RosterContents {
     return this.#tables.roster;
   }
@@ -193,10 +197,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   /**
    * Like `answer`, but in steps. Commands may be applied between steps; the result reflects the state at the first
-   * step.
+   * step. The remaining time of leases counts from `logTimeMs`.
    */
-  answerInSteps(query: Query): Steps<QueryResult> {
-    return answerQuery(this.#keys, query, this.logTimeMs);
+  answerInSteps(query: Query, logTimeMs = this.logTimeMs): Steps<QueryResult> {
+    return answerQuery(this.#keys, query, logTimeMs);
   }
 
   /**

@@ -742,3 +742,16 @@ tests:
               summary: The archive of n/c is behind
               description: The oldest write that a restore would lack is 5m 0s old.
       - { eval_time: 13m, alertname: SynodBackupBehind }
+
+  - name: rare slow syncs of an idle member cause no alert
+    interval: 1m
+    input_series:
+      - series: 'synod_sync_duration_seconds_bucket{namespace="n", app_kubernetes_io_instance="c", pod="c-0", le="0.2"}'
+        values: "0+19.6x30"
+      - series: 'synod_sync_duration_seconds_bucket{namespace="n", app_kubernetes_io_instance="c", pod="c-0", le="0.5"}'
+        values: "0+20x30"
+      - series:
+          'synod_sync_duration_seconds_bucket{namespace="n", app_kubernetes_io_instance="c", pod="c-0", le="+Inf"}'
+        values: "0+20x30"
+    alert_rule_test:
+      - { eval_time: 25m, alertname: SynodDiskSlow }

@@ -168,11 +168,11 @@ describe("a leader", () => {
   it("steps down when its disk does not respond for 1.5 s, and probes the disk when idle", () => {
     const core = new LoneCore().serve();
     core.fastDisk = false;
-    core.passInContact(1_400);
+    core.passInContact(1_400).sync().passInContact(3_100);
     expect(core.records).toContainEqual({ type: "probe" });
-    core.sync().passInContact(1_400);
+    core.sync().passInContact(4_400);
     expect(core.core.leads).toBe(true);
-    core.passInContact(900);
+    core.passInContact(200);
     expect(core.core.leads).toBe(false);
     expect(core.events).toContainEqual(expect.objectContaining({ type: "steppedDown", reason: "diskStalled" }));
   });

@@ -120,10 +120,10 @@ describe("the checksum", () => {
     await log.calls.execute(1);
     expect(log.replayed({ ...counter, apply: () => 2 }).checksum).not.toBe(log.state.checksum);
     const lazy = { ...counter, apply: () => 1 };
-    expect([log.replayed(lazy).checksum, log.restored().hasDeadlines]).toEqual([log.state.checksum, true]);
+    expect([log.replayed(lazy).checksum, log.restored().nextDeadlineMs()]).toEqual([log.state.checksum, 1_000]);
     log.passTime(1_000);
     expect(log.replayed(lazy).checksum).not.toBe(log.state.checksum);
-    expect(log.state.hasDeadlines).toBe(false);
+    expect(log.state.nextDeadlineMs()).toBe(Infinity);
   });
 
   it("stays the same with time and random numbers from the log", async () => {
@@ -165,13 +165,20 @@ it("keeps the state when another member's initial state comes late", async () =>
   expect(await log.calls.execute(0)).toBe(5);
 });
 
+it("keeps log time running after the comparison, because the user's state may hold deadlines", async () => {
+  const log = new OneLog(counter);
+  await log.calls.execute(1);
+  log.passTime(1_000);
+  expect([log.state.nextDeadlineMs(), log.state.hasDeadlines]).toEqual([Infinity, true]);
+});
+
 it("compares the whole state although commands keep coming", async () => {
   const log = new OneLog(counter);
   for (const ms of [500, 500]) {
     await log.calls.execute(1);
     log.passTime(ms);
   }
-  expect(log.state.hasDeadlines).toBe(false);
+  expect(log.state.nextDeadlineMs()).toBe(Infinity);
 });
 
 it("restores a state that ends at the edge of a snapshot's record, and announces it", () => {

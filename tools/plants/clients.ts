@@ -116,8 +116,8 @@ export const CLIENTS: readonly Plant[] = [
     patches: [
       {
         file: "engine/member/writes/log-clock.ts",
-        replace: "const timeMs = Math.floor(this.#offsetMs + this.#awakeMs);",
-        by: "const timeMs = Math.floor(Math.max(nowMs, this.#offsetMs));",
+        replace: "return Math.floor(timeMs);",
+        by: "return Math.floor(Math.max(nowMs, 0));",
       },
     ],
   },

@@ -70,8 +70,8 @@ export const COORDINATION: readonly Plant[] = [
     patches: [
       {
         file: "engine/member/writes/write-router.ts",
-        replace: "if (!this.keepsTime || this.#batches.has(this.#timeBatch)) return;",
-        by: "if (!this.keepsTime || this.#batches.has(this.#timeBatch) || this.#held === 0) return;",
+        replace: "if (this.#batches.has(this.#timeBatch)) return;",
+        by: "if (this.#batches.has(this.#timeBatch) || this.#held === 0) return;",
       },
     ],
   },

@@ -162,8 +162,8 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/disk-stall.ts",
-        replace: "    if (nowMs - this.#recordedAtMs >= timeouts.diskStallMs / 2) outbox",
-        by: "    if (nowMs < 0 && timeouts.diskStallMs > 0) outbox",
+        replace: "this.#progressAtMs + PROBE_MS",
+        by: "Infinity",
       },
     ],
   },

@@ -16,6 +16,7 @@ import { MemberHealth } from "./health/member-health.ts";
 import { SpaceGuard } from "./health/space-guard.ts";
 import { ForkGuard } from "./forks/fork-guard.ts";
 import { VersionUpgrade } from "./membership/version-upgrade.ts";
+import { TimeKeeper } from "./writes/time-keeper.ts";
 import { WriteRouter } from "./writes/write-router.ts";
 import type { Context } from "./context.ts";
 
@@ -29,6 +30,7 @@ export class Components {
   readonly forks: ForkGuard;
   readonly writes: WriteRouter;
   readonly forwardedWrites: ForwardedWrites;
+  readonly time: TimeKeeper;
   readonly upgrade: VersionUpgrade;
   readonly membership: MemberRequests;
   readonly latency: LatencyMeter;
@@ -59,6 +61,7 @@ export class Components {
       fence: (fence) => this.fence(fence),
     });
     this.forwardedWrites = new ForwardedWrites(context, this.writes);
+    this.time = new TimeKeeper(context, this.writes);
     this.upgrade = new VersionUpgrade(context, this.writes);
     this.membership = new MemberRequests(context, this.health);
     this.latency = new LatencyMeter(context);
@@ -104,6 +107,10 @@ export class Components {
         return this.latency.handlePing(from, message.id);
       case "pong":
         return this.latency.handlePong(from, message.id, message.syncMicroseconds);
+      case "time":
+        return this.time.announced(from, message);
+      case "timeConfirmed":
+        return this.time.confirmed(from, message);
       case "memory":
         return this.memory.peerReported(from, message.quotaBytes);
     }
@@ -126,6 +133,7 @@ export class Components {
     this.space.report([peer]);
     this.memory.report([peer]);
     this.latency.linkUp(peer);
+    this.time.linkUp(peer);
     this.#context.core.step({ type: "linkUp", peer });
     this.upgrade.advance();
     this.#context.schedule();
@@ -135,6 +143,7 @@ export class Components {
     if (!this.#context.peers.close(peer)) return;
     this.space.forget(peer);
     this.latency.linkDown(peer);
+    this.time.linkDown(peer);
     this.health.linkDown(peer);
     this.#context.core.step({ type: "linkDown", peer });
     this.writes.linkClosed(peer);

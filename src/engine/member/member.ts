@@ -412,6 +412,11 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#context.applier.slot;
   }
 
+  /** Log time for readers. That of an idle state is older. */
+  get logTimeMs(): number {
+    return this.#context.logClock.knownMs(this.state);
+  }
+
   get midEntry(): boolean {
     return this.#context.applier.midEntry;
   }

@@ -20,7 +20,7 @@ interface WaitRule {
 export const WAITS = {
   /** A read or a write. It may have to outlast an election, the new leader's barrier, and its own commit. */
   request: { leastMs: LIMITS.writeWaitMs.value, commits: 6, pace: "commitMs" },
-  /** The limit on log time's lead over the state. An update takes a commit, and the next one starts a bit later. */
+  /** Log time's lead over what a quorum has confirmed. That can take a commit, and the next one starts a bit later. */
   logAhead: { leastMs: 1_000, commits: 1.5, pace: "commitMs" },
   /** A member without a leader keeps its streams open for this long, and for at least two election timeouts. */
   election: { leastMs: 0, commits: 4, pace: "commitMs" },

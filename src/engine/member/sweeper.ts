@@ -1,5 +1,6 @@
+import { PROBE_MS } from "../../paxos/disk-stall.ts";
 import type { Components } from "./components.ts";
-import { TICKS_PER_SAVE } from "./disk/scrubber.ts";
+import { TICKS_PER_IDLE_SAVE, TICKS_PER_SAVE } from "./disk/scrubber.ts";
 import type { StateListener } from "./member-parts.ts";
 
 /** How often a member checks its timeouts and snapshots. */
@@ -7,10 +8,12 @@ const SWEEP_MS = 50;
 /** How often a member sends its peers its history, disk status and health. */
 const REPORT_MS = 1_000;
 /**
- * This long after a member wrote a record, its peers have that fact on disk. One tick passes until the report, and some
- * more until the save. The last one allows for late ticks and for the syncs.
+ * This long after a member voted, its peers have that fact on disk. One tick passes until the report, and some more
+ * until the save. The last one allows for late ticks and for the syncs.
  */
 export const PROGRESS_SAVED_MS = (1 + TICKS_PER_SAVE.value + 1) * REPORT_MS;
+/** Even in an idle cluster, the peers' disks prove that a copy of a folder is out of date once it is this old. */
+export const IDLE_PROGRESS_SAVED_MS = PROBE_MS + (1 + TICKS_PER_IDLE_SAVE + 1) * REPORT_MS;
 
 /** Runs the periodic work of a member's components. */
 export class Sweeper {
@@ -26,10 +29,10 @@ export class Sweeper {
 
   /** The next time at which `tick` has work to do. */
   get dueMs(): number {
-    const { writes, reads, membership, snapshots, repair } = this.#components;
+    const { writes, reads, membership, snapshots, repair, time } = this.#components;
     const open = writes.sizes.held + reads.held + membership.held;
     const isFollowed = this.#listeners.some((listener) => listener.isBusy?.() === true);
-    const isBusy = open > 0 || isFollowed || snapshots.busy || repair.busy || writes.keepsTime;
+    const isBusy = open > 0 || isFollowed || snapshots.busy || repair.busy || time.busy;
     return isBusy ? this.#sweptAtMs + SWEEP_MS : this.#reportedAtMs + REPORT_MS;
   }
 
@@ -47,7 +50,7 @@ export class Sweeper {
     const { writes, reads, membership, snapshots } = this.#components;
     this.#sweptAtMs = nowMs;
     writes.expire();
-    writes.keepTime();
+    this.#components.time.tick();
     reads.expire();
     membership.tick();
     snapshots.tick();

@@ -88,9 +88,14 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return null;
   }
 
-  /** Whether something ends by log time. The leader then keeps that time running, even without writes. */
+  /** Whether something may end by log time. The leader then keeps that time running, even without writes. */
   get hasDeadlines(): boolean {
     return false;
+  }
+
+  /** The log time at which `timeAdvanced` has work next. Without it, that work can be `MAX_UNLOGGED_MS` late. */
+  nextDeadlineMs(): number {
+    return Infinity;
   }
 
   /** A number that grows with each change that followers should see at once. */
@@ -193,6 +198,11 @@ export abstract class ReplicatedState<R extends Result = Result> {
   /** The latest time in the log, in milliseconds. It begins at 0 and never goes back. See `LogClock`. */
   get logTimeMs(): number {
     return this.#logTimeMs;
+  }
+
+  /** Positive if `ballot` is above that of the leader that last set log time, and negative if it is below. */
+  compareTimeBallot(ballot: Uint8Array): number {
+    return ballot.reduce((found, byte, at) => found || byte - (this.#timeBallot[at] ?? 0), 0);
   }
 
   /** A running 32-bit checksum of all applied commands, their slots and results (rule 6, same slot, same state). */
@@ -304,7 +314,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
    * from a different clock, which may be ahead. So it must not end what the successor has granted (rule 25, leases).
    */
   #advanceTime(timeMs: number, ballot: Uint8Array): Execution<R> {
-    const order = ballot.reduce((found, byte, at) => found || byte - (this.#timeBallot[at] ?? 0), 0);
+    const order = this.compareTimeBallot(ballot);
     if (order < 0) return TIME_ADVANCED;
     this.#timeBallot = ballot;
     this.#logTimeMs = Math.max(this.#logTimeMs, timeMs);

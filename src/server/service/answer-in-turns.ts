@@ -15,14 +15,14 @@ const BYTES_PER_STEP = 256 * 1024;
 /** An answer of this size is heavy work, even if it is a single value. */
 const HEAVY_BYTES = 64 * 1024;
 
-/** Answers a query in the turns of its job. `state` is called when the read begins, which may be much later. */
+/** Answers a query in the turns of its job. It looks at `member` when the read begins, which may be much later. */
 export function answerInTurns(
   job: Job,
-  state: () => StoreState,
+  member: { readonly state: StoreState; readonly logTimeMs: number },
   query: Query,
   done: (outcome: QueryResult | SynodError) => void,
 ): void {
-  job.read(() => weighed(job, state().answerInSteps(query)), done);
+  job.read(() => weighed(job, member.state.answerInSteps(query, member.logTimeMs)), done);
 }
 
 function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {

@@ -92,7 +92,7 @@ export class StoreService extends MemberService<StoreMember> {
     const { member } = this;
     if (member === null) return done(this.noMember());
     const answer = (error: SynodError | null): void =>
-      error === null ? answerInTurns(job ?? new Job(this.#ownLane), () => member.state, query, done) : done(error);
+      error === null ? answerInTurns(job ?? new Job(this.#ownLane), member, query, done) : done(error);
     // A lagging member may not have reached this revision yet.
     this.barrier(consistency, answer, () => query.type === "range" && query.revision > this.revision);
   }

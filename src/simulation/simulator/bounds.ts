@@ -1,3 +1,4 @@
+import { PROBE_MS } from "../../paxos/disk-stall.ts";
 import { slowestStepMs } from "./climate.ts";
 import { BACKLOG_BYTES, type Plan } from "./plan.ts";
 
@@ -35,7 +36,7 @@ export function boundsFor({ stepMs, climate }: Pick<Plan, "stepMs" | "climate">)
     recoveryMs: 15_000 + 50 * stepMs,
     underWayMs: 1_000 + stepMs,
     steadyMs: 3_000 + 5 * stepMs,
-    stallMs: 3_000 + 10 * stepMs,
+    stallMs: PROBE_MS + 2_250 + 10 * stepMs,
     lateLeaseMs: 1_000 + 10 * stepMs,
     silentMs: 1_500 + 10 * stepMs,
     requestMs: 1_000 + 10 * stepMs,

@@ -541,11 +541,13 @@ export class Computer<M extends Member = Member> {
       );
     }
     const member = this.#member;
+    const { checker, world } = this.#options;
+    if (member?.leads === true && member.state.hasDeadlines && member.appliedSlot === member.status().lastSlot)
+      checker.leaderRests(member.appliedSlot, world.nowMs);
     if (member === null || member.appliedSlot === this.#checkedSlot) return;
     if (member.state.version > this.#codec.newest)
       this.#options.world.fail(new Violation(`the release of member ${this.number} does not know its state`));
     this.#checkedSlot = member.appliedSlot;
-    const { checker, world } = this.#options;
     checker.state(this.number, member.appliedSlot, member.state.checksum, world.nowMs);
   }
 

@@ -20,6 +20,7 @@ export type ComputerChecker = Pick<
   SafetyChecker,
   | "recovered"
   | "recorded"
+  | "leaderRests"
   | "durable"
   | "snapshot"
   | "leaves"
@@ -52,8 +53,8 @@ export class SafetyChecker {
   #extraAheadMs = 0;
   /** Ballots whose leaders started to serve. */
   readonly #served: Ballot[] = [];
-  /** The highest slot applied by any member, with one entry for each time it increased. */
-  readonly #applied: { readonly slot: number; readonly atMs: number }[] = [];
+  /** The highest slot applied by any member, with one entry for each time it increased or an outage ended. */
+  readonly #applied: { readonly slot: number; readonly atMs: number; servedUntilMs: number }[] = [];
   readonly #checksums = new Map<number, { readonly checksum: number; readonly computer: number }>();
   readonly #limits: Pick<Limits, "maxMessageBytes" | "maxUnchosenBytes">;
   readonly #log: (line: string) => void;
@@ -264,26 +265,33 @@ export class SafetyChecker {
   }
 
   /**
-   * A lower bound on how long there was no serving leader between two times, in simulated milliseconds. Only valid
-   * while there are leases: then a serving leader adds an entry to the log several times per second.
+   * A lower bound on how long there was no serving leader between two times, in simulated milliseconds.
    */
   silentMs(fromMs: number, toMs: number): number {
     let silentMs = 0;
-    this.#applied.forEach(({ atMs }, index) => {
+    this.#applied.forEach(({ servedUntilMs: atMs }, index) => {
       const nextMs = this.#applied[index + 1]?.atMs ?? Infinity;
       silentMs += Math.max(0, Math.min(nextMs, toMs) - Math.max(atMs, fromMs) - this.#silentMs - this.#extraAheadMs);
     });
     return silentMs;
   }
 
-  /** A leader lets log time run this far ahead of its state. So much of an outage counts against leases. */
+  /** A leader has applied its whole log, up to `slot`. So the log is silent because nobody writes. */
+  leaderRests(slot: Slot, atMs: number): void {
+    const last = this.#applied.at(-1);
+    if (last?.slot !== slot) return;
+    if (atMs - last.servedUntilMs < this.#silentMs) last.servedUntilMs = atMs;
+    else this.#applied.push({ slot, atMs, servedUntilMs: atMs });
+  }
+
+  /** A leader lets log time run this far ahead of its quorum. So much of an outage counts against leases. */
   logMayRunAhead(ms: number): void {
     this.#extraAheadMs = Math.max(this.#extraAheadMs, ms - WAITS.logAhead.leastMs);
   }
 
   /** Members that applied the same slots must have the same state. */
   state(computer: number, slot: Slot, checksum: number, atMs: number): void {
-    if (slot > (this.#applied.at(-1)?.slot ?? 0)) this.#applied.push({ slot, atMs });
+    if (slot > (this.#applied.at(-1)?.slot ?? 0)) this.#applied.push({ slot, atMs, servedUntilMs: atMs });
     const known = this.#checksums.get(slot);
     if (known === undefined) this.#checksums.set(slot, { checksum, computer });
     else if (known.checksum !== checksum)

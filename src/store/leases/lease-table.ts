@@ -113,6 +113,18 @@ export class LeaseTable implements StateTable {
     for (const { id, endsAtMs } of this.#leases.values()) this.#ends.add(id, endsAtMs);
   }
 
+  /** The earliest expiry time; Infinity if there is no lease. */
+  nextEndMs(): number {
+    while (this.#ends.size > 0) {
+      const queuedMs = this.#ends.nextMs;
+      const lease = this.#leases.get(this.#ends.take());
+      if (lease === undefined) continue;
+      this.#ends.add(lease.id, lease.endsAtMs);
+      if (lease.endsAtMs <= queuedMs) break;
+    }
+    return this.#ends.nextMs;
+  }
+
   /** The leases that have ended by `logTimeMs`, in an order that is the same on all members. They stay in the table. */
   ended(logTimeMs: number): readonly Lease[] {
     const ended: Lease[] = [];

@@ -3,6 +3,7 @@ import { answerInTurns } from "../../../src/server/service/answer-in-turns.ts";
 import { Job } from "../../../src/net/scheduler/job.ts";
 import { Lane } from "../../../src/net/scheduler/lane.ts";
 import { getQuery } from "../../../src/store/queries.ts";
+import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 
 it("many reads that arrive together yield the event loop, and are answered in order", async () => {
@@ -11,15 +12,10 @@ it("many reads that arrive together yield the event loop, and are answered in or
   const answered: number[] = [];
   const done = Promise.withResolvers<void>();
   for (let read = 0; read < 100; read++) {
-    answerInTurns(
-      new Job(lane),
-      () => state,
-      getQuery(Buffer.from("a")),
-      () => {
-        for (const untilMs = performance.now() + 1; performance.now() < untilMs;);
-        if (answered.push(read) === 100) done.resolve();
-      },
-    );
+    answerInTurns(new Job(lane), { state, logTimeMs: 0 }, getQuery(Buffer.from("a")), () => {
+      for (const untilMs = performance.now() + 1; performance.now() < untilMs;);
+      if (answered.push(read) === 100) done.resolve();
+    });
   }
   expect(answered.length).toBeLessThan(20);
   let turns = 0;
@@ -28,4 +24,15 @@ it("many reads that arrive together yield the event loop, and are answered in or
   clearInterval(others);
   expect(turns).toBeGreaterThan(3);
   expect(answered).toEqual(Array.from({ length: 100 }, (_, read) => read));
+});
+
+it.each([
+  [{ type: "lease", id: 7n, keys: false }, { lease: { remainingMs: 40_000 } }],
+  [{ type: "leases" }, { leases: [{ remainingMs: 40_000 }] }],
+] as const)("a lease's remaining time follows the member's log time, not the state's: %o", async (query, expected) => {
+  const state = new StoreState();
+  state.apply(1, encodeCommand({ type: "grantLease", id: 7n, ttlMs: 60_000, nonce: 1, retry: NO_RETRY }));
+  const job = new Job(new Lane("client"));
+  const answer = await new Promise((done) => answerInTurns(job, { state, logTimeMs: 20_000 }, query, done));
+  expect(answer).toMatchObject(expected);
 });

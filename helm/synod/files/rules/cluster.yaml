@@ -188,6 +188,9 @@ groups:
       - alert: SynodDiskSlow
         expr: |
           histogram_quantile(0.99, sum by (namespace, app_kubernetes_io_instance, pod, le) (rate(synod_sync_duration_seconds_bucket[5m]))) > 0.2
+          # An idle member syncs so rarely that one slow sync would set the percentile.
+          unless on (namespace, app_kubernetes_io_instance, pod)
+          increase(synod_sync_duration_seconds_bucket{le="+Inf"}[5m]) - ignoring (le) increase(synod_sync_duration_seconds_bucket{le="0.2"}[5m]) < 5
         for: 10m
         labels:
           severity: warning

@@ -8,6 +8,10 @@ const BYTES_PER_TICK = bound("scrubBytesPerTick", 4 * 1024 * 1024);
 const REST_TICKS = bound("scrubRestTicks", 10);
 /** Saving the progress costs two syncs. */
 export const TICKS_PER_SAVE = bound("ticksPerProgressSave", 5);
+/** In an idle cluster only probes change the progress. They are no votes, and merely show the age of a copy. */
+export const TICKS_PER_IDLE_SAVE = 30;
+/** The peers report their records within this many ticks. */
+const REPORT_TICKS = 2;
 
 /** Rereads the data folder again and again, so that damage is found while the memory can still repair it. */
 export class Scrubber {
@@ -16,6 +20,10 @@ export class Scrubber {
   #scrub: { readonly steps: AsyncIterator<number>; ticks: number } | null = null;
   #reading = false;
   #ticks = 0;
+  /** The signs that members may have voted, and the tick at which they last changed. */
+  #activity = "";
+  #activeAtTick = 0;
+  #savedAtTick = -Infinity;
   #dueAtTick = REST_TICKS.value;
 
   constructor(context: Context, repair: Repair) {
@@ -25,11 +33,24 @@ export class Scrubber {
 
   tick(): void {
     if (this.#context.fence !== null) return;
-    if (this.#ticks % TICKS_PER_SAVE.value === 0) void this.#context.parts.storage.progress.save();
+    this.#saveProgress();
     this.#ticks += 1;
     if (this.#reading || this.#repair.busy || this.#ticks < this.#dueAtTick) return;
     this.#reading = true;
     void this.#read().finally(() => (this.#reading = false));
+  }
+
+  #saveProgress(): void {
+    const { core, applier, peers, parts } = this.#context;
+    const { ballot, lastSlot, inContact } = core.status();
+    const activity = [ballot.round, lastSlot, applier.slot, ...peers.all()].join();
+    // Without a leader, this member cannot tell whether the others are idle.
+    if (activity !== this.#activity || !inContact) this.#activeAtTick = this.#ticks;
+    this.#activity = activity;
+    const isIdle = this.#savedAtTick >= this.#activeAtTick + REPORT_TICKS;
+    if (this.#ticks - this.#savedAtTick < (isIdle ? TICKS_PER_IDLE_SAVE : TICKS_PER_SAVE.value)) return;
+    this.#savedAtTick = this.#ticks;
+    void parts.storage.progress.save();
   }
 
   async #read(): Promise<void> {

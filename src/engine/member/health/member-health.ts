@@ -153,11 +153,8 @@ export class MemberHealth {
 
   /** Call this about once a second. */
   tick(): void {
-    const { role, inContact, diskWaitMs } = this.#context.core.status();
+    const { role, diskWaitMs } = this.#context.core.status();
     if (!this.#context.diskStalled && role !== "fenced" && diskWaitMs >= this.#patienceMs) this.#setDiskStalled(true);
-    // A full disk keeps its reserve for promises and deletes. A member without a leader may be on a restored volume.
-    // Probes would raise the number of records by which its peers notice that (rule 13, lost disk, new member).
-    if (inContact && !this.#context.parts.storage.stats().full) this.#context.core.step({ type: "probeDisk" });
     for (const peer of this.#peers.values()) peer.missedReports += 1;
     this.#report("always");
   }

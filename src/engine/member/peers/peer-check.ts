@@ -7,6 +7,8 @@ import { MAX_EPOCHS } from "../forks/timeline.ts";
 
 /** Far above what any port accepts from a client, and low enough for the messages that carry the command on. */
 const MAX_COMMAND_BYTES = 16 * 1024 * 1024;
+/** No clock counts this far. The next leader would log such a time, and leave no room for deadlines. */
+const MAX_LOG_TIME_MS = 2 ** 52;
 
 type PaxosCheck = (message: Message) => string | null;
 
@@ -23,6 +25,7 @@ export function faultOfPeer(
   if (message.type === "paxos") return faultInPaxos(message.message);
   if (message.type === "forward") return faultInForwarded(message.commands, rules);
   if (message.type === "snapshotChunk") return faultInSnapshot(message.handle, cluster, faultInPaxos);
+  if (message.type === "time" && message.timeMs > MAX_LOG_TIME_MS) return "its log time is too high";
   return null;
 }
 

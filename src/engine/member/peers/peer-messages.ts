@@ -21,6 +21,7 @@ import { type HealthReport, readProblem, writeProblem } from "../health/verdict.
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
 import { type HistoryReport, readHistoryReport, writeHistoryReport } from "../forks/history-report.ts";
+import type { Reading } from "../writes/log-clock.ts";
 
 /** The outcome of one forwarded write. `index` is its position in its batch. */
 export interface ForwardedAnswer {
@@ -71,6 +72,8 @@ export type PeerMessage =
   /** Measures the round trip. The pong repeats `id`, and tells how long its sender's syncs take. */
   | { readonly type: "ping"; readonly id: number }
   | { readonly type: "pong"; readonly id: number; readonly syncMicroseconds: number }
+  /** A leader's log time between two entries, and the time until which a member has worked (rule 25, leases). */
+  | ({ readonly type: "time" | "timeConfirmed" } & Reading)
   /** How much memory the sender's state may use (rule 15a, full memory). */
   | { readonly type: "memory"; readonly quotaBytes: number };
 
@@ -91,6 +94,8 @@ const MEMORY = 12;
 const PING = 13;
 const PONG = 14;
 export const HEALTH = 15;
+const TIME = 16;
+const TIME_CONFIRMED = 17;
 
 /**
  * Most messages are small. They share buffers of this size, because allocating memory for each one costs more than
@@ -155,6 +160,10 @@ export function encodePeerMessage(message: PeerMessage, results: ResultRules): U
       return writer.u8(PING).u53(message.id).take();
     case "pong":
       return writer.u8(PONG).u53(message.id).u53(message.syncMicroseconds).take();
+    case "time":
+      return writeBallot(writer.u8(TIME).u53(message.timeMs), message.ballot).take();
+    case "timeConfirmed":
+      return writeBallot(writer.u8(TIME_CONFIRMED).u53(message.timeMs), message.ballot).take();
     case "memory":
       return writer.u8(MEMORY).u53(message.quotaBytes).take();
     default:
@@ -230,6 +239,10 @@ function readNodeMessage(reader: ByteReader, kind: number, results: ResultRules)
       return { type: "ping", id: reader.u53() };
     case PONG:
       return { type: "pong", id: reader.u53(), syncMicroseconds: reader.u53() };
+    case TIME:
+      return { type: "time", timeMs: reader.u53(), ballot: readBallot(reader) };
+    case TIME_CONFIRMED:
+      return { type: "timeConfirmed", timeMs: reader.u53(), ballot: readBallot(reader) };
     case MEMORY:
       return { type: "memory", quotaBytes: reader.u53() };
     default:
@@ -278,6 +291,8 @@ const URGENT: ReadonlySet<PeerMessage["type"]> = new Set([
   "memory",
   "ping",
   "pong",
+  "time",
+  "timeConfirmed",
   "snapshotRequest",
   "snapshotUnavailable",
   "allowVersion",

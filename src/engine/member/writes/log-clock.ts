@@ -1,27 +1,34 @@
-import { type Ballot, ballotsEqual, sortableBytes } from "../../../paxos/ballot.ts";
+import { type Ballot, ballotsEqual, compareBallots, sortableBytes, ZERO_BALLOT } from "../../../paxos/ballot.ts";
+import type { ReplicatedState } from "../../state/replicated-state.ts";
 
-/** A leader's reading of log time. */
+/** A reading of log time by the leader of `ballot`. */
+export interface Reading {
+  readonly timeMs: number;
+  readonly ballot: Ballot;
+}
+
+/** A reading as the `advanceTime` command holds it. */
 export interface LogTime {
   readonly timeMs: number;
-  /** The leader's ballot, encoded as in the `advanceTime` command. */
   readonly ballot: Uint8Array;
 }
 
 /** The part of the state that determines log time. */
-export interface LogTimeState {
-  readonly logTimeMs: number;
-  readonly hasDeadlines: boolean;
-}
+export type LogTimeState = Pick<ReplicatedState, "logTimeMs" | "hasDeadlines" | "nextDeadlineMs" | "compareTimeBallot">;
 
 /**
  * The most that log time advances between two ticks. A longer gap means that the process was paused or the machine
  * asleep, and nobody could renew a lease. A busy machine must not stop log time either, so this much always counts.
  */
 export const MAX_STEP_MS = 250;
+/** Commands, deadlines and readers may see a log time that is this old. It bounds a delay, and waits for nothing. */
+export const RESOLUTION_MS = 250;
+/** While there are deadlines, the log lags by at most this. A restart of all members loses that time. */
+export const MAX_UNLOGGED_MS = 30_000;
 
 /**
- * Computes log time for a leader. Log time starts at the value in the state when the leader takes over, and then
- * follows the leader's monotonic clock.
+ * Computes log time for a leader, and decides when the log needs it. Log time continues where the last leader stopped,
+ * and then follows this leader's monotonic clock.
  *
  * Wall clocks are not used, because they jump and differ between machines: a window of ten minutes could end at once.
  * Time without a leader does not count, nor does time during which the leader was paused. So whatever expires by log
@@ -31,16 +38,22 @@ export class LogClock {
   /** How long this process has been awake, and when that value was last updated. */
   #awakeMs = 0;
   #tickedAtMs = 0;
-  #ballot: Ballot | null = null;
+  #ballot = ZERO_BALLOT;
   #ballotBytes: Uint8Array = new Uint8Array();
+  /** The awake time at which this member began to read the clock for `#ballot`. */
+  #leadsSinceMs = 0;
   /** Log time minus awake time, for the leader of `#ballot`. */
   #offsetMs = 0;
+  /** A quorum worked until this reading of `#ballot`. */
+  #confirmedMs = 0;
+  #heard: Reading = { timeMs: 0, ballot: ZERO_BALLOT };
+  #heardBallotBytes: Uint8Array = new Uint8Array();
   readonly #maxAheadMs: () => number;
 
   /**
-   * `maxAheadMs` limits how far log time can be ahead of the state while it has deadlines. A leader that has lost its
-   * quorum applies nothing, and its successor may adopt what it proposed. Without this limit, those proposals would end
-   * the leases of clients that could not renew them. With a limit below one commit, log time would run slow.
+   * While there are deadlines, `maxAheadMs` limits how far log time can be ahead of what a quorum has logged or
+   * confirmed. A leader may have lost its quorum, and its successor may adopt its readings. Without this limit, they
+   * would end the leases of clients that could not renew them. With a limit below one commit, log time would run slow.
    */
   constructor(maxAheadMs: () => number) {
     this.#maxAheadMs = maxAheadMs;
@@ -54,20 +67,87 @@ export class LogClock {
     this.#tickedAtMs = nowMs;
   }
 
-  /** The current log time for the leader of `ballot`. `applied` is the state that it has applied. */
-  read(ballot: Ballot, applied: LogTimeState, nowMs: number): LogTime {
+  // On every member.
+
+  /** The newest reading that a leader has announced outside the log. */
+  get heard(): Reading {
+    return this.#heard;
+  }
+
+  hear({ timeMs, ballot }: Reading): void {
+    const order = compareBallots(ballot, this.#heard.ballot);
+    if (order > 0) this.#heardBallotBytes = sortableBytes(ballot);
+    if ((order || timeMs - this.#heard.timeMs) > 0) this.#heard = { timeMs, ballot };
+  }
+
+  /** The newest log time that this member knows. Members differ in it, so it must never change the state. */
+  knownMs(applied: LogTimeState): number {
+    const isNews = this.#heard.timeMs > applied.logTimeMs && applied.compareTimeBallot(this.#heardBallotBytes) >= 0;
+    return isNews ? this.#heard.timeMs : applied.logTimeMs;
+  }
+
+  // On the leader of `ballot`. `applied` is the state that it has applied.
+
+  /** The current log time. */
+  read(ballot: Ballot, applied: LogTimeState, nowMs: number): number {
+    const timeMs = applied.logTimeMs + this.#unloggedMs(ballot, applied, nowMs);
+    this.#offsetMs = timeMs - this.#awakeMs;
+    return Math.floor(timeMs);
+  }
+
+  confirm({ timeMs, ballot }: Reading): void {
+    if (ballotsEqual(ballot, this.#ballot)) this.#confirmedMs = Math.max(this.#confirmedMs, timeMs);
+  }
+
+  /**
+   * The readings that must precede the commands of a proposal. With `exact`, even a recent log time is too old.
+   *
+   * A new leader first repeats the last reading that it has heard. It cannot just count on from there, because a leader
+   * in between may have granted leases at a lower time. The state knows that, and then ignores the reading.
+   */
+  readingsToLog(ballot: Ballot, applied: LogTimeState, nowMs: number, exact: boolean): LogTime[] {
+    const isRecent = this.#unloggedMs(ballot, applied, nowMs) < RESOLUTION_MS;
+    const isNew = this.#isNewTo(applied);
+    if (isRecent && !isNew && !exact) return [];
+    const own = { timeMs: this.read(ballot, applied, nowMs), ballot: this.#ballotBytes };
+    if (!isNew || this.knownMs(applied) === applied.logTimeMs) return [own];
+    return [{ timeMs: this.#heard.timeMs, ballot: this.#heardBallotBytes }, own];
+  }
+
+  /**
+   * Whether log time needs an entry of its own. It does halfway to the next deadline. It also does when half of this
+   * leader's time is not in the log, so that leases end although all members keep restarting. And it does at the limit,
+   * so that leases end whenever entries get chosen.
+   */
+  isDue(ballot: Ballot, applied: LogTimeState, nowMs: number): boolean {
+    const unloggedMs = this.#unloggedMs(ballot, applied, nowMs);
+    if (this.#isNewTo(applied) || unloggedMs >= this.#limitMs(applied)) return true;
+    if (unloggedMs < RESOLUTION_MS) return false;
+    const leftMs = applied.nextDeadlineMs() - applied.logTimeMs;
+    return unloggedMs >= Math.min(MAX_UNLOGGED_MS, leftMs / 2, (this.#awakeMs - this.#leadsSinceMs) / 2);
+  }
+
+  #isNewTo(applied: LogTimeState): boolean {
+    return applied.compareTimeBallot(this.#ballotBytes) > 0;
+  }
+
+  /** The lead of log time over the state. The time above the limit is lost only when `read` is called. */
+  #unloggedMs(ballot: Ballot, applied: LogTimeState, nowMs: number): number {
     this.tick(nowMs);
-    if (this.#ballot === null || !ballotsEqual(ballot, this.#ballot)) {
+    if (!ballotsEqual(ballot, this.#ballot)) {
       this.#ballot = ballot;
       this.#ballotBytes = sortableBytes(ballot);
+      this.#leadsSinceMs = this.#awakeMs;
+      this.#confirmedMs = 0;
       this.#offsetMs = applied.logTimeMs - this.#awakeMs;
     }
     const aheadMs = this.#offsetMs + this.#awakeMs - applied.logTimeMs;
-    // A leader that has just restarted applies the log of earlier leaders only after it has won. Until then, its state
-    // has an old log time.
+    // A leader may apply the readings of earlier leaders only after it has won. Until then, its state has an old time.
     if (aheadMs < 0) this.#offsetMs -= aheadMs;
-    if (applied.hasDeadlines) this.#offsetMs -= Math.max(0, aheadMs - this.#maxAheadMs());
-    const timeMs = Math.floor(this.#offsetMs + this.#awakeMs);
-    return { timeMs, ballot: this.#ballotBytes };
+    return Math.min(Math.max(0, aheadMs), this.#limitMs(applied));
+  }
+
+  #limitMs({ hasDeadlines, logTimeMs }: LogTimeState): number {
+    return hasDeadlines ? Math.max(0, this.#confirmedMs - logTimeMs) + this.#maxAheadMs() : Infinity;
   }
 }

@@ -20,10 +20,6 @@ export interface WriteLimits {
    * outcome.
    */
   readonly windowBytes: number;
-  /** How often log time advances while there are writes. */
-  readonly logTimeMs: number;
-  /** How often log time advances while the state has deadlines, even without writes. */
-  readonly deadlineTimeMs: number;
 }
 
 const MAX_WRITES = bound("pendingWrites", LIMITS.pendingWrites.value, 4);
@@ -40,7 +36,5 @@ export function defaultWriteLimits(maxBytes: number): WriteLimits {
     batchBytes: BATCH_BYTES.value,
     turnBytes: TURN_BYTES.value,
     windowBytes: WINDOW_BYTES.value,
-    logTimeMs: 1_000,
-    deadlineTimeMs: 250,
   };
 }

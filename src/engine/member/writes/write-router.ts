@@ -31,8 +31,8 @@ const PEER_HEADSTART_MS = 500;
 const PACED_SHARE = 3 / 4;
 /** How many urgent writes a member accepts beyond `maxWrites`. */
 const URGENT_RESERVE = bound("renewalReserve", 4_096);
-/** An upper bound for the size of a command that advances log time. */
-const LOG_TIME_BYTES = 32;
+/** An upper bound for the commands that advance log time in one proposal. A new leader needs two. */
+const LOG_TIME_BYTES = 2 * 36;
 /** An upper bound for the bytes that a proposal adds to each command, even when it holds only one. */
 const PROPOSAL_OVERHEAD_BYTES = 64;
 
@@ -78,7 +78,6 @@ export class WriteRouter {
   #nextOrder = 1;
   #held = 0;
   #heldBytes = 0;
-  #logTimeAtMs = -Infinity;
   /** The last batch that only advanced log time. */
   #timeBatch = 0;
   /** How long the last batch took from leaving the queue until its outcome. */
@@ -254,9 +253,9 @@ export class WriteRouter {
   #proposeAll(all: readonly Write[], shrinking: boolean): void {
     for (const batch of this.#split(all)) {
       const { writes, commands } = this.#context.commands.join(batch);
-      const prefix = this.#logTimeCommand(writes.some(({ command }) => this.#context.commands.needsLogTime(command)));
-      if (prefix !== null) commands.unshift(prefix);
-      const proposalId = this.#open(writes, null, prefix === null ? 0 : 1);
+      const prefix = this.#logTimeCommands(writes.some(({ command }) => this.#context.commands.needsLogTime(command)));
+      commands.unshift(...prefix);
+      const proposalId = this.#open(writes, null, prefix.length);
       this.#context.core.step({ type: "propose", proposalId, commands, grows: !shrinking });
     }
   }
@@ -306,35 +305,23 @@ export class WriteRouter {
     return true;
   }
 
-  /** Whether `keepTime` must be called even if there are no writes. */
-  get keepsTime(): boolean {
-    return this.#context.mayPropose && this.#context.state.hasDeadlines;
-  }
-
-  /** Advances log time while the state has deadlines but no writes to carry it (rule 25, leases). */
-  keepTime(): void {
-    if (!this.keepsTime || this.#batches.has(this.#timeBatch)) return;
+  /** Proposes an entry that only advances log time, unless one is under way. */
+  proposeTime(): void {
+    if (this.#batches.has(this.#timeBatch)) return;
     if (this.#context.core.roomBytes < LOG_TIME_BYTES + PROPOSAL_OVERHEAD_BYTES) return;
-    const command = this.#logTimeCommand(false);
-    if (command === null) return;
-    this.#timeBatch = this.#open([], null, 1);
-    this.#context.core.step({ type: "propose", proposalId: this.#timeBatch, commands: [command], grows: false });
+    const commands = this.#logTimeCommands(true);
+    this.#timeBatch = this.#open([], null, commands.length);
+    this.#context.core.step({ type: "propose", proposalId: this.#timeBatch, commands, grows: false });
   }
 
-  /**
-   * Returns a command that advances log time, if one is due or `needed`. Log time is part of the log so that everything
-   * expires at the same slot on all members.
-   */
-  #logTimeCommand(needed: boolean): Uint8Array | null {
+  /** Log time is part of the log, so that everything expires at the same slot on all members. */
+  #logTimeCommands(exact: boolean): Uint8Array[] {
     const { clock, logClock, core, state } = this.#context;
-    const nowMs = clock.nowMs();
-    const { logTimeMs, deadlineTimeMs } = this.#limits;
-    const intervalMs = state.hasDeadlines ? deadlineTimeMs : logTimeMs;
-    if (!needed && nowMs - this.#logTimeAtMs < intervalMs) return null;
-    this.#logTimeAtMs = nowMs;
-    const command = encodeEngineCommand({ type: "advanceTime", ...logClock.read(core.ballot, state, nowMs) });
-    assert(command.length <= LOG_TIME_BYTES, "a log time command fits the space reserved for it");
-    return command;
+    return logClock.readingsToLog(core.ballot, state, clock.nowMs(), exact).map((reading) => {
+      const command = encodeEngineCommand({ type: "advanceTime", ...reading });
+      assert(2 * command.length <= LOG_TIME_BYTES, "log time commands fit the space reserved for them");
+      return command;
+    });
   }
 
   /** Returns true if more writes can be sent in the next turn. If the link is full, the next tick tries again. */

@@ -243,7 +243,8 @@ export class LogWriter {
     this.#durable += records;
     listener.onSync?.({ seconds, records, bytes: batch.bytes.length });
     if (records > 0) listener.onDurable(this.#durable);
-    this.#scheduleMark(records > 0);
+    // A probe holds nothing that a mark could protect.
+    this.#scheduleMark(batch.records.some(({ type }) => type !== "probe"));
   }
 
   #fail(error: unknown): void {

@@ -1,4 +1,4 @@
-import { PROGRESS_SAVED_MS } from "../../../engine/member/sweeper.ts";
+import { IDLE_PROGRESS_SAVED_MS } from "../../../engine/member/sweeper.ts";
 import { zeroEndOfLog } from "../disk-damage.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
@@ -36,7 +36,7 @@ export async function absence(site: Site, cluster: Cluster, mishap: Mishap): Pro
   const witnessesReturn = await sendAway(site, away);
   if (mishap === "rollback" && victim.copy !== null) {
     const fromMs = victim.copy.atMs;
-    const provenThrough = downMs - fromMs > PROGRESS_SAVED_MS ? Infinity : await knownChosen(witnesses);
+    const provenThrough = downMs - fromMs > IDLE_PROGRESS_SAVED_MS ? Infinity : await knownChosen(witnesses);
     // The voters of an older configuration may be a second quorum, which goes on until it meets the first.
     const isOlder = victim.copy.configurationSlot < configurationSlot;
     if (isOlder || away.length > 0) cluster.forget({ fromMs, toMs: isOlder ? Infinity : downMs, provenThrough });

@@ -90,6 +90,7 @@ export class Cluster {
     leaves: (...report) => this.#paxos?.leaves(...report),
     state: (...report) => this.#paxos?.state(...report),
     sent: () => {},
+    leaderRests: () => {},
     logMayRunAhead: () => {},
     countEffect: (what) => this.#site.count(`effect ${what}`),
     warning: (computer, message, error) => this.#site.log(`${computer} warns: ${message} (${String(error)})`),

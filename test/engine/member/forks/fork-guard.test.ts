@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { HistoryReport } from "../../../../src/engine/member/forks/history-report.ts";
 import { MAX_EPOCHS } from "../../../../src/engine/member/forks/timeline.ts";
 import { encodePeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
-import { PROGRESS_SAVED_MS } from "../../../../src/engine/member/sweeper.ts";
+import { IDLE_PROGRESS_SAVED_MS, PROGRESS_SAVED_MS } from "../../../../src/engine/member/sweeper.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
@@ -29,7 +29,7 @@ async function rolledBack({ leader = "a" as "a" | "b", writes = 11, restMs = 600
   await cluster.elect(all[leader]);
   c.kill();
   const copy = b.copy();
-  await cluster.passes(PROGRESS_SAVED_MS);
+  await cluster.passes(IDLE_PROGRESS_SAVED_MS);
   await cluster.write(all[leader], "lost", writes);
   await cluster.passes(restMs);
   b.kill();
@@ -376,4 +376,5 @@ it("a dispute does not fence at once, outlasts its link, and ends when the peer 
 it("the docs name the time within which a copy can escape", () => {
   const page = readFileSync(new URL("../../../../docs/explanation/forks.md", import.meta.url), "utf8");
   expect(page).toContain(`within about ${PROGRESS_SAVED_MS / 1_000} s`);
+  expect(page).toContain(`${IDLE_PROGRESS_SAVED_MS / 1_000} s if`);
 });

@@ -7,7 +7,7 @@ import { encodeOwner, NOBODY } from "../../../../src/store/owners/owner.ts";
 import { ANONYMOUS, withCaller } from "../../../../src/store/etcd-users/caller.ts";
 import { DEFAULT_LIMITS } from "../../../../src/engine/transport/limits.ts";
 import { snapshotHandle } from "../../../paxos/lone-core.ts";
-import { LoneMember } from "../lone-member.ts";
+import { LEADER, LoneMember } from "../lone-member.ts";
 
 async function isRefused(message: PeerMessage): Promise<boolean> {
   const lone = new LoneMember();
@@ -30,6 +30,11 @@ it.each(Object.entries(COMMANDS))(
 
 it("a peer may not forward a command that fits in its own message, but not in an accept", async () => {
   expect(await isRefused(forward(new Uint8Array(DEFAULT_LIMITS.messageBytes - 20)))).toBe(true);
+});
+
+it("a peer may not announce a log time that leaves no room for deadlines", async () => {
+  const ballot = { round: 1, memberId: LEADER };
+  expect(await isRefused({ type: "time", timeMs: Number.MAX_SAFE_INTEGER, ballot })).toBe(true);
 });
 
 it.each<[string, Partial<SnapshotHandle>, boolean]>([

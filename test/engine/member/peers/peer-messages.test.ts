@@ -121,6 +121,7 @@ const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ type: type("disk"), full: fc.boolean() }),
   fc.record({ type: type("allowVersion"), version: fc.nat() }),
   fc.record({ type: type("versionAllowed"), version: fc.nat() }),
+  fc.record({ type: fc.constantFrom("time" as const, "timeConfirmed" as const), timeMs: fc.nat(), ballot: anyBallot }),
   fc.record({ type: type("ping"), id: fc.nat() }),
   fc.record({ type: type("pong"), id: fc.nat(), syncMicroseconds: fc.nat() }),
 );

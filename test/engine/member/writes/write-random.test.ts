@@ -47,7 +47,7 @@ interface Known {
 
 /** Runs random steps against a router, and tracks their effect on each write. */
 class Play {
-  readonly world = new WriteWorld({ maxWrites: 8, batchCommands: 2, logTimeMs: 1_500, timeoutMs: 5_000 });
+  readonly world = new WriteWorld({ maxWrites: 8, batchCommands: 2, timeoutMs: 5_000 });
   readonly writes = new Map<string, Known>();
   /** Batches that have ended. Late or repeated answers to them may still arrive. */
   readonly #over = new Set<SentBatch>();

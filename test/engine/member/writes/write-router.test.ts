@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { beforeAll, describe, expect, it } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
-import { decodeCommand, encodeCommand } from "../../../../src/store/commands.ts";
-import { del, put, TIME_BALLOT } from "../../../store/helpers.ts";
+import { encodeCommand } from "../../../../src/store/commands.ts";
+import { del, put } from "../../../store/helpers.ts";
 import { addNextVersion, asNextPut } from "../../../support/next-release/next-version.ts";
 import { writesIn, WriteWorld } from "./write-world.ts";
 import type { WriteLimits } from "../../../../src/engine/member/writes/write-limits.ts";
@@ -122,7 +122,7 @@ describe("a leader's writes", () => {
 
   it("wait while the core has no room for them, and are then proposed in order", () => {
     const world = leading();
-    const LOG_TIME_ROOM = 32;
+    const LOG_TIME_ROOM = 72;
     const OVERHEAD = 64;
     submitAll(world, "abc");
     world.roomBytes = 0;
@@ -133,32 +133,6 @@ describe("a leader's writes", () => {
     world.roomBytes = Infinity;
     world.router.route();
     expect(world.sentKeys).toEqual([["a", "b"], ["c"]]);
-  });
-
-  it("are preceded by a log time command about once a second", () => {
-    const world = leading({ logTimeMs: 1_000 });
-    const proposeAt = (nowMs: number, logTimeMs: number, key: string): void => {
-      world.nowMs = nowMs;
-      world.logTimeMs = logTimeMs;
-      world.submit(put(key, ""));
-      world.router.route();
-    };
-    proposeAt(0, 70_000, "a");
-    proposeAt(999, 70_999, "b");
-    proposeAt(1_000, 71_000, "c");
-    const logTimes = world.sent.map(({ commands }) =>
-      commands.map(decodeCommand).filter(({ type }) => type === "advanceTime"),
-    );
-    expect(logTimes).toEqual([
-      [{ type: "advanceTime", timeMs: 70_000, ballot: TIME_BALLOT }],
-      [],
-      [{ type: "advanceTime", timeMs: 71_000, ballot: TIME_BALLOT }],
-    ]);
-    expect(world.sent.map(({ commands }) => decodeCommand(commands.at(-1) as Uint8Array).type)).toEqual([
-      "put",
-      "put",
-      "put",
-    ]);
   });
 
   it("get their own results, with or without a log time command in front", () => {

@@ -2,6 +2,7 @@ import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../../src/base/errors/table.ts";
 import { WriteRouter } from "../../../../src/engine/member/writes/write-router.ts";
 import { withEngineCommands } from "../../../../src/engine/state/commands.ts";
+import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { decodeCommand } from "../../../../src/store/commands.ts";
@@ -31,9 +32,9 @@ export interface SentBatch {
 export class WriteWorld {
   readonly router: WriteRouter;
   nowMs = 0;
-  logTimeMs = 0;
+  /** The fake clock logs the time in the first proposal, and then once a second. */
+  #loggedAtMs = -Infinity;
   leads = false;
-  hasDeadlines = false;
   roomBytes = Infinity;
   campaigns = false;
   full = false;
@@ -60,7 +61,12 @@ export class WriteWorld {
       fake(() => ({
         clock: { nowMs: () => this.nowMs },
         waitMs: () => timeoutMs,
-        logClock: { read: () => ({ timeMs: this.logTimeMs, ballot: TIME_BALLOT }) },
+        logClock: {
+          readingsToLog: (_ballot, _state, nowMs, exact) =>
+            exact || nowMs - this.#loggedAtMs >= 1_000
+              ? [{ timeMs: (this.#loggedAtMs = nowMs), ballot: TIME_BALLOT }]
+              : [],
+        },
         plan: LARGE_MEMORY,
         machine: STORE,
         commands: COMMAND_RULES,
@@ -69,11 +75,11 @@ export class WriteWorld {
         linkedLeader: this.leader,
         linkedCandidate: this.candidate,
         state: {
-          hasDeadlines: this.hasDeadlines,
           version: this.stateVersion,
           weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
         },
         core: {
+          ballot: ZERO_BALLOT,
           roomBytes: this.roomBytes,
           isCampaigning: this.campaigns,
           waitsForCatchUp: this.logFull,

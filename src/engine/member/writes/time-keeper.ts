@@ -1,0 +1,75 @@
+import { ballotsEqual, compareBallots } from "../../../paxos/ballot.ts";
+import { quorumSize } from "../../../paxos/configuration.ts";
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { Context } from "../context.ts";
+import { type Reading, RESOLUTION_MS } from "./log-clock.ts";
+import type { WriteRouter } from "./write-router.ts";
+
+/**
+ * Keeps log time running while the state has deadlines and nobody writes (rule 25, leases).
+ *
+ * An entry costs several syncs on every member, so the leader mostly just announces its reading. The members remember
+ * it for their readers and for the next leader. They also confirm it, because only time with a working quorum counts.
+ */
+export class TimeKeeper {
+  readonly #context: Context;
+  readonly #writes: WriteRouter;
+  /** The last confirmation of this member and of each linked peer. */
+  readonly #confirmations = new Map<MemberId, Reading>();
+  #announcedAtMs = -Infinity;
+
+  constructor(context: Context, writes: WriteRouter) {
+    this.#context = context;
+    this.#writes = writes;
+  }
+
+  /** Whether `tick` has work to do. */
+  get busy(): boolean {
+    return this.#context.mayPropose && this.#context.state.hasDeadlines;
+  }
+
+  tick(): void {
+    if (!this.busy) return;
+    const { logClock, core, state, clock, applier, peers, self } = this.#context;
+    const nowMs = clock.nowMs();
+    if (logClock.isDue(core.ballot, state, nowMs)) return this.#writes.proposeTime();
+    // While an entry is under way, only its commit shows that the cluster works.
+    if (nowMs - this.#announcedAtMs < RESOLUTION_MS || applier.slot < core.status().lastSlot) return;
+    this.#announcedAtMs = nowMs;
+    const reading = { timeMs: logClock.read(core.ballot, state, nowMs), ballot: core.ballot };
+    for (const peer of peers.all()) peers.send(peer, { type: "time", ...reading });
+    this.announced(self, reading);
+  }
+
+  /** The peer may have restarted, and may be the next leader. */
+  linkUp(peer: MemberId): void {
+    const { heard } = this.#context.logClock;
+    if (heard.timeMs > 0) this.#context.peers.send(peer, { type: "time", ...heard });
+  }
+
+  linkDown(peer: MemberId): void {
+    this.#confirmations.delete(peer);
+  }
+
+  announced(from: MemberId, { timeMs, ballot }: Reading): void {
+    const { logClock, core, peers, self, fence } = this.#context;
+    const order = compareBallots(ballot, core.ballot);
+    // If this member logged a reading of a higher ballot, the state would ignore its own readings.
+    if (order <= 0) logClock.hear({ timeMs, ballot });
+    if (order !== 0 || from !== ballot.memberId || fence !== null) return;
+    // Messages pass although a disk is stalled or full. So a member confirms only the time until its disk began to wait.
+    const confirmation = { timeMs: Math.max(0, Math.floor(timeMs - core.status().diskWaitMs)), ballot };
+    if (from === self) this.confirmed(self, confirmation);
+    else peers.send(from, { type: "timeConfirmed", ...confirmation });
+  }
+
+  confirmed(from: MemberId, confirmation: Reading): void {
+    const { configuration, ballot } = this.#context.core;
+    this.#confirmations.set(from, confirmation);
+    const ofQuorum = configuration.voters
+      .flatMap(({ id }) => this.#confirmations.get(id) ?? [])
+      .filter((each) => ballotsEqual(each.ballot, ballot))
+      .toSorted((a, b) => b.timeMs - a.timeMs)[quorumSize(configuration) - 1];
+    if (ofQuorum !== undefined) this.#context.logClock.confirm(ofQuorum);
+  }
+}
