@@ -14,7 +14,7 @@ const FIXED = {
     BYTES_PER_WEIGHT KEYS_PER_PART COMPARED_BYTES_PER_KEY CHANGES_PER_KEY COMPARISONS_PER_VALUE LOG_BYTES_PER_SCANNED_KEY`,
   "They size memory, which the simulator does not model": `MAX_OVERSHOOT MAX_STATE_BYTES MAX_LOG_BYTES MAX_WRITES_BYTES
     MAX_CLIENTS_BYTES MAX_SHARED_MESSAGE MAX_SHARED_BYTES MAX_UNUSED_PART MAX_PREFIXES`,
-  "The guarantees about forks rest on them": "MAX_EPOCHS MAX_BOOTS MAX_VOTES MAX_REPORT_BYTES",
+  "The guarantees about forks rest on them": "MAX_EPOCHS MAX_BOOTS MAX_VOTES MAX_REPORT_BYTES TICKS_PER_IDLE_SAVE",
   "They judge damage": "MAX_DECAYED_BITS MAX_FAILURES",
   "Another bound caps them": "WINDOW_SHARE",
   // A transfer keeps its place for 10 s after its end. With few places, peers would wait longer than a run allows.
