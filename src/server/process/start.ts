@@ -411,7 +411,7 @@ class MemberProcess<S extends MemberService> {
     const member = this.#service.createMember({
       storage,
       bootstrap,
-      applier: await replay(storage, this.#parts.machine, systemClock),
+      applier: await replay(storage, this.#parts.machine, systemClock, options.signal),
       disk: this.#service.disk,
       links: {
         send: (to, message, lane, decoded) => {

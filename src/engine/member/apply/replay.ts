@@ -1,5 +1,6 @@
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
+import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { StateMachine } from "../../state-machine.ts";
 import type { ReplicatedState } from "../../state/replicated-state.ts";
@@ -14,18 +15,20 @@ const READ_BYTES = bound("replayReadBytes", 1280 * 1024);
 /**
  * Restores the newest snapshot, and applies every entry that the log marks as chosen. A member is created only after
  * that, so nobody sees its state go back (rule 11a, no read before the replay). The memory that this needs does not
- * depend on the length of the log. Throws `SYNOD_ERR_CORRUPT`.
+ * depend on the length of the log. Throws `SYNOD_ERR_CORRUPT`, and `SYNOD_ERR_STOPPING` once `signal` is aborted.
  */
 export async function replay(
   storage: Pick<Storage, "bootstrap" | "recovered" | "openSnapshot" | "readValues">,
   machine: StateMachine<ReplicatedState>,
   clock: Pick<MemberClock, "nowMs" | "defer">,
+  signal?: AbortSignal,
 ): Promise<Applier> {
   const { bootstrap } = storage;
   const { snapshot, chosenThrough } = storage.recovered;
   assert(bootstrap !== null, "only a member of a cluster replays its log");
   const applier = new Applier(clock, { state: await restoreState(storage, machine), snapshot, bootstrap });
   while (applier.slot < chosenThrough) {
+    if (signal?.aborted === true) throw new SynodError("SYNOD_ERR_STOPPING");
     applier.pushValues(await storage.readValues((applier.slot + 1) as Slot, chosenThrough, READ_BYTES.value));
     assert(applier.waiting > 0, "the log holds every chosen slot above the snapshot");
     // The process answers its probes in between.

@@ -35,8 +35,10 @@ export class RecoveredStateBuilder {
   #note(record: LogRecord): void {
     this.summary.note(record);
     if (record.type !== "accepted" && record.type !== "learned") return;
-    const { slot, value } = record;
+    const { slot } = record;
     if (slot <= this.#chosenThrough) return;
+    // A view would keep its whole batch, which can be mostly chosen entries.
+    const value = record.value.slice();
     const learned = record.type === "learned";
     this.#entries.set(slot, { slot, ballot: learned ? ZERO_BALLOT : record.ballot, value, learned });
   }

@@ -32,8 +32,16 @@ async function writeLog() {
 it("a start keeps only the unchosen entries in memory, and applies the last value of each chosen slot", async () => {
   const { storage } = await Boot.start((await writeLog()).disk);
   expect(storage.recovered.entries.map((entry) => entry.slot)).toEqual([98, 99, 100]);
+  for (const { value } of storage.recovered.entries) expect(value.buffer.byteLength).toBe(value.length);
   const { slot: applied, state, positions } = await replay(storage, STORE, CLOCK);
   expect([applied, state.revision, positions.at(50)?.revision, positions.at(98)]).toEqual([97, 98, 51, null]);
+});
+
+it("a stop does not wait for the replay", async () => {
+  const { storage } = await Boot.start((await writeLog()).disk);
+  await expect(replay(storage, STORE, CLOCK, AbortSignal.abort())).rejects.toMatchObject({
+    code: "SYNOD_ERR_STOPPING",
+  });
 });
 
 it("restarts do not put off the next snapshot", async () => {
@@ -45,7 +53,14 @@ it("restarts do not put off the next snapshot", async () => {
   }
 });
 
-it("a recovery also applies the entries that are not known to be chosen", async () => {
-  const { state, knownChosen, missing } = await readFolder((await writeLog()).disk.fileSystem(), FOLDER, STORE);
-  expect([state.revision, knownChosen, missing]).toEqual([101, 97, []]);
-});
+it.each([0, 1, 2, 3, 4])(
+  "a recovery applies the unchosen entries too, although read %i of a segment fails",
+  async (nth) => {
+    const { disk } = await writeLog();
+    let reads = 0;
+    disk.fail = ({ kind, path }) => kind === "read" && path.endsWith("05.log") && ++reads === nth;
+    const { state, knownChosen, missing } = await readFolder(disk.fileSystem(), FOLDER, STORE);
+    expect(reads).toBeGreaterThan(nth);
+    expect([state.revision, knownChosen, missing]).toEqual([101, 97, []]);
+  },
+);
