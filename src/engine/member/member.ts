@@ -290,7 +290,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   /** The disk failed: this member neither votes nor serves until it restarts (rule 15, full disk). */
   syncFailed(error: Error & { readonly code?: string }): void {
     // A start on damaged files would fence the member for good, and one without files would make a new member.
-    const isDamaged = this.#components.repair.busy || error.code === "ENOENT";
+    const isDamaged = this.#components.repair.hasProof || error.code === "ENOENT";
     this.#components.fence({ kind: "disk", reason: `the disk failed: ${error.message}` }, !isDamaged);
   }
 

@@ -41,6 +41,11 @@ export class Repair {
     return this.#damage !== null && this.#context.fence === null;
   }
 
+  /** Whether a file is known to be wrong or gone. A disk that fails for a moment also fails to read intact files. */
+  get hasProof(): boolean {
+    return this.#damage !== null && (this.#damage as NodeJS.ErrnoException).code !== "EIO";
+  }
+
   /** Every reader of the data folder reports its errors here. */
   found(error: unknown): void {
     const { parts, clock, stopped, fence } = this.#context;

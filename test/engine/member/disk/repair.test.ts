@@ -77,6 +77,12 @@ describe("a repair", () => {
     expect(asks(await storedMember(), "EIO")).toBe(true);
   });
 
+  it("of a file that was only unreadable lets the process restart after a failed write", async () => {
+    const { lone } = await foundDamage("snapshot", "unreadable");
+    lone.member.syncFailed(Object.assign(new Error("EIO"), { code: "EIO" }));
+    expect(lone.asksForRestart).toBe(true);
+  });
+
   it.each([
     ["newest segment", "deleted", ["SYNOD_ERR_CORRUPT", "intact"]],
     ["snapshot", "flipped", ["SYNOD_ERR_CORRUPT", "intact"]],
