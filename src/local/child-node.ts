@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { backOffMs } from "../base/time/back-off.ts";
 import { LogFile } from "./log-file.ts";
-import { parseListeningLine, RESTART_BACK_OFF, RESTART_EXIT_CODES } from "../server/process/run.ts";
+import { DISK_FAILED_LINE, parseListeningLine, RESTART_BACK_OFF, RESTART_EXIT_CODES } from "../server/process/run.ts";
 
 /** How much of the output before the start is kept. */
 const MAX_STARTUP_CHARS = 16_384;
@@ -80,9 +80,11 @@ export class ChildNode {
     const child = spawn(program, args, { env, detached: true, stdio: ["pipe", "pipe", "pipe"] });
     this.#child = child;
     const ready = this.#untilListening(child, readyTimeoutMs);
+    const reportedDisk = watchFor(child, DISK_FAILED_LINE);
     this.#exited = new Promise((resolve) => {
       const ended = (): void => {
-        const diskFails = child.exitCode === RESTART_EXIT_CODES.disk || (restarts > 0 && !this.#listening);
+        const diskFails =
+          child.exitCode === RESTART_EXIT_CODES.disk || reportedDisk() || (restarts > 0 && !this.#listening);
         if (diskFails && this.#child === child && this.#endsAs === "crashed") this.#restartLater(what, restarts + 1);
         this.#ended(child);
         resolve(child.exitCode);
@@ -195,6 +197,15 @@ export class ChildNode {
     if (!condition)
       throw new SynodError("SYNOD_ERR_NODE_STATE", `Node ${this.name} ${otherwise}. Its state is ${this.#state}.`);
   }
+}
+
+/** Returns a function that tells whether the process has printed `text`. */
+function watchFor(child: ChildProcess, text: string): () => boolean {
+  let tail = "";
+  child.stdout?.on("data", (bytes: Buffer) => {
+    if (!tail.includes(text)) tail = tail.slice(-text.length) + bytes.toString("utf8");
+  });
+  return () => tail.includes(text);
 }
 
 function quote(output: string): string {

@@ -19,6 +19,8 @@ export interface RunningNode {
 /** Each asks the process manager for a restart. They are EX_IOERR and EX_TEMPFAIL of sysexits.h. */
 export const RESTART_EXIT_CODES = { disk: 74, reset: 75 } as const;
 export type RestartCause = keyof typeof RESTART_EXIT_CODES;
+/** A failed disk can also break the stop. The process is then killed and has no exit code, so it prints this first. */
+export const DISK_FAILED_LINE = '{"synod":"diskFailed"}\n';
 /** The pauses between starts, where synod itself restarts a member. */
 export const RESTART_BACK_OFF = { firstMs: 250, mostMs: 10_000 };
 
@@ -64,7 +66,10 @@ export async function runNodeProcess(
     // Do not use process.stdout: it blocks while nothing reads from it.
     write(1, listeningLine(options.name, node.url), () => {});
     void node.removed?.then(stop);
-    void node.restart?.then((cause) => stopWith(RESTART_EXIT_CODES[cause]));
+    void node.restart?.then((cause) => {
+      if (cause === "disk") write(1, DISK_FAILED_LINE, () => {});
+      stopWith(RESTART_EXIT_CODES[cause]);
+    });
   } catch (error) {
     // Nothing else keeps the process alive: it exits by itself, after the caller has handled the error.
     if (options.stopWithParent) process.stdin.pause();
