@@ -50,7 +50,7 @@ export class Components {
       busy: () => this.writes.sizes.held > 0,
       unreadable: (error) => this.repair.found(error),
     });
-    this.repair = new Repair(context, this.snapshots, this.health, (fence) => this.fence(fence));
+    this.repair = new Repair(context, this.snapshots, this.health, (fence, mayPass) => this.fence(fence, mayPass));
     this.scrubber = new Scrubber(context, this.repair);
     this.space = new SpaceGuard(context, this.snapshots);
     this.writes = new WriteRouter(context, this.space, this.memory);

@@ -20,7 +20,7 @@ export class Repair {
   readonly #context: Context;
   readonly #snapshots: MemberSnapshots;
   readonly #health: MemberHealth;
-  readonly #fence: (fence: Fence) => void;
+  readonly #fence: (fence: Fence, mayPass: boolean) => void;
   #damage: Error | null = null;
   /** Whether the first of the two steps is done. */
   #begun = false;
@@ -29,7 +29,12 @@ export class Repair {
   #pauseMs = FIRST_PAUSE_MS;
   #notBeforeMs = -Infinity;
 
-  constructor(context: Context, snapshots: MemberSnapshots, health: MemberHealth, fence: (fence: Fence) => void) {
+  constructor(
+    context: Context,
+    snapshots: MemberSnapshots,
+    health: MemberHealth,
+    fence: (fence: Fence, mayPass: boolean) => void,
+  ) {
     this.#context = context;
     this.#snapshots = snapshots;
     this.#health = health;
@@ -115,7 +120,7 @@ export class Repair {
 
   /** A disk that only failed to read may work again after a restart, which checks every file. */
   #giveUp(): void {
-    const { code, message } = this.#damage as NodeJS.ErrnoException;
-    this.#fence({ kind: code === "EIO" ? "disk" : "corrupt", reason: `${message}; ${this.#failures} repairs failed` });
+    const reason = `${this.#damage?.message}; ${this.#failures} repairs failed`;
+    this.#fence({ kind: this.hasProof ? "corrupt" : "disk", reason }, !this.hasProof);
   }
 }

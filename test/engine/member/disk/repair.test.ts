@@ -177,7 +177,7 @@ describe("a repair", () => {
 
   it("that keeps failing leaves an unreadable folder to the next start", async () => {
     const { lone } = await failing("unreadable");
-    expect(lone.fences).toMatchObject([{ kind: "disk" }]);
+    expect([lone.fences, lone.asksForRestart]).toMatchObject([[{ kind: "disk" }], true]);
   });
 
   it("that succeeds makes up for earlier failures", async () => {
