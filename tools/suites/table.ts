@@ -45,6 +45,7 @@ export const CI_SUITES: readonly Suite[] = [
     "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership,resources}", "replica/tutorial"),
+  long("age", "age/restart"),
   long("archive", "store/backup/random-histories", "revert/revert"),
   long("page", "page/{page,live}"),
   long("tools", "chart/{subchart,argo-cd,notes,kustomizations,demo}", "monitoring/{rules,panels,chart}", "tools/*"),
