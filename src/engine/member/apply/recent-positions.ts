@@ -2,7 +2,7 @@ import type { ReplicatedState } from "../../state/replicated-state.ts";
 
 type Position = Pick<ReplicatedState, "slot" | "revision" | "checksum">;
 
-/** An archiver can be this many slots behind. Their positions take 4 MiB. */
+/** An archiver can be this many slots behind. Their positions take about 6 MiB. */
 const KEPT_SLOTS = 256 * 1024;
 
 /** Remembers the state's position after each recent slot. Peers and archivers compare theirs with it. */
