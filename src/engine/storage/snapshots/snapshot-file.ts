@@ -13,6 +13,9 @@ import {
 } from "./snapshot-format.ts";
 import { SealedChunks } from "./sealed-chunks.ts";
 
+/** A snapshot is synced in parts of this size, so that no sync of the log waits behind all of it. */
+const SYNC_BYTES = 8 * 1024 * 1024;
+
 /** Streams the state of a snapshot to `file`, with a few chunks in memory at a time. Returns the size of the state. */
 export async function writeSnapshotFile(
   file: FileHandle,
@@ -22,11 +25,15 @@ export async function writeSnapshotFile(
   const headerBytes = encodeSnapshotHeader({ handle, size: 0 }).length;
   const chunks = new SealedChunks(handle.slot);
   let position = headerBytes;
+  let synced = 0;
   const flush = async (): Promise<void> => {
     const bytes = chunks.view();
     if (bytes.length > 0) await file.write(bytes, position);
     position += bytes.length;
     chunks.reset();
+    if (position - synced < SYNC_BYTES) return;
+    await file.datasync();
+    synced = position;
   };
   for await (const piece of state) {
     for (let at = 0; at < piece.length;) {
