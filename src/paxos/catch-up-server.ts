@@ -78,7 +78,8 @@ export class CatchUpServer {
       // One read runs at a time, and takes several turns. So it covers more than one message.
       const maxBytes = Math.ceil(limits.maxInflightBytes / 2);
       if (log.isOnlyOnDisk(stream.next)) outbox.readLog({ peer, request, throughSlot, maxBytes });
-      else this.#offerSnapshot(peer, log.snapshotSlot);
+      // The peer may just be installing an older snapshot than the newest. That is enough if the log continues it.
+      else this.#offerSnapshot(peer, log.deletedThrough);
       return true;
     }
     return stream.next > first;

@@ -37,7 +37,6 @@ export class ReplicaLog {
   readonly #entries = new Map<number, LogEntry>();
   #truncatedThrough: Slot;
   #snapshotSlot: Slot;
-  /** The disk may have deleted the entries up to this slot. */
   #deletedThrough: Slot;
   #last: Slot;
   #chosenThrough: Slot;
@@ -66,6 +65,11 @@ export class ReplicaLog {
    */
   get truncatedThrough(): Slot {
     return this.#truncatedThrough;
+  }
+
+  /** The disk may have deleted the entries up to this slot. */
+  get deletedThrough(): Slot {
+    return this.#deletedThrough;
   }
 
   /** Whether the entry in `slot` was evicted from memory, and the disk still has it. */
