@@ -11,9 +11,11 @@ it("uploads nothing for a lease, and dates the next write without an archiver, a
     await site.roundTrip();
     const before = site.pieces();
     const { applied } = await client.status();
-    await client.renewLease(lease.id);
-    // A lease makes four entries a second.
-    await expect.poll(async () => (await client.status()).applied).toBeGreaterThan(applied + 50);
+    const renew = async (): Promise<number> => {
+      await client.renewLease(lease.id);
+      return (await client.status()).applied;
+    };
+    await expect.poll(renew, { interval: 250 }).toBeGreaterThan(applied + 50);
     expect(site.pieces()).toEqual(before);
     expect((await site.status())?.unarchivedMs).toBe(0);
 
