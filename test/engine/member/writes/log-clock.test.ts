@@ -34,6 +34,9 @@ it("catches up with the log of earlier leaders, which a leader that has just res
   expect(clock.read(ballot(2), at(0, true), 1_000)).toBe(0);
   expect(clock.read(ballot(2), at(3_600_000, true), 1_100)).toBe(3_600_000);
   expect(clock.read(ballot(2), at(3_600_000, true), 1_350)).toBe(3_600_250);
+  // An idle leader may only ask whether an entry is due.
+  expect(clock.isDue(ballot(2), at(7_200_000, true), 1_400)).toBe(false);
+  expect(clock.read(ballot(2), at(7_200_000, true), 1_650)).toBe(7_200_250);
 });
 
 it("starts over with each leadership, so that the time in between does not count", () => {
