@@ -20,7 +20,7 @@ export class Repair {
   readonly #context: Context;
   readonly #snapshots: MemberSnapshots;
   readonly #health: MemberHealth;
-  readonly #fence: (fence: Fence, mayPass: boolean) => void;
+  readonly #fence: (fence: Fence, mayPass?: boolean) => void;
   #damage: Error | null = null;
   /** Whether the first of the two steps is done. */
   #begun = false;
@@ -33,7 +33,7 @@ export class Repair {
     context: Context,
     snapshots: MemberSnapshots,
     health: MemberHealth,
-    fence: (fence: Fence, mayPass: boolean) => void,
+    fence: (fence: Fence, mayPass?: boolean) => void,
   ) {
     this.#context = context;
     this.#snapshots = snapshots;
