@@ -38,7 +38,6 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "security/credentials": "base/errors net security/cluster-key",
   "security/access": `${BASICS} base/input net/scheduler store api/cluster security/certificates
     security/cluster-key`,
-  "store/backup": `${BASICS} base/input base/text base/time paxos engine store engine/storage security/access`,
   api: `${BASICS} base/input net/scheduler paxos engine store engine/storage api/cluster`,
   "api/calls": `base/errors base/time paxos engine/storage ${KEYS} api/cluster`,
   "engine/member": `${BASICS} base/time paxos engine engine/storage api/cluster`,
@@ -52,12 +51,14 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     security/cluster-key ${API} server/gate net net/listener`,
   "engine/founding": "base/errors base/input net paxos engine/storage api/cluster",
   "engine/membership": "base/errors paxos engine/storage api/cluster api/calls engine/member",
-  "server/service": `base/errors ${FAIRNESS} paxos engine store/member store engine/storage store/backup security/access security/cluster-key
+  "server/service": `base/errors ${FAIRNESS} paxos engine store/member store engine/storage security/access security/cluster-key
     ${API} api/calls engine/member server/metrics engine/transport server/http engine/membership`,
   "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos engine store/member store engine/storage ${KEYS} ${RULES} ${API} api/calls engine/member
     engine/transport server/gate server/http server/metrics engine/founding engine/membership
     server/service net`,
-  "server/recovery": `${BASICS} base/input base/system paxos engine store/member store engine/storage store/backup ${API} api/calls engine/member
+  "backup/files": `${BASICS} base/input base/time paxos engine store engine/storage security/access api`,
+  "backup/archive": `${BASICS} base/text paxos engine store engine/storage api backup/files`,
+  "backup/restore": `${BASICS} base/input base/system paxos engine store/member store engine/storage backup/files backup/archive ${API} api/calls engine/member
     engine/founding server/process base/text security/access security/credentials`,
   // etcd comes after the server, which therefore cannot import it.
   "etcd/snapshot": `${BASICS} store`,
@@ -68,30 +69,30 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port net`,
   node: "base/codec store engine/storage engine/member server/service server/process etcd/process",
   client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
-  archiver: `base/errors base/time base/text store store/backup ${KEYS} api api/calls server/process
-    server/recovery client`,
+  "backup/archiver": `base/errors base/time base/text store backup/files backup/archive ${KEYS} api api/calls server/process
+    backup/restore client`,
   local: `base/errors base/time paxos base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
   controller: `base/errors base/input ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
-  "simulation/simulator": `${BASICS} base/time paxos engine store/member store engine/storage store/backup ${API} engine/member engine/transport
-    engine/founding engine/membership server/recovery server/service simulation/scenario simulation/linearizability`,
+  "simulation/simulator": `${BASICS} base/time paxos engine store/member store engine/storage backup/files backup/archive ${API} engine/member engine/transport
+    engine/founding engine/membership backup/restore server/service simulation/scenario simulation/linearizability`,
   page: "base/codec paxos paxos-made-simple simulation/scenario",
   console: "",
   "console/server": `base/errors paxos base/time base/input store ${API} api/calls server/http client console`,
   dev: `base/errors paxos base/time net/ledger security/credentials ${API} api/calls server/http client local page console
     console/server`,
   pods: `base/errors ${TIME} security/credentials local controller`,
-  "pods/recovery": `base/errors base/input base/text ${TIME} paxos ${API} server/recovery controller pods`,
+  "pods/recovery": `base/errors base/input base/text ${TIME} paxos ${API} backup/restore controller pods`,
   chaos: `base/errors paxos ${TIME} base/input base/text ${API} api/calls client local controller simulation/linearizability
     dev pods`,
   "child-command": "base/time net net/ledger security/credentials client",
-  "export-file": `base/input base/text store/backup ${API} server/http client`,
-  revert: `base/errors base/input base/text engine/storage store store/backup ${API} server/recovery client export-file`,
-  "etcd/import": `${BASICS} base/input base/system base/text store engine/storage store/backup net/grpc etcd
-    etcd/snapshot server/recovery`,
+  "backup/export": `base/input base/text backup/files backup/archive ${API} server/http client`,
+  "backup/revert": `base/errors base/input base/text engine/storage store backup/files backup/archive ${API} backup/restore client backup/export`,
+  "etcd/import": `${BASICS} base/input base/system base/text store engine/storage backup/files backup/archive net/grpc etcd
+    etcd/snapshot backup/restore`,
   "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
-    api/calls net/grpc server/process server/recovery etcd/import etcd/process node api/cluster net`,
+    api/calls net/grpc server/process backup/restore etcd/import etcd/process node api/cluster net`,
   embedded: `base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client
     etcd/process`,
   "replica/state": `${BASICS} base/input`,
@@ -100,10 +101,10 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     simulation/simulator`,
   testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
     local`,
-  cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage store/backup ${KEYS} security/access ${API} api/calls
-    server/http etcd/snapshot engine/founding server/process server/recovery client controller replica
+  cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage backup/files backup/archive ${KEYS} security/access ${API} api/calls
+    server/http etcd/snapshot engine/founding server/process backup/restore client controller replica
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
-    pods/recovery export-file revert archiver node etcd/process net etcd`,
+    pods/recovery backup/export backup/revert backup/archiver node etcd/process net etcd`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */
@@ -140,7 +141,6 @@ const BANS: Readonly<Record<string, Ban>> = {
   // All packages but sorted-btree, by its first letters.
   "engine/state": { ...PURE, imports: "^([^.s]|s[^o])" },
   "store/member": { ...PURE, globals: IMPURE },
-  "store/backup": { message: "Backups are files, and no part of the replicated state." },
   "engine/member": {
     message: "A member is deterministic: its clock, randomness, disk and links come from `MemberParts`.",
     imports: `${ANY_PACKAGE}|/storage/(disk/|open)|/api/(random-ids|cluster/cluster-id)`,

@@ -77,7 +77,7 @@ export interface WatchReader {
   ended(error: SynodError): void;
 }
 
-/** See src/store/backup/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
+/** See src/api/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
 export interface Backup {
   readonly bytes: Iterable<Uint8Array>;
   /** The same keys and leases, for other formats. Call `checkMemory` periodically while you read them. */

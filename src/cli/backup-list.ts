@@ -1,9 +1,9 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { printable } from "../base/text/printable.ts";
-import { openStore } from "../store/backup/backup-location.ts";
-import { type Catalog, type History, problemsOf, readCatalog } from "../store/backup/catalog.ts";
-import { choosePoint } from "../store/backup/choose-point.ts";
-import { isBackup, type Piece, stampOf } from "../store/backup/piece.ts";
+import { openStore } from "../backup/archive/backup-location.ts";
+import { type Catalog, type History, problemsOf, readCatalog } from "../backup/archive/catalog.ts";
+import { choosePoint } from "../backup/archive/choose-point.ts";
+import { isBackup, type Piece, stampOf } from "../backup/archive/piece.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { formatTable } from "./table.ts";
 

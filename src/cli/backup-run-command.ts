@@ -1,14 +1,14 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { toMs } from "../base/time/clock.ts";
 import { MemberClient } from "../api/calls/member-client.ts";
-import { Archiver } from "../archiver/archiver.ts";
-import { Members } from "../archiver/members.ts";
+import { Archiver } from "../backup/archiver/archiver.ts";
+import { Members } from "../backup/archiver/members.ts";
 import { DEFAULT_BACKUP_RETENTION, DEFAULT_CALL_TIMEOUT_MS } from "../base/defaults.ts";
 import { badRequest } from "../base/input/checks.ts";
 import { printable } from "../base/text/printable.ts";
 import { LogOutput } from "../server/process/log-output.ts";
-import type { ScratchFlags } from "../server/recovery/checked-backup.ts";
-import { openStore } from "../store/backup/backup-location.ts";
+import type { ScratchFlags } from "../backup/restore/checked-backup.ts";
+import { openStore } from "../backup/archive/backup-location.ts";
 import { callKeys, chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
 import { parseSeconds } from "./value-parsers.ts";

@@ -1,6 +1,6 @@
 import type { Follower } from "../etcd/import/follower.ts";
 import { type ImportFlags, importSnapshot, withSnapshotFile } from "../etcd/import/import-snapshot.ts";
-import type { NewMember } from "../server/recovery/restore-member.ts";
+import type { NewMember } from "../backup/restore/restore-member.ts";
 import { narrator } from "./progress.ts";
 import { nextSteps } from "./new-member.ts";
 

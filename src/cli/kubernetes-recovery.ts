@@ -6,7 +6,7 @@ import { badRequest } from "../base/input/checks.ts";
 import { printable } from "../base/text/printable.ts";
 import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
 import type { Request } from "../pods/recovery/decide.ts";
-import type { Task } from "../server/recovery/volume-jobs.ts";
+import type { Task } from "../backup/restore/volume-jobs.ts";
 import { kubeconfigOptions } from "./kubernetes-option.ts";
 import { narrator } from "./progress.ts";
 import { agrees, confirm } from "./question.ts";
@@ -68,7 +68,7 @@ export function jobCommand(): Command {
     .argument("<task>", "the step, as JSON")
     .argument("<file>", "file for the report")
     .action(async (task: string, file: string) => {
-      const { runTask } = await import("../server/recovery/volume-jobs.ts");
+      const { runTask } = await import("../backup/restore/volume-jobs.ts");
       const report = await runTask(JSON.parse(task) as Task, narrator);
       await writeFile(file, packMessage(report));
     });

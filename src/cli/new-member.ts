@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { formatPeers, parsePeers } from "../engine/founding/peer-list.ts";
-import type { NewMember } from "../server/recovery/restore-member.ts";
+import type { NewMember } from "../backup/restore/restore-member.ts";
 import { parseMemberAddress, parseMemberName } from "./value-parsers.ts";
 
 export function peersOption(): Option {

@@ -1,8 +1,8 @@
 import { Command, Option } from "commander";
 import { drawClusterId } from "../api/cluster/cluster-id.ts";
-import { type RecoveryPlan, recoverFolder } from "../server/recovery/recover.ts";
+import { type RecoveryPlan, recoverFolder } from "../backup/restore/recover.ts";
 import { inSocketFolder } from "../etcd/process/socket-folder.ts";
-import { archiveRisks, risksOf } from "../server/recovery/risks.ts";
+import { archiveRisks, risksOf } from "../backup/restore/risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
 import { loadMachine } from "./load-machine.ts";
@@ -10,8 +10,8 @@ import { narrator, withProgress } from "./progress.ts";
 import { confirm, yesOption } from "./question.ts";
 import { parseMemberAddress, parseMemberName } from "./value-parsers.ts";
 import { growth, peersOption } from "./new-member.ts";
-import { refuseIfServing } from "../server/recovery/old-cluster.ts";
-import type { NewMember } from "../server/recovery/restore-member.ts";
+import { refuseIfServing } from "../backup/restore/old-cluster.ts";
+import type { NewMember } from "../backup/restore/restore-member.ts";
 import { SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
 import { orOnKubernetes, type RecoveryFlags, replaceOnKubernetes } from "./kubernetes-recovery.ts";
 

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { Point } from "../store/backup/choose-point.ts";
+import type { Point } from "../backup/archive/choose-point.ts";
 import { parsePositive } from "./value-parsers.ts";
 
 export interface PointFlags {

@@ -4,8 +4,8 @@ import { expect, it } from "vitest";
 import { SynodClient } from "../../src/index.ts";
 import { STEP_TIMEOUT_MS } from "../../tools/harness/process/cluster.ts";
 import { freePorts } from "../../tools/harness/free-ports.ts";
-import { end } from "../archiver/archiving.ts";
-import { Person } from "../revert/person.ts";
+import { end } from "../backup/archiver/archiving.ts";
+import { Person } from "../backup/revert/person.ts";
 import { BLOCKS } from "./snippets/blocks.ts";
 
 const blocks = BLOCKS.filter(({ page }) => page === "docs/how-to/when-things-go-wrong.md");

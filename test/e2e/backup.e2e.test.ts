@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { VERSION } from "../../src/server/process/version.ts";
-import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
 import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
 import { Keys } from "./support/keys.ts";
 import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";

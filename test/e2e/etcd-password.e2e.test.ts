@@ -5,7 +5,7 @@ import { beforeAll, beforeEach, describe, expect, onTestFinished, test } from "v
 import { findEtcd } from "../etcd/etcd-process.ts";
 import { connect, DENIED, FOREIGN, logIn, NO_USER, OWN, protect } from "../etcd/logins/users.ts";
 import { etcdctl, startEtcd } from "../etcd/snapshot/migration.ts";
-import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
 import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
 import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../../tools/harness/kubernetes/release.ts";

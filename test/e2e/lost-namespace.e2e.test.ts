@@ -7,7 +7,7 @@ import { CONTROL_PORT } from "../../tools/harness/kubernetes/load/settings.ts";
 import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../../tools/harness/kubernetes/release.ts";
 import { synod } from "../../tools/harness/process/separate-members.ts";
-import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
 import type { Write } from "./support/ledger-main.ts";
 import { needs, scene } from "./support/scene.ts";
 

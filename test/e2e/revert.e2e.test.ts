@@ -5,8 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { runAtArchive } from "../../src/pods/archive-job.ts";
 import { Release } from "../../tools/harness/kubernetes/release.ts";
-import { Person, undoLines } from "../revert/person.ts";
-import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
+import { Person, undoLines } from "../backup/revert/person.ts";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
 import { needs, scene } from "./support/scene.ts";
 
 const PATIENCE = { timeout: 180_000, interval: 1_000 };

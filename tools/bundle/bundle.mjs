@@ -18,7 +18,7 @@ const LEFT_OUT = [
 ];
 
 /** No library starts the programs in these folders. */
-const ONLY_FOR_COMMANDS = ["archiver"];
+const ONLY_FOR_COMMANDS = ["backup/archiver"];
 
 /** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own folder. */
 function findPrograms(leftOut) {

@@ -4,8 +4,8 @@ import { readFolder } from "../../engine/member/disk/read-folder.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
 import { finishExport, writeExport } from "./export.ts";
-import { pairLine } from "../../export-file/format.ts";
-import { allKeys } from "../../server/recovery/all-keys.ts";
+import { pairLine } from "../../backup/export/format.ts";
+import { allKeys } from "../../backup/restore/all-keys.ts";
 import { count } from "../../base/text/printable.ts";
 
 const whole = (state: unknown): unknown => state;

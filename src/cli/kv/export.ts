@@ -5,7 +5,7 @@ import { clientEndpoints } from "../endpoint.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 import { writeOutput } from "../output.ts";
 import { withProgress } from "../progress.ts";
-import { endLine, pairLine } from "../../export-file/format.ts";
+import { endLine, pairLine } from "../../backup/export/format.ts";
 import { count } from "../../base/text/printable.ts";
 
 /** Leaves out keys with a lease. Without their leases, locks and registrations would stay forever. */

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { rangeOf } from "../../api/bytes.ts";
 import { count, showBytes } from "../../base/text/printable.ts";
-import { recentChanges } from "../../revert/recent-changes.ts";
+import { recentChanges } from "../../backup/revert/recent-changes.ts";
 import { connectRaw } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { withProgress } from "../progress.ts";

@@ -1,11 +1,11 @@
-import { reading } from "../../store/backup/local-files.ts";
+import { reading } from "../../backup/files/local-files.ts";
 import { connect } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
 import { withProgress } from "../progress.ts";
 import { type GuardFlags, guardOf } from "./calls.ts";
 import { count } from "../../base/text/printable.ts";
-import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../export-file/batches.ts";
+import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../backup/export/batches.ts";
 import { standardInput } from "./input.ts";
 
 /** Reads the export twice, so that an invalid one changes nothing and a large one needs little memory. */

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { LIMITS } from "../../base/limits.ts";
 import { anyObject, badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
-import { reading } from "../../store/backup/local-files.ts";
+import { reading } from "../../backup/files/local-files.ts";
 import { CONDITION_FAILED } from "../exit-codes.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 import { callForJson, guardOf, type WriteFlags } from "./calls.ts";

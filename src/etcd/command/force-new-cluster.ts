@@ -5,8 +5,8 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { RecoveryParts } from "../process/recover-once.ts";
-import { recoverFolder, type RecoveryPlan } from "../../server/recovery/recover.ts";
-import { risksOf } from "../../server/recovery/risks.ts";
+import { recoverFolder, type RecoveryPlan } from "../../backup/restore/recover.ts";
+import { risksOf } from "../../backup/restore/risks.ts";
 
 /** Recovers the folder as `synod recover` does, while its member starts. */
 export async function forceNewCluster({ fileSystem, folder, self, fetch, log }: RecoveryParts): Promise<void> {

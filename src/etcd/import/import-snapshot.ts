@@ -2,14 +2,14 @@ import { basename, dirname, resolve } from "node:path";
 import { rm } from "node:fs/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type EtcdSnapshot, readSnapshotFile } from "../snapshot/read-snapshot.ts";
-import { requireFreeFolder } from "../../server/recovery/empty-folder.ts";
+import { requireFreeFolder } from "../../backup/restore/empty-folder.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../../base/system/platform.ts";
-import { writeParts, writing } from "../../store/backup/local-files.ts";
+import { writeParts, writing } from "../../backup/files/local-files.ts";
 import { count } from "../../base/text/printable.ts";
 import { byteCounter, type Narrator } from "../../base/text/progress.ts";
-import { type NewMember, writeDataFolder } from "../../server/recovery/restore-member.ts";
-import { openStore } from "../../store/backup/backup-location.ts";
+import { type NewMember, writeDataFolder } from "../../backup/restore/restore-member.ts";
+import { openStore } from "../../backup/archive/backup-location.ts";
 import { credentialsOf } from "./etcd-credentials.ts";
 import { Follower } from "./follower.ts";
 

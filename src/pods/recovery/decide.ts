@@ -9,7 +9,7 @@ import { podName } from "../../controller/resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../../controller/resource/paxos-cluster.ts";
 import { type Recovery, recoveryOf } from "../../controller/resource/recovery.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
-import type { ArchiveReport, FolderReport } from "../../server/recovery/volume-jobs.ts";
+import type { ArchiveReport, FolderReport } from "../../backup/restore/volume-jobs.ts";
 import type { Answer, Survey, SurveyedClaim } from "./survey.ts";
 import { repeatCommand, restoreCommand } from "../../controller/plan/disaster-commands.ts";
 import { sourceText } from "../../controller/manifests/restore-job.ts";

@@ -10,7 +10,7 @@ import { declaredAccess } from "../../controller/resource/access.ts";
 import { claimName, DATA_CLAIM, memberAddress, podName } from "../../controller/resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../../controller/resource/paxos-cluster.ts";
 import type { Recovery } from "../../controller/resource/recovery.ts";
-import type { ArchivePoint, Reports, Task } from "../../server/recovery/volume-jobs.ts";
+import type { ArchivePoint, Reports, Task } from "../../backup/restore/volume-jobs.ts";
 import type { Volume } from "./decide.ts";
 import { STEP_MS, stopped, type Target } from "./target.ts";
 

@@ -4,7 +4,7 @@ import type { ArchiveStatus } from "../../api/cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type ArchiveMark, NO_MARK } from "../../store/archive-table.ts";
-import { digestOfRules } from "../../store/backup/rules-digest.ts";
+import { digestOfRules } from "../../api/backup-format.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 import type { Position } from "../../store/position.ts";

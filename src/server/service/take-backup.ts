@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Backup } from "../../api/service.ts";
-import { type BackupFacts, backupBytes } from "../../store/backup/backup-format.ts";
+import { type BackupFacts, backupBytes } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
-import { sampleBackup } from "../../store/backup/backup-source.ts";
+import { sampleBackup } from "../../backup/files/backup-source.ts";
 import { file, folder, freeUrl, PATIENCE, start } from "../../etcd/peer-port/members.ts";
 import { listedMembers } from "./listed-members.ts";
 

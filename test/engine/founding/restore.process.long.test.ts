@@ -4,11 +4,11 @@ import { expect, it } from "vitest";
 import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import { readKeyFolder } from "../../../src/security/cluster-key/key-folder.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
-import { readBackup } from "../../../src/store/backup/backup-location.ts";
+import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { get } from "../../../tools/harness/process/http.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
-import { sampleBackup } from "../../store/backup/backup-source.ts";
-import { ABOUT } from "../../store/backup/facts.ts";
+import { sampleBackup } from "../../backup/files/backup-source.ts";
+import { ABOUT } from "../../backup/files/facts.ts";
 import { listedMembers, PATIENCE } from "./listed-members.ts";
 
 async function site(names?: string[]) {

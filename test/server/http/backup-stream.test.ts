@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
-import { BackupReader } from "../../../src/store/backup/backup-reader.ts";
+import { BackupReader } from "../../../src/backup/files/backup-reader.ts";
 import { download } from "../../../src/client/admin/download.ts";
 import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
 import { key } from "../../security/cluster-key/keys.ts";

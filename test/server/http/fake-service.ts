@@ -1,7 +1,7 @@
 import { EventHistory } from "../../../src/server/service/event-history.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { SEED } from "../../../tools/harness/seed.ts";
-import { backupBytes } from "../../../src/store/backup/backup-format.ts";
+import { backupBytes } from "../../../src/api/backup-format.ts";
 import type {
   Backup,
   Consistency,
@@ -30,7 +30,7 @@ import { StoreState } from "../../../src/store/store-state.ts";
 import { WatchHub } from "../../../src/store/member/watches/watch-hub.ts";
 import type { Operation } from "../../../src/store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
-import { factsOf } from "../../store/backup/facts.ts";
+import { factsOf } from "../../backup/files/facts.ts";
 import type { Membership } from "../../../src/api/cluster/membership.ts";
 import type { Archiving } from "../../../src/api/archiving.ts";
 

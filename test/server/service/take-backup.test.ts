@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { BackupReader } from "../../../src/store/backup/backup-reader.ts";
+import { BackupReader } from "../../../src/backup/files/backup-reader.ts";
 import { type BackedUp, takeBackup } from "../../../src/server/service/take-backup.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import { Machine, put } from "../../store/helpers.ts";
-import { ABOUT } from "../../store/backup/facts.ts";
+import { ABOUT } from "../../backup/files/facts.ts";
 
 function memberWith(keys: number): { -readonly [Field in keyof BackedUp]: BackedUp[Field] } & { machine: Machine } {
   const machine = new Machine();

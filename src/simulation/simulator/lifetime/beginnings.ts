@@ -1,8 +1,8 @@
-import { recoverFolder } from "../../../server/recovery/recover.ts";
-import { restoreBackup } from "../../../server/recovery/restore-backup.ts";
+import { recoverFolder } from "../../../backup/restore/recover.ts";
+import { restoreBackup } from "../../../backup/restore/restore-backup.ts";
 import { takeBackup } from "../../../server/service/take-backup.ts";
 import type { StoreState } from "../../../store/store-state.ts";
-import { BackupReader, type ReadBackup } from "../../../store/backup/backup-reader.ts";
+import { BackupReader, type ReadBackup } from "../../../backup/files/backup-reader.ts";
 import { loadBootstrap } from "../../../engine/storage/folder/bootstrap-file.ts";
 import { loadNote } from "../../../engine/storage/folder/restore-note.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";

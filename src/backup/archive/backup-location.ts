@@ -1,0 +1,115 @@
+import { lstatSync } from "node:fs";
+import { stat } from "node:fs/promises";
+import { basename, dirname } from "node:path";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { countBytes, type Narrator, SILENT } from "../../base/text/progress.ts";
+import { BackupFolder } from "../files/backup-folder.ts";
+import { type ReadBackup, readParts } from "../files/backup-reader.ts";
+import type { BackupStore } from "../files/backup-store.ts";
+import { readCatalog } from "./catalog.ts";
+import { choosePoint, type Point } from "./choose-point.ts";
+import { noRestorePoint } from "./lineage.ts";
+import { stampOf } from "./piece.ts";
+import { planReplay, readStored, replay } from "./replay.ts";
+import { reading } from "../files/local-files.ts";
+
+// A location is a path, or s3://BUCKET/PATH. Anything else that looks like a URL gets `SYNOD_ERR_BAD_REQUEST`.
+
+const URL_LIKE = /^(file:|s3:|[a-z][a-z0-9+]+:\/\/)/i;
+const BUCKET_URL = /^s3:\/\/([a-z0-9][a-z0-9._-]+)(?:\/(.*))?$/;
+
+export interface StoredBackup {
+  readonly store: BackupStore;
+  readonly name: string;
+}
+
+/** The store for a folder. Loads the S3 SDK only for a bucket, because it is large. */
+export async function openStore(folder: string): Promise<BackupStore> {
+  if (!URL_LIKE.test(folder)) return new BackupFolder(folder);
+  const { bucket, parts } = parseUrl(folder);
+  const { BackupBucket } = await import("../files/backup-bucket.ts");
+  return new BackupBucket(bucket, parts.map((part) => `${part}/`).join(""));
+}
+
+/** Splits a backup's location into its store and its name. The backup need not exist. */
+export async function locateBackup(location: string): Promise<StoredBackup> {
+  if (URL_LIKE.test(location) && (await isFolder(location)))
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The name of a backup in a bucket must end with .backup.");
+  return { store: await openStore(dirname(location)), name: basename(location) };
+}
+
+/**
+ * Builds the state at a point of an archive in memory, or reads a single backup. `-` is standard input. Throws
+ * `SYNOD_ERR_NO_RESTORE_POINT`, `SYNOD_ERR_BAD_BACKUP`, and any error from the store.
+ */
+export async function readBackup(location: string, point: Point = {}, narrator = SILENT): Promise<ReadBackup> {
+  if (location === "-" || !(await isFolder(location))) return requirePoint(await readFile(location, narrator), point);
+  const store = await openStore(location);
+  const { plan, ...chosen } = await announcePlan(store, point, narrator);
+  return { ...(await replay(store, plan, narrator)), ...chosen };
+}
+
+/**
+ * Whether an archive can be listed, and has no entry of any kind. A folder may be absent if its parent exists. Throws
+ * any error from the store.
+ */
+export async function isEmptyArchive(location: string): Promise<boolean> {
+  if (location === "-" || location.endsWith(".backup")) return false;
+  if (!URL_LIKE.test(location)) {
+    await reading(location, () => stat(dirname(location)));
+    // A link to a disk that is not mounted exists, and then fails below.
+    if ((await reading(location, async () => lstatSync(location, { throwIfNoEntry: false }))) === undefined)
+      return true;
+  }
+  if (!(await isFolder(location))) return false;
+  for await (const _ of (await openStore(location)).list()) return false;
+  return true;
+}
+
+async function announcePlan(store: BackupStore, point: Point, { progress, say, warn }: Narrator) {
+  const catalog = await progress("listing the archive", () => readCatalog(store));
+  const chosen = choosePoint(catalog, point);
+  const { revision, history, goal, warnings } = chosen;
+  say(`Chose revision ${revision} of cluster ${history.id}, archived at ${stampOf(goal)}.`);
+  if (revision < history.end.revision) say(`This leaves out the changes up to revision ${history.end.revision}.`);
+  for (const warning of warnings) warn(warning);
+  return {
+    plan: planReplay(chosen),
+    history: history.id,
+    highestRevision: Math.max(...catalog.histories.map(({ end }) => end.revision)),
+  };
+}
+
+async function readFile(location: string, narrator: Narrator): Promise<ReadBackup> {
+  if (location === "-")
+    return narrator.progress("reading the backup", (report) =>
+      reading("standard input", () => readParts(countBytes(process.stdin, report))),
+    );
+  const { store, name } = await locateBackup(location);
+  return readStored(store, name, narrator);
+}
+
+function requirePoint(backup: ReadBackup, point: Point): ReadBackup {
+  const { revision, cluster } = backup.facts;
+  if ((point.revision ?? revision) === revision && (point.cluster ?? cluster) === cluster && point.timeMs === undefined)
+    return backup;
+  throw noRestorePoint(
+    `This backup has only revision ${revision} of cluster ${cluster}. Other points need an archive.`,
+  );
+}
+
+/** A bucket has no real folders, so for a bucket this is decided by the name alone. */
+async function isFolder(location: string): Promise<boolean> {
+  if (URL_LIKE.test(location)) return parseUrl(location).parts.length === 0 || !location.endsWith(".backup");
+  return (await reading(location, () => stat(location))).isDirectory();
+}
+
+function parseUrl(url: string): { readonly bucket: string; readonly parts: readonly string[] } {
+  const [, bucket, path = ""] = BUCKET_URL.exec(url) ?? [];
+  const parts = path.split("/").filter((part) => part !== "");
+  // Some servers and proxies resolve dot segments, which could lead into another bucket. The URL may hold a password,
+  // so the message does not repeat it.
+  if (bucket === undefined || parts.some((part) => part === "." || part === ".."))
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", 'Give a plain path, or s3://BUCKET/PATH without "." or ".." in it.');
+  return { bucket, parts };
+}

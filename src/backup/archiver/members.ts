@@ -1,0 +1,105 @@
+import { buffer } from "node:stream/consumers";
+import { setTimeout as pause } from "node:timers/promises";
+import { type ArchiveReport, decodePage, type LogPage } from "../../api/archiving.ts";
+import { send } from "../../api/calls/http-call.ts";
+import { CLUSTER_HEADER } from "../../api/other-cluster.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { download } from "../../client/admin/download.ts";
+import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { defaultFetch } from "../../security/credentials/fetch-with.ts";
+import type { Position } from "../../store/position.ts";
+
+/** The next member is asked too after this long. A frozen member then costs a fifth of the promised five seconds. */
+const PATIENCE_MS = 1_000;
+/** How long a member may be silent. It only ends a call, and never delays the next member's turn. */
+const SILENCE_MS = { log: 5_000, backup: 30_000 };
+/** One endpoint may be a load balancer, which leads to another member each time. */
+const MIN_ATTEMPTS = 3;
+
+/** Both are called for each request, so that the archiver follows a change. */
+export interface Access {
+  endpoints(): readonly string[];
+  keys(): Promise<KeyRing | null>;
+}
+
+export function continues({ outcome, cluster }: LogPage, own: string): boolean {
+  return cluster === own && (outcome === "complete" || outcome === "partial");
+}
+
+/** An archiver's calls to a cluster. It stays with a member for as long as that one serves the log. */
+export class Members {
+  readonly #access: Access;
+  #current = "";
+
+  constructor(access: Access) {
+    this.#access = access;
+  }
+
+  /**
+   * The log after a position, or only the cluster's own position. It returns a gap, a fork or another cluster only if
+   * no member continues the log. Throws the first error if no member has a quorum.
+   */
+  async read(after?: { readonly cluster: string; readonly end: Position }): Promise<LogPage> {
+    const { slot, revision, checksum } = after?.end ?? {};
+    const path = after === undefined ? "/v1/log" : `/v1/log?slot=${slot}&revision=${revision}&checksum=${checksum}`;
+    const answers: { readonly url: string; readonly page: LogPage }[] = [];
+    const errors: unknown[] = [];
+    const calls: Promise<unknown>[] = [];
+    const found = new AbortController();
+    const isGood = (page: LogPage): boolean => after === undefined || continues(page, after.cluster);
+    const ask = async (url: string): Promise<void> => {
+      const page = pageIn(await buffer(this.#download(new URL(path, url), SILENCE_MS.log, found.signal)), url);
+      answers.push({ url, page });
+      if (isGood(page)) found.abort();
+    };
+    for (const url of this.#inOrder()) {
+      if (found.signal.aborted) break;
+      calls.push(ask(url).catch((error: unknown) => errors.push(error)));
+      await Promise.race([calls.at(-1), pause(PATIENCE_MS, null, { ref: false })]);
+    }
+    await Promise.all(calls);
+    const best =
+      answers.find(({ page }) => isGood(page)) ??
+      answers.find(({ page }) => page.cluster === after?.cluster) ??
+      answers[0];
+    if (best === undefined) throw errors[0];
+    this.#current = best.url;
+    return best.page;
+  }
+
+  backup(signal: AbortSignal): AsyncIterable<Uint8Array> {
+    return this.#download(new URL("/v1/backup", this.#inOrder()[0]), SILENCE_MS.backup, signal);
+  }
+
+  async report(cluster: string, report: ArchiveReport): Promise<void> {
+    await send({
+      method: "POST",
+      url: new URL("/v1/archive", this.#inOrder()[0]),
+      headers: { "content-type": "application/json", [CLUSTER_HEADER]: cluster },
+      body: Buffer.from(JSON.stringify(report)),
+      timeoutMs: SILENCE_MS.log,
+      fetch: defaultFetch(await this.#access.keys()),
+    });
+  }
+
+  async *#download(url: URL, timeoutMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    yield* download({ url, keys: await this.#access.keys(), timeoutMs, signal });
+  }
+
+  #inOrder(): string[] {
+    const urls = this.#access.endpoints();
+    const first = Math.max(0, urls.indexOf(this.#current));
+    return Array.from(
+      { length: Math.max(MIN_ATTEMPTS, urls.length) },
+      (_, at) => urls[(first + at) % urls.length] as string,
+    );
+  }
+}
+
+function pageIn(bytes: Uint8Array, url: string): LogPage {
+  try {
+    return decodePage(bytes);
+  } catch {
+    throw new SynodError("SYNOD_ERR_UNREACHABLE", `${url} sent no log. It may not be a synod member.`);
+  }
+}

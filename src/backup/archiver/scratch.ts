@@ -1,0 +1,34 @@
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { hostname, tmpdir } from "node:os";
+import { join } from "node:path";
+import { writing } from "../files/local-files.ts";
+
+const PREFIX = `synod-archiver-${hostname()}+`;
+
+/** Creates a private folder, whose name says which process owns it. */
+export function makeScratch(parent = tmpdir()): Promise<string> {
+  return writing(`temporary files to ${parent} (see --scratch)`, () =>
+    mkdtemp(join(parent, `${PREFIX}${process.pid}-`)),
+  );
+}
+
+/** Deletes the folders of killed archivers, so that a crash loop fills no disk. Call it before `makeScratch`. */
+export async function removeLeftovers(parent = tmpdir()): Promise<void> {
+  for (const name of await readdir(parent).catch(() => []))
+    if (name.startsWith(PREFIX) && hasEnded(Number.parseInt(name.slice(PREFIX.length))))
+      await removeScratch(join(parent, name));
+}
+
+/** The folder may belong to another user, or a killed job may still write to it. The next start tries again. */
+export function removeScratch(folder: string): Promise<void> {
+  return rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch(() => {});
+}
+
+/** In a container, each start gets the same process id. */
+function hasEnded(pid: number): boolean {
+  try {
+    return pid === process.pid || !process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "ESRCH";
+  }
+}

@@ -1,0 +1,99 @@
+// An export has one JSON document on each line: one for each key, and then the end. Only the end shows that the file is
+// complete.
+import { isUtf8 } from "node:buffer";
+import { keyOf, valueOf } from "../../api/bytes.ts";
+import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
+import { anyObject, badRequest, integer, mapped, object } from "../../base/input/checks.ts";
+import { parseJson } from "../../base/input/json.ts";
+import { JSON_NOTATION } from "../../server/http/json-body.ts";
+import { count, printableJson } from "../../base/text/printable.ts";
+
+/** JSON needs up to six bytes for each byte of a value. The rest is for the key. */
+const MAX_LINE_BYTES = 7 * MAX_VALUE_BYTES;
+
+export interface Pair {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+export type KeyLine = Pick<Pair, "key"> & Partial<Pair>;
+
+interface End {
+  readonly exportedKeys: number;
+  readonly revision: number;
+}
+
+export const PAIR_FIELDS = {
+  key: mapped(JSON_NOTATION.bytes, (key) => keyOf(key)),
+  value: mapped(JSON_NOTATION.bytes, (value) => valueOf(value)),
+};
+const pairCheck = object<Pair>(PAIR_FIELDS, ["key", "value"]);
+const endCheck = object<End>({ exportedKeys: integer, revision: integer });
+
+/** Further fields go into the line as they are. */
+export function pairLine({ key, value, ...more }: KeyLine): string {
+  return `${printableJson({ key: toJson(key), value: value && toJson(value), ...more })}\n`;
+}
+
+export function endLine(end: End): string {
+  return `${JSON.stringify(end)}\n`;
+}
+
+function toJson(bytes: Uint8Array): string | { readonly base64: string } {
+  return isUtf8(bytes) ? Buffer.from(bytes).toString() : { base64: Buffer.from(bytes).toString("base64") };
+}
+
+/** Yields the keys of an export. Throws `SYNOD_ERR_BAD_REQUEST` at an invalid line, and at the end of a cut file. */
+export function readExport(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Pair, number> {
+  return readLines(parts, (line) => pairCheck(line, "line"));
+}
+
+/** The same for lines with other fields. Returns the revision of the keys. */
+export async function* readLines<T extends KeyLine>(
+  parts: AsyncIterable<Uint8Array>,
+  check: (line: object) => T,
+): AsyncGenerator<T, number> {
+  let keys = 0;
+  let number = 0;
+  let end: End | null = null;
+  for await (const line of linesOf(parts)) {
+    number += 1;
+    if (line.toString().trim() === "") continue;
+    if (end !== null) throw badRequest(`The export goes on after its end, in line ${number}.`);
+    const parsed = parseLine(line, number, check);
+    if ("key" in parsed) {
+      keys += 1;
+      yield parsed;
+    } else end = parsed;
+  }
+  if (end === null) throw badRequest("The export is incomplete: its last line is missing.");
+  if (end.exportedKeys !== keys)
+    throw badRequest(`The export has ${count(keys, "key")}, but its last line says ${end.exportedKeys}.`);
+  return end.revision;
+}
+
+function parseLine<T>(line: Buffer, number: number, check: (line: object) => T): T | End {
+  try {
+    if (!isUtf8(line)) throw badRequest("It is not UTF-8.");
+    const document = anyObject(parseJson(line.toString()), "line");
+    return "exportedKeys" in document ? endCheck(document, "line") : check(document);
+  } catch (error) {
+    // The parser sees each line alone, so its own line number would mislead.
+    const reason = (error as Error).message.replace("at line 1, column", "at column");
+    throw badRequest(`Line ${number} of the export is invalid. ${reason}`);
+  }
+}
+
+/** `readline` has no limit on a line, and replaces bytes that are not UTF-8. */
+async function* linesOf(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
+  let rest = Buffer.alloc(0);
+  for await (const part of parts) {
+    rest = Buffer.concat([rest, part]);
+    for (let end = rest.indexOf("\n"); end !== -1; end = rest.indexOf("\n")) {
+      yield rest.subarray(0, end);
+      rest = rest.subarray(end + 1);
+    }
+    if (rest.length > MAX_LINE_BYTES) throw badRequest("This is not an export, because a line is too long.");
+  }
+  if (rest.length > 0) yield rest;
+}

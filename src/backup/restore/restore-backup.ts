@@ -1,0 +1,105 @@
+import { createHash } from "node:crypto";
+import type { ReadBackup } from "../files/backup-reader.ts";
+import { ZERO_BALLOT } from "../../paxos/ballot.ts";
+import { slot } from "../../paxos/ids.ts";
+import { join, LOCK_FILE, RECOVERED_FOLDER, IDENTITY_FILE } from "../../engine/storage/folder/folder-layout.ts";
+import { commitNewContents, commitReset, finishSwap } from "../../engine/storage/folder/folder-swap.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import type { StorageOptions } from "../../engine/storage/open.ts";
+import { requireEmptyFolder } from "./empty-folder.ts";
+import { openIdle, writeSoleMember } from "./sole-member.ts";
+import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
+import { formatPeers, type Peer } from "../../engine/founding/peer-list.ts";
+
+export interface RestoreOptions {
+  readonly fileSystem: FileSystem;
+  /** A state without facts comes from etcd, unless it is new. It keeps its revisions and leases. */
+  readonly backup: Pick<ReadBackup, "state"> & Partial<ReadBackup> & { readonly isNew?: true };
+  /** Milliseconds since 1970. Default: now. */
+  readonly nowMs?: number;
+  /** The data folder. It must not have any data. */
+  readonly folder: string;
+  readonly name: string;
+  /** The address of the member, as host:port. */
+  readonly address: string;
+  /** All members with this one, sorted by name. Default: only this one. */
+  readonly peers?: readonly Peer[] | undefined;
+  /** Returns a random cluster id. */
+  readonly drawClusterId: () => string;
+  readonly storage?: StorageOptions | undefined;
+}
+
+/**
+ * Creates a single-member cluster from a backup. Its revisions start far above any that the old cluster could have
+ * handed out since, so clients cannot mistake old data for new.
+ *
+ * Only the first of `peers` gets the state. The others get a note of what to expect, and the result is null.
+ *
+ * No matter when the restore is interrupted, the folder has either no data or all of it. Throws
+ * `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the folder has data, and any error from opening it.
+ */
+export async function restoreBackup(
+  options: RestoreOptions,
+): Promise<{ readonly cluster: string; readonly memberId: string } | null> {
+  const { fileSystem, folder, name } = options;
+  await fileSystem.makeFolder(folder);
+  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
+  let made;
+  try {
+    await requireEmptyFolder(fileSystem, folder);
+    // A member that has waited gives up its id, which the record of an empty cluster may name.
+    if ((await fileSystem.list(folder)).includes(IDENTITY_FILE)) await commitReset(fileSystem, folder);
+    await finishSwap(fileSystem, folder);
+    const note = noteOf(options);
+    await saveNote(fileSystem, folder, note);
+    if (note.peers[0]?.name !== name) return null;
+    made = await write(options, note);
+  } finally {
+    await unlock();
+  }
+  // Opening the folder moves the new contents into place and verifies them.
+  await (await openIdle(options, name)).close();
+  return made;
+}
+
+/** Equal commands on different machines make equal notes. */
+function noteOf({
+  backup: { digest, state },
+  name,
+  address,
+  peers = [{ name, address }],
+}: RestoreOptions): RestoreNote {
+  const hash = createHash("sha256").update(formatPeers(peers));
+  for (const part of digest === undefined ? state.snapshot().chunks() : [digest]) hash.update(part);
+  return { source: hash.digest("hex").slice(0, 32), peers };
+}
+
+async function write(
+  options: RestoreOptions,
+  note: RestoreNote,
+): Promise<{ readonly cluster: string; readonly memberId: string }> {
+  const { fileSystem, backup, folder, name, address, drawClusterId, storage, nowMs } = options;
+  const { state, facts, highestRevision } = backup;
+  const { revision } = state;
+  if (highestRevision !== undefined) state.skipRevisions(highestRevision);
+  const made = await writeSoleMember({
+    fileSystem,
+    folder: join(folder, RECOVERED_FOLDER),
+    name,
+    address,
+    state,
+    from: backup.isNew
+      ? { how: "founded", revision: 0 }
+      : { how: facts === undefined ? "imported" : "restored", revision, predecessor: facts },
+    note,
+    nowMs,
+    start: { slot: slot(state.slot), leaderBallot: ZERO_BALLOT },
+    round: 0,
+    drawClusterId,
+    storage,
+  });
+  await commitNewContents(fileSystem, folder);
+  // The new contents have their own note, if they need one.
+  await removeNote(fileSystem, folder);
+  return made;
+}

@@ -1,0 +1,29 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { isEmptyArchive, openStore } from "../archive/backup-location.ts";
+import { ancestorsOf, readCatalog } from "../archive/catalog.ts";
+import { choosePoint, type Point } from "../archive/choose-point.ts";
+
+/**
+ * A manifest can still name the point or the file of an earlier restore. To restore that again would leave out all that
+ * the cluster has archived since, and nobody is there to ask.
+ *
+ * So this throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the cluster's own `archive` has a successor of the cluster at
+ * `point`. An empty point means a source outside that archive, which must then have no cluster. Also throws any error
+ * from the store.
+ */
+export async function refuseStaleRestore(archive: string, point: Point): Promise<void> {
+  if (await isEmptyArchive(archive)) return;
+  const catalog = await readCatalog(await openStore(archive));
+  const chosen =
+    (point.revision ?? point.timeMs ?? point.cluster) === undefined
+      ? null
+      : choosePoint(catalog, point).history.cluster;
+  const later = catalog.histories.findLast((history) => chosen === null || ancestorsOf(history).includes(chosen));
+  if (later === undefined) return;
+  throw new SynodError(
+    "SYNOD_ERR_ALREADY_BOOTSTRAPPED",
+    `This restore would leave out the cluster ${later.id}, which spec.backup has archived up to revision ` +
+      `${later.end.revision}. Nothing was changed. To restore that one, give spec.restoreFrom the place of ` +
+      "spec.backup, without path, revision, time and cluster.",
+  );
+}

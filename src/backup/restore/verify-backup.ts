@@ -1,0 +1,123 @@
+import type { ReadBackup } from "../files/backup-reader.ts";
+import { drawClusterId } from "../../api/cluster/cluster-id.ts";
+import { retry } from "../../api/calls/http-retry.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { encodeCommand } from "../../store/commands.ts";
+import { StoreMember } from "../../store/member/store-member.ts";
+import type { Result } from "../../store/results.ts";
+import { STORE, type StoreState } from "../../store/store-state.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import { replay } from "../../engine/member/apply/replay.ts";
+import type { MemberObserver, PeerLinks } from "../../engine/member/member-parts.ts";
+import { DeferredListener } from "../../server/process/open-folder.ts";
+import { restoreBackup } from "./restore-backup.ts";
+import { openIdle } from "./sole-member.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { drawNonceSeed } from "../../server/process/nonce-seed.ts";
+
+const NAME = "scratch";
+/** The member writes only a few entries, so it need not reserve much space for its log. */
+const STORAGE = { segmentBytes: 256 * 1024 };
+/** How long the member may take to elect itself and commit a write. */
+const WRITE_MS = 60_000;
+
+const ignore = (): void => {};
+const NO_LINKS: PeerLinks = { send: () => false, flush: ignore, setPeers: ignore };
+const NO_OBSERVER: MemberObserver = {
+  event: ignore,
+  proposalsEnded: ignore,
+  committed: ignore,
+  turnEnded: ignore,
+  dropped: ignore,
+  brokeRules: ignore,
+  diskSpace: ignore,
+  fenced: ignore,
+  warning: ignore,
+};
+
+export interface VerifyOptions {
+  readonly fileSystem: FileSystem;
+  /** An empty data folder for the scratch member. The caller deletes it. */
+  readonly folder: string;
+  /** Reads the backup. The caller must not keep the state: two states may not fit in memory. */
+  readonly read: () => Promise<ReadBackup>;
+}
+
+export type CheckedBackup = Omit<ReadBackup, "state">;
+
+/**
+ * Proves that a backup can be restored. Restores it to a folder, starts a member on that folder, compares the state and
+ * commits a write. The member has no port, so nobody else can read the data.
+ *
+ * Throws `SYNOD_ERR_BAD_BACKUP`, and any error from `read` or the disk.
+ */
+export async function verifyBackup(options: VerifyOptions): Promise<CheckedBackup> {
+  const { expected, ...checked } = await restore(options);
+  await withMember(options, async (member) => {
+    const found = summarize(member.state);
+    if (found !== expected) throw failed(`has ${found}, but should have ${expected}`);
+    const result = await retry({ forMs: WRITE_MS }, () => write(member));
+    if (result.type !== "sessionOpened") throw failed("refuses a write");
+  });
+  return checked;
+}
+
+async function restore({ fileSystem, folder, read }: VerifyOptions): Promise<CheckedBackup & { expected: string }> {
+  const backup = await read();
+  await restoreBackup({
+    fileSystem,
+    backup,
+    folder,
+    name: NAME,
+    address: `${NAME}:1`,
+    drawClusterId,
+    storage: STORAGE,
+  });
+  return { facts: backup.facts, digest: backup.digest, expected: summarize(backup.state) };
+}
+
+async function withMember(
+  { fileSystem, folder }: VerifyOptions,
+  use: (member: StoreMember) => Promise<void>,
+): Promise<void> {
+  const disk = new DeferredListener();
+  const storage = await openIdle({ fileSystem, folder, storage: STORAGE }, NAME, disk);
+  try {
+    const { bootstrap } = storage;
+    assert(bootstrap !== null, "a restored folder belongs to a cluster");
+    const member = new StoreMember({
+      storage,
+      bootstrap,
+      applier: await replay(storage, STORE, systemClock),
+      links: NO_LINKS,
+      clock: systemClock,
+      nonceSeed: drawNonceSeed(),
+      observer: NO_OBSERVER,
+    });
+    disk.attach({
+      onDurable: (record) => member.durable(record),
+      onSyncFailed: (error) => member.syncFailed(error),
+      onDiskFull: (full) => member.diskSpace(full),
+    });
+    await use(member).finally(() => member.stop());
+  } finally {
+    await storage.close();
+  }
+}
+
+/** Opens a session. That goes through the log like any write, and needs neither an unused key nor a permission. */
+function write(member: StoreMember): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const command = encodeCommand({ type: "openSession" });
+    member.write(command, (outcome) => (outcome instanceof SynodError ? reject(outcome) : resolve(outcome)));
+  });
+}
+
+function summarize({ counts, revision, checksum }: StoreState): string {
+  return `${counts.keys} keys at revision ${revision} with checksum ${checksum}`;
+}
+
+function failed(what: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_BACKUP", `A member that starts from this backup ${what}.`);
+}

@@ -1,0 +1,62 @@
+import { badRequest } from "../../base/input/checks.ts";
+import { compareKeys, includesKey, type KeyRange } from "../../store/key-range.ts";
+import { isOwnKey } from "../../store/own-keys.ts";
+import type { Keys, KeyState } from "./key-file.ts";
+import type { Kind, Preview } from "./preview.ts";
+
+/** A key as it is, and as it was. A side that did not list the key is null. */
+interface Sides {
+  readonly key: Uint8Array;
+  readonly now: KeyState | null;
+  readonly past: KeyState | null;
+}
+
+export interface Scope {
+  readonly range: KeyRange;
+  /** Leave all keys alone that exist now. */
+  readonly onlyDeleted: boolean;
+  /** The past lists only some keys, and says nothing about the others. */
+  readonly onlyListed: boolean;
+}
+
+/** Walks both lists at once. Returns their revisions. */
+export async function* sideBySide(nowKeys: Keys, pastKeys: Keys): AsyncGenerator<Sides, Preview["revisions"]> {
+  let [now, past] = [await nowKeys.next(), await pastKeys.next()];
+  while (now.done !== true || past.done !== true) {
+    const order = now.done === true ? 1 : past.done === true ? -1 : compareKeys(now.value.key, past.value.key);
+    const [left, right] = [now.value as KeyState, past.value as KeyState];
+    yield { key: (order <= 0 ? left : right).key, now: order <= 0 ? left : null, past: order >= 0 ? right : null };
+    if (order <= 0) now = await nowKeys.next();
+    if (order >= 0) past = await pastKeys.next();
+  }
+  return { now: now.value, past: past.value };
+}
+
+/** Fills the preview, and yields the present state of each key that the revert must write. */
+export async function* keysToReplace(nowKeys: Keys, pastKeys: Keys, scope: Scope, preview: Preview): Keys {
+  const all = sideBySide(nowKeys, pastKeys);
+  let next = await all.next();
+  for (; next.done !== true; next = await all.next()) {
+    const { key, now, past } = next.value;
+    if (scope.onlyListed && !includesKey(scope.range, key))
+      throw badRequest("That revert replaced keys outside this prefix. Give its own prefix. Nothing was changed.");
+    const kind = kindOf(next.value, scope);
+    if (kind === null) continue;
+    preview.add(kind, key, now?.value, past?.value);
+    if (kind !== "leased" && kind !== "newer") yield now ?? { key };
+  }
+  preview.revisions = next.value;
+  return next.value.now;
+}
+
+function kindOf({ key, now, past }: Sides, scope: Scope): Kind | null {
+  if (!includesKey(scope.range, key) || (scope.onlyListed && past === null)) return null;
+  const [is, was] = [now?.value, past?.value];
+  const isSame = is === undefined || was === undefined ? is === was : Buffer.compare(is, was) === 0;
+  if (isSame && now?.leased === past?.leased) return null;
+  // Without its lease, a lock would never end. The record of a scheduled job has none, but an older one repeats a tick.
+  if (now?.leased === true || past?.leased === true || isOwnKey(key)) return "leased";
+  if (is === undefined) return "create";
+  if (scope.onlyDeleted) return "newer";
+  return was === undefined ? "delete" : "change";
+}

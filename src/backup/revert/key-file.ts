@@ -1,0 +1,91 @@
+// A revert keeps keys in files, so it needs little memory and no history while it writes. The files are exports whose
+// lines say more about a key.
+import { randomUUID } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { rename, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { badRequest, boolean, integer, object } from "../../base/input/checks.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import { endLine, PAIR_FIELDS, pairLine, readLines } from "../export/format.ts";
+import { writeParts, writing } from "../files/local-files.ts";
+import { compareKeys } from "../../store/key-range.ts";
+import { NO_LEASE, type RangeItem } from "../../store/records.ts";
+
+const PART_BYTES = 512 * 1024;
+
+/** A key at some moment. Without a value, it did not exist. */
+export interface KeyState {
+  readonly key: Uint8Array;
+  readonly value?: Uint8Array;
+  readonly modRevision?: number;
+  readonly leased?: boolean;
+}
+
+/** Yields keys in ascending order, and then returns their revision. */
+export type Keys = AsyncGenerator<KeyState, number>;
+
+const stateCheck = object<KeyState>({ ...PAIR_FIELDS, modRevision: integer, leased: boolean }, ["key"]);
+
+export function stateOf({ key, value, modRevision, lease }: RangeItem): KeyState {
+  return { key, value, modRevision, ...(lease !== NO_LEASE && { leased: true }) };
+}
+
+export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
+  let part = "";
+  try {
+    for (let exportedKeys = 0; ; exportedKeys++) {
+      const next = await keys.next();
+      if (next.done === true) return yield Buffer.from(part + endLine({ exportedKeys, revision: next.value }));
+      part += pairLine(next.value);
+      if (part.length < PART_BYTES) continue;
+      yield Buffer.from(part);
+      part = "";
+    }
+  } finally {
+    // The source may have a job to delete.
+    await keys.return(0);
+  }
+}
+
+/** Throws `SYNOD_ERR_BAD_REQUEST` if the keys are invalid, incomplete or out of order. */
+export function decodeKeys(parts: AsyncIterable<Uint8Array>): Keys {
+  let last: Uint8Array = new Uint8Array();
+  return readLines(parts, (line) => {
+    const state = stateCheck(line, "line");
+    if (compareKeys(last, state.key) >= 0) throw badRequest("Its key is out of order.");
+    last = state.key;
+    return state;
+  });
+}
+
+export async function* readKeys(path: string): Keys {
+  try {
+    return yield* decodeKeys(createReadStream(path, { highWaterMark: PART_BYTES }));
+  } catch (error) {
+    throw badRequest(`Cannot read ${path}. ${(error as Error).message}`);
+  }
+}
+
+/** The file is either complete and durable, or missing. Only its owner can read it. */
+export function saveKeys(path: string, keys: Keys): Promise<void> {
+  const partial = `${path}.${randomUUID()}.tmp`;
+  return writeParts(partial, encodeKeys(keys))
+    .then(() => moveFile(partial, path))
+    .finally(() => rm(partial, { force: true }));
+}
+
+export function moveFile(from: string, to: string): Promise<void> {
+  return writing(to, async () => {
+    await rename(from, to);
+    await fileSystem.syncFolder(dirname(to));
+  });
+}
+
+/** Windows cannot sync a folder. */
+class ClientFileSystem extends NodeFileSystem {
+  override async syncFolder(path: string): Promise<void> {
+    if (process.platform !== "win32") await super.syncFolder(path);
+  }
+}
+
+export const fileSystem = new ClientFileSystem();

@@ -1,0 +1,180 @@
+import { mkdirSync } from "node:fs";
+import { Readable } from "node:stream";
+import { describe, expect, it, vi } from "vitest";
+import { isEmptyArchive, readBackup } from "../../../src/backup/archive/backup-location.ts";
+import { chainEnd, problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
+import { ArchivedCluster, hour, HOUR_MS, TestFolder, namesIn } from "./archived-cluster.ts";
+
+const refusal = (message: RegExp | string, code = "SYNOD_ERR_NO_RESTORE_POINT") => ({
+  code,
+  message: expect.stringMatching(message),
+});
+
+async function archived(script: string): Promise<ArchivedCluster> {
+  const cluster = new ArchivedCluster();
+  await cluster.archive(script);
+  return cluster;
+}
+
+describe("the points of one cluster", () => {
+  it.each([
+    [{ revision: 2 }, /restore: revision 3 \S+ Nothing/],
+    [hour(0.5), /restore: revision 3 \S+ Nothing/],
+    [{ revision: 6 }, /revision 5 .* and revision 7 /],
+    [hour(2.5), /revision 5 .* and revision 7 /],
+    [{ revision: 10 }, /restore: revision 9 /],
+  ])("refuses %j outside the chains, and names the nearest", async (point, nearest) => {
+    await expect((await archived("-Bs-Bs")).read(point)).rejects.toMatchObject(refusal(nearest));
+  });
+
+  it("chooses the last state that was archived by a time", async () => {
+    const a = await archived("-Bs-Bs");
+    const found = await Promise.all([1, 1.9, 2, 3, 4, 99].map((hours) => a.read(hour(hours))));
+    expect(found.map(({ revision }) => revision)).toEqual([3, 3, 5, 7, 9, 9]);
+  });
+
+  it("finds the time of a first full backup that came after the first segment", async () => {
+    expect((await (await archived("ss-Bs")).read(hour(3.5))).revision).toBe(7);
+    const a = await archived("s-B");
+    await a.write().segment(2);
+    expect((await a.read(hour(2.5))).revision).toBe(5);
+  });
+
+  it("orders by slot when the clock jumps back, and refuses a time that occurs twice", async () => {
+    const a = await archived("Bsss");
+    a.nowMs -= 3 * HOUR_MS;
+    await a.archive("s");
+    expect([(await a.read()).revision, (await a.read(hour(1.5))).revision]).toEqual([9, 1]);
+    await expect(a.read(hour(2.5))).rejects.toMatchObject(refusal("may mean revision 3 or 9"));
+  });
+
+  it("chooses the earlier state when two clocks differ by seconds", async () => {
+    const a = await archived("Bss");
+    a.nowMs -= HOUR_MS + 5_000;
+    await a.archive("s");
+    expect((await a.read({ timeMs: a.nowMs })).revision).toBe(3);
+  });
+
+  it.each([
+    ["Bsss", 2, 7, "the pieces for slots 3 to 4"],
+    ["BssBs", 2, 4, "the pieces for slots 3 to 4"],
+    ["Bss-Bs", 2, 4, "the pieces for slots 3 to 4"],
+    ["Bs-Bs", 2, 7, "the pieces for slots 3 to 4"],
+    ["Bss", 0, 5, "the full backup before slot 1"],
+  ])("tells a gap in %s from the loss of piece %i", async (script, lost, revision, missing) => {
+    const a = new ArchivedCluster();
+    const pieces = await a.archive(script);
+    const problems = async () => (await readCatalog(a.store)).histories.flatMap(problemsOf);
+    expect(await problems()).toEqual([]);
+    await a.store.remove(pieces[lost]?.name ?? "");
+    expect(await problems()).toEqual([expect.stringContaining(missing)]);
+    await expect(a.read({ revision })).rejects.toMatchObject(refusal(missing, "SYNOD_ERR_BAD_BACKUP"));
+  });
+
+  it("never ends early at a lost piece, and asks the archiver for a full backup", async () => {
+    const a = new ArchivedCluster();
+    const [backup, , lost, end] = await a.archive("Bsss");
+    expect(chainEnd(await readCatalog(a.store), a.cluster)).toMatchObject({ backup, end, segments: 3 });
+    await a.store.remove(lost?.name ?? "");
+    await expect(a.read()).rejects.toMatchObject(refusal("can restore: revision 3 ", "SYNOD_ERR_BAD_BACKUP"));
+    expect(chainEnd(await readCatalog(a.store), a.cluster)).toMatchObject({ backup: null, end });
+  });
+
+  it("reports no loss when every listing overlooks a piece that is being added", async () => {
+    const { store } = await archived("Bsssss");
+    const names = await namesIn(store);
+    vi.spyOn(store, "list")
+      .mockReturnValueOnce(Readable.from(names.slice(0, 4).toSpliced(2, 1)))
+      .mockReturnValueOnce(Readable.from(names.toSpliced(4, 1)));
+    expect((await readCatalog(store)).histories.flatMap(problemsOf)).toEqual([]);
+  });
+
+  it("gives an early point the newest access rules", async () => {
+    const a = new ArchivedCluster();
+    const rules = [{ token: "new", may: "read" }];
+    await a.backup({ rules: [{ token: "revoked", may: "read" }] });
+    await a.archive("s");
+    await a.backup({ rules });
+    expect((await a.read({ revision: 2 })).facts.rules).toEqual(rules);
+  });
+
+  it("lets members agree on a revision while the archive grows", async () => {
+    const a = await archived("Bs");
+    const { digest, revision } = await a.read();
+    await a.archive("Bs");
+    expect((await a.read({ revision })).digest).toBe(digest);
+    expect((await a.read()).digest).not.toBe(digest);
+  });
+
+  it("refuses another point of a single backup", async () => {
+    const a = new ArchivedCluster();
+    const file = a.store.locate((await a.write(2).backup()).name);
+    await readBackup(file, { revision: 3, cluster: a.cluster });
+    for (const point of [{ revision: 2 }, hour(9), { cluster: "b".repeat(32) }])
+      await expect(readBackup(file, point)).rejects.toMatchObject(refusal("only revision 3"));
+  });
+});
+
+describe("several clusters in one archive", () => {
+  it("prefers a successor to an old cluster with more slots and later stamps, and says so", async () => {
+    const a = await archived("Bss");
+    const b = await a.successor("b", 2);
+    await b.archive("Bs");
+    await a.archive("ssss");
+    const { revision } = b.state;
+    expect(await a.read()).toMatchObject({ revision, warnings: expect.stringContaining("went on to revision 13") });
+    expect((await a.read({ cluster: a.cluster })).revision).toBe(13);
+    expect((await a.read(hour(2))).revision).toBe(3);
+    expect(await a.read({ revision: 4, cluster: b.cluster })).toMatchObject({ revision: 4, highestRevision: revision });
+  });
+
+  it.each<[string, (a: ArchivedCluster) => Promise<ArchivedCluster>]>([
+    ["unrelated clusters", async (a) => new ArchivedCluster(a.store, "b")],
+    ["branches of one cluster", async (a) => Object.assign(new ArchivedCluster(a.store), { branch: 2 })],
+    ["siblings", async (a) => (await a.successor("c", 3)).backup().then(() => a.successor("b", 2))],
+  ])("asks for the id between %s", async (_, begin) => {
+    const a = await archived("Bss");
+    const b = await begin(a);
+    await b.archive("Bs");
+    const cluster = b.branch === 1 ? b.cluster : `${b.cluster}.2`;
+    await expect(a.read()).rejects.toMatchObject(refusal(`--cluster.*${cluster}`));
+    expect((await a.read({ cluster })).revision).toBe(b.state.revision);
+    await expect(a.read({ cluster: "f".repeat(32) })).rejects.toMatchObject(refusal("nothing of cluster f"));
+  });
+
+  it("refuses a time after a predecessor's last piece, if its last writes were never archived", async () => {
+    const a = await archived("Bs");
+    a.nowMs += HOUR_MS;
+    const b = await a.successor("b", 3);
+    await b.archive("Bs");
+    expect((await a.read(hour(2.5))).revision).toBe(3);
+    await b.backup({ origin: { ...b.origin, ancestors: [{ cluster: a.cluster, slot: 8, revision: 9 }] } });
+    await expect(a.read(hour(2.5))).rejects.toMatchObject(refusal("does not cover the time .* revision 3 "));
+  });
+
+  it("lets no empty cluster hide a full one", async () => {
+    const a = await archived("Bs");
+    await new ArchivedCluster(a.store, "b").backup();
+    await (await a.successor("c", 1)).backup();
+    expect((await a.read()).facts).toMatchObject({ cluster: a.cluster, keys: 1 });
+  });
+
+  it("does not fall back to the predecessor of a damaged cluster", async () => {
+    const a = await archived("Bs");
+    a.damage(await (await a.successor("b", 3)).backup(), 0);
+    await expect(a.read()).rejects.toMatchObject(refusal("--cluster"));
+  });
+});
+
+it("takes only an archive without any entry for empty", async () => {
+  const store = new TestFolder();
+  const isEmpty = (path: string) => isEmptyArchive(store.locate(path));
+  mkdirSync(store.locate("lost+found"));
+  expect([await isEmpty(""), await isEmpty("new"), await isEmpty("lost.backup")]).toEqual([true, true, false]);
+  await expect(readBackup(store.locate(""))).rejects.toMatchObject(refusal("is empty"));
+  await expect(isEmpty("unmounted/demo")).rejects.toThrow("Cannot read");
+  mkdirSync(store.locate("demo"));
+  await store.put("demo/of-another-release.backup", Buffer.from("synod backup 1\n"));
+  expect([await isEmpty(""), await isEmpty("demo")]).toEqual([false, false]);
+  await expect(readBackup(store.locate("demo"))).rejects.toMatchObject(refusal("of-another-release.backup"));
+});

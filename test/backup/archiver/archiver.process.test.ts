@@ -1,0 +1,22 @@
+import { expect, it } from "vitest";
+import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { end, withArchiving } from "./archiving.ts";
+
+it("archives writes, stores the rest on SIGTERM, and resumes without a full backup", () =>
+  withArchiving({}, async (site) => {
+    expect(await site.status()).toEqual({ expected: false, unarchivedMs: 0, revision: null, error: null });
+    await site.write();
+    expect((await site.status())?.unarchivedMs).toBeGreaterThan(0);
+    const first = site.start();
+    await site.roundTrip();
+    const last = await site.write();
+    expect(await end(first)).toBe(0);
+    await site.expectEnd(last);
+
+    await site.write();
+    const { output } = await synod(["status", "--endpoint", site.cluster.urls.join()]);
+    expect(output).toContain(`The archive reaches revision ${last}. The oldest write that it lacks is`);
+    site.start();
+    await site.roundTrip();
+    expect(site.pieces("backup")).toHaveLength(1);
+  }));

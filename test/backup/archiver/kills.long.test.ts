@@ -1,0 +1,68 @@
+import { readdir } from "node:fs/promises";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { openStore, readBackup } from "../../../src/backup/archive/backup-location.ts";
+import { problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../files/s3-server.ts";
+import { type Archiving, end, withArchiving } from "./archiving.ts";
+
+const NODE_OPTIONS = `--import=${new URL("kill-hook.ts", import.meta.url).href}`;
+
+async function useBucket(site: Archiving): Promise<S3Server> {
+  const server = await S3Server.start();
+  onTestFinished(() => server.stop());
+  vi.stubEnv("AWS_ENDPOINT_URL_S3", server.endpoint);
+  vi.stubEnv("AWS_ACCESS_KEY_ID", CREDENTIALS.accessKeyId);
+  vi.stubEnv("AWS_SECRET_ACCESS_KEY", CREDENTIALS.secretAccessKey);
+  site.archive = `s3://${BUCKET}/archive`;
+  return server;
+}
+
+async function expectOneChain({ archive }: Archiving): Promise<void> {
+  const { histories } = await readCatalog(await openStore(archive));
+  expect(histories.flatMap(problemsOf)).toEqual([]);
+  expect(histories.map(({ chains }) => chains.length)).toEqual([1]);
+}
+
+for (const kind of ["folder", "bucket"]) {
+  describe.skipIf(kind === "bucket" && !MINIO)(`an archive in a ${kind}`, () => {
+    it("survives a kill at every step of the archiver", { timeout: 900_000 }, () =>
+      withArchiving({ snapshotBytes: 1024 ** 2 }, async (site) => {
+        if (kind === "bucket") await useBucket(site);
+        const { archive } = site;
+        for (let step = 1; ; step++) {
+          site.archive = `${archive}-${step}`;
+          const victim = site.start([], { NODE_OPTIONS, KILL_AT: String(step) });
+          await victim.says(/Saved/).catch(() => {});
+          await site.write();
+          if ((await end(victim)) === 0) return expect(step).toBeGreaterThan(15);
+          expect(await victim.ended).toBe("SIGKILL");
+          const next = site.start();
+          await next.says(/Archiving/);
+          const last = await site.write();
+          expect(await end(next)).toBe(0);
+          await site.expectEnd(last);
+          await expectOneChain(site);
+          expect((await readdir(site.cluster.folder)).filter((name) => name.startsWith("synod-archiver"))).toEqual([]);
+        }
+      }),
+    );
+
+    it("has every revision after two archivers have written to it", () =>
+      withArchiving({ nodes: 3 }, async (site) => {
+        const server = kind === "bucket" ? await useBucket(site) : null;
+        const [one, other] = [site.start(), site.start([], {}, site.cluster.urls.toReversed())];
+        await site.roundTrip();
+        if (server !== null) server.faults = { PUT: [500, "lose response", "reset", 403] };
+        for (let trip = 0; trip < 8; trip++) {
+          if (trip === 5) await end(one, "SIGKILL");
+          await site.roundTrip();
+        }
+        expect(await end(other)).toBe(0);
+        await expectOneChain(site);
+        for (let revision = 2; revision <= 10; revision++)
+          expect((await readBackup(site.archive, { revision })).state.get(Buffer.from("key"))?.version).toBe(
+            revision - 1,
+          );
+      }));
+  });
+}

@@ -1,0 +1,154 @@
+import { randomUUID } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { BackupBucket } from "../../../src/backup/files/backup-bucket.ts";
+import { isEmptyArchive } from "../../../src/backup/archive/backup-location.ts";
+import { prune } from "../../../src/backup/archive/prune.ts";
+import { serve } from "../../support/serve.ts";
+import { readParts } from "../../../src/backup/files/backup-reader.ts";
+import { Scratch } from "../../../tools/harness/program.ts";
+import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { sampleBackup, serveBackup } from "./backup-source.ts";
+import { BUCKET, type Fault, MINIO, S3Server } from "./s3-server.ts";
+import { ArchivedCluster, namesIn } from "../archive/archived-cluster.ts";
+
+const BACKUP = sampleBackup();
+const NAME = "a.backup";
+
+describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio is not installed)", () => {
+  const scratch = new Scratch();
+  let server: S3Server;
+  let prefix: string;
+
+  beforeAll(async () => {
+    server = await S3Server.start();
+    scratch.onClean(() => server.stop());
+    server.stubEnvironment();
+  });
+  beforeEach(() => {
+    server.faults = {};
+    prefix = `${randomUUID()}/`;
+  });
+  afterAll(() => scratch.clean());
+
+  const bucket = (idleMs = 120_000) => new BackupBucket(BUCKET, prefix, { attempts: 3, backOffMs: 1, idleMs });
+  const always = (fault: Fault): Fault[] => Array.from({ length: 10 }, () => fault);
+  const staged = (bytes = BACKUP): string => {
+    const file = join(scratch.folder(), "staged");
+    writeFileSync(file, bytes);
+    return file;
+  };
+
+  it("saves, lists, checks and restores", async () => {
+    const url = bucket().locate(NAME);
+    expect((await synod(["backup", "save", url, ...(await serveBackup(BACKUP))])).output).toMatch(
+      /^Saved and checked 4/,
+    );
+    expect((await synod(["backup", "list", bucket().locate("")])).output).toContain(`Separate backup: ${url}`);
+    expect((await synod(["backup", "check", url])).output).toContain("is complete. It has 4 keys");
+    const member = ["--data", scratch.folder(), "--name", "a", "--address", "a:1"];
+    expect((await synod(["backup", "restore", url, ...member])).output).toMatch(/^Created cluster .* from 4 keys/);
+  });
+
+  it("keeps only a good upload, and never prints the secret", async () => {
+    const save = ["backup", "save", bucket().locate(NAME), ...(await serveBackup(BACKUP))];
+    server.faults = { PUT: ["keep half"] };
+    expect(await synod(save)).toEqual({ code: 1, output: expect.stringContaining("differs from the upload") });
+    const denied = await synod(save, { AWS_SECRET_ACCESS_KEY: "needle-wrong" });
+    expect(denied).toEqual({ code: 1, output: expect.stringContaining("HTTP 403 SignatureDoesNotMatch") });
+    expect(denied.output).not.toContain("needle");
+    expect(await namesIn(bucket())).toEqual([]);
+  });
+
+  it("fails, and ends no process, if a retry cannot open its file", async () => {
+    const file = staged();
+    server.faults = { PUT: always(500) };
+    const adding = new BackupBucket(BUCKET, prefix, { attempts: 10, backOffMs: 50, idleMs: 120_000 }).add(NAME, file);
+    await expect.poll(() => server.faults["PUT"]?.length, { interval: 1, timeout: 60_000 }).toBeLessThan(10);
+    rmSync(file);
+    await expect(adding).rejects.toThrow("ENOENT");
+  });
+
+  it("replays and prunes an archive of more than one page", { timeout: 300_000 }, async () => {
+    const a = new ArchivedCluster(bucket());
+    await a.archive(`B${"s".repeat(1_010)}Bss`);
+    server.faults = { GET: [500, "cut response"], DELETE: ["lose response"] };
+    expect((await a.read({ revision: 2_020 })).revision).toBe(2_020);
+    expect(await prune(a.store, { cluster: a.cluster, nowMs: a.nowMs, retentionMs: 1 })).toBe(1_011);
+    expect((await a.read()).state.checksum).toBe(a.state.checksum);
+  });
+
+  it("takes no wrong bucket, refusal, parent folder or other server for an empty archive", async () => {
+    const url = bucket().locate("");
+    expect(await isEmptyArchive(url)).toBe(true);
+    await expect(isEmptyArchive("s3://misspelled/a")).rejects.toThrow("NoSuchBucket");
+    server.faults = { GET: [403] };
+    await expect(isEmptyArchive(url)).rejects.toThrow("HTTP 403");
+    await bucket().put("demo/a.backup", BACKUP);
+    expect(await isEmptyArchive(url)).toBe(false);
+    onTestFinished(() => server.stubEnvironment());
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", await serve((_, response) => response.end("<html><p>Welcome</p></html>")));
+    await expect(isEmptyArchive(url)).rejects.toThrow("is no list");
+  });
+
+  it("never overwrites or deletes another backup of the same name", async () => {
+    await bucket().add(NAME, staged());
+    await expect(bucket().add(NAME, staged(sampleBackup({ cluster: "d".repeat(32) })))).rejects.toThrow(
+      "a.backup exists",
+    );
+    expect((await bucket().read(NAME, readParts)).facts.cluster).toBe("c".repeat(32));
+  });
+
+  it.each([
+    [403, 1, /HTTP 403/],
+    [500, 3, /after 3 attempts.*HTTP 500/],
+    [503, 3, /after 3 attempts.*HTTP 503/],
+    ["reset", 3, /after 3 attempts.*(ECONNRESET|EPIPE)/],
+  ] as const)("gives up on %s after %i attempts, and says why", async (fault, attempts, reason) => {
+    server.faults = { PUT: always(fault) };
+    const failure = { code: "SYNOD_ERR_BUCKET", message: expect.stringMatching(reason) };
+    await expect(bucket().add(NAME, staged())).rejects.toMatchObject(failure);
+    expect(server.faults["PUT"]).toHaveLength(10 - attempts);
+    expect(await namesIn(bucket())).toEqual([]);
+  });
+
+  it("survives passing faults, and recognizes its own upload after a lost response", async () => {
+    server.faults = { PUT: [503, "lose response"], GET: ["cut response", 500] };
+    await bucket().add(NAME, staged());
+    expect(server.faults).toEqual({ PUT: [], GET: [] });
+    expect(await namesIn(bucket())).toEqual([NAME]);
+  });
+
+  it("repeats an upload after S3's own timeout, which has the status 400", async () => {
+    onTestFinished(() => server.stubEnvironment());
+    let uploads = 0;
+    const impatient = await serve((request, response) => {
+      request.resume().on("end", () => {
+        if (++uploads > 1) response.end();
+        else response.writeHead(400).end("<Error><Code>RequestTimeout</Code></Error>");
+      });
+    });
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", impatient);
+    await bucket().put(NAME, Uint8Array.of(1));
+    expect(uploads).toBe(2);
+  });
+
+  it("lets a segment take longer than the timeout while its bytes move", async () => {
+    onTestFinished(() => server.stubEnvironment());
+    const slowLink = await serve((request, response) => {
+      request.on("data", (part: Buffer) => request.pause() && pause(part.length / 10_000).then(() => request.resume()));
+      request.on("end", () => response.end());
+    });
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", slowLink);
+    await expect(bucket(4_000).put("a.segment", Buffer.alloc(50_000_000))).resolves.toBeUndefined();
+  });
+
+  it("gives up on a server that hangs, before or during its response", async () => {
+    await bucket().add(NAME, staged());
+    server.faults = { PUT: always("hang"), GET: always("stall response") };
+    await expect(bucket(200).add("b.backup", staged())).rejects.toThrow("after 3 attempts: no response for 200 ms");
+    await expect(bucket(200).read(NAME, readParts)).rejects.toThrow("after 3 attempts: no response for 200 ms");
+  });
+});

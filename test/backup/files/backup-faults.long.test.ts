@@ -1,0 +1,84 @@
+import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, expect, it, vi } from "vitest";
+import { readBackup } from "../../../src/backup/archive/backup-location.ts";
+import { backupPiece } from "../../../src/backup/archive/piece.ts";
+import { STORE } from "../../../src/store/store-state.ts";
+import { checkBackup } from "../../../src/backup/restore/checked-backup.ts";
+import { Program, Scratch } from "../../../tools/harness/program.ts";
+import { SYNOD, synod } from "../../../tools/harness/process/separate-members.ts";
+import { mountable, SmallDisk } from "../../process/small-disk.ts";
+import { narrator } from "../../../src/cli/progress.ts";
+import { sampleBackup, serveBackup } from "./backup-source.ts";
+import { factsOf } from "./facts.ts";
+
+const BACKUP = sampleBackup();
+const OLD = backupPiece(
+  { facts: factsOf(STORE.create()), digest: "0".repeat(64) },
+  { branch: 1, atMs: 0, archivedSlot: 0 },
+).name;
+const scratch = new Scratch();
+afterEach(() => scratch.clean());
+
+function fileWith(bytes: Uint8Array, name = "a.backup"): string {
+  const file = join(scratch.folder(), name);
+  writeFileSync(file, bytes);
+  return file;
+}
+
+it("lists no backup that was killed at 0, 50 or 99 %, and the next one succeeds (check 33)", async () => {
+  const folder = scratch.folder();
+  const save = ["backup", "save", join(folder, "new.backup"), "--scratch", scratch.folder()];
+  const sizes = (): number[] => readdirSync(folder).map((name) => statSync(join(folder, name)).size);
+  for (const share of [0, 0.5, 0.99]) {
+    const bytes = Math.floor(BACKUP.length * share);
+    const program = new Program([...SYNOD, ...save, ...(await serveBackup(BACKUP, bytes))]);
+    await vi.waitFor(() => expect(sizes()).toContain(bytes), 120_000);
+    program.child.kill("SIGKILL");
+    await program.ended;
+  }
+  expect(await synod([...save, ...(await serveBackup(BACKUP))])).toMatchObject({ code: 0 });
+  expect((await synod(["backup", "list", folder])).output.match(/Separate backup/g)).toHaveLength(1);
+  expect((await readBackup(join(folder, "new.backup"))).facts.keys).toBe(4);
+});
+
+it.skipIf(!mountable("tmpfs")).each(["backup", "scratch member"])(
+  "fails and keeps old backups if there is only 1 MiB for the %s (check 34)",
+  async (what) => {
+    const [folder, temporary] = [scratch.folder(), scratch.folder()];
+    const disk = await SmallDisk.tmpfs(what === "backup" ? folder : temporary, 1024 * 1024);
+    try {
+      writeFileSync(join(folder, OLD), "old");
+      const save = ["backup", "save", join(folder, "new.backup"), "--scratch", temporary];
+      const result = await synod([...save, ...(await serveBackup(BACKUP))]);
+      expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_NO_SPACE/) });
+      expect([readdirSync(folder), readdirSync(temporary)]).toEqual([[OLD], []]);
+    } finally {
+      await disk.remove();
+    }
+  },
+);
+
+it.each([
+  ["a flipped bit", () => fileWith(BACKUP.map((byte, at) => (at === 5_000 ? byte ^ 1 : byte)))],
+  ["a missing end", () => fileWith(BACKUP.subarray(0, -1))],
+  ["the name of another backup", () => fileWith(BACKUP, OLD)],
+  ["endless zeros", () => "/dev/zero"],
+])("refuses a backup with %s before it creates anything (check 36)", async (_, damaged) => {
+  const [file, data] = [damaged(), join(scratch.folder(), "data")];
+  await expect(checkBackup(file, {}, narrator)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_BACKUP" });
+  const result = await synod(["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1"]);
+  expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_BAD_BACKUP/) });
+  expect(existsSync(data)).toBe(false);
+});
+
+it("restores neither the data without its access rules, nor the rules onto existing data", async () => {
+  const file = fileWith(sampleBackup({ rules: [{ token: "worker", may: "read" }] }));
+  const [data, key, otherKey] = [join(scratch.folder(), "data"), scratch.folder(), scratch.folder()];
+  const restore = ["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1", "--key-folder"];
+  expect((await synod([...restore, join(key, "missing")])).code).toBe(1);
+  expect(existsSync(data)).toBe(false);
+  expect(await synod([...restore, key])).toEqual({ code: 0, output: expect.stringContaining("a:1 --secure") });
+  expect((await synod([...restore, otherKey])).output).toMatch(/^SYNOD_ERR_ALREADY_BOOTSTRAPPED/);
+  expect([readdirSync(key), readdirSync(otherKey)]).toEqual([["access.json"], []]);
+});

@@ -1,0 +1,26 @@
+import { expect, it } from "vitest";
+import { refuseStaleRestore } from "../../../src/backup/restore/stale-restore.ts";
+import { ArchivedCluster, hour } from "../archive/archived-cluster.ts";
+
+const refusal = ({ cluster }: ArchivedCluster) => ({
+  code: "SYNOD_ERR_ALREADY_BOOTSTRAPPED",
+  message: expect.stringContaining(cluster),
+});
+
+it.each([{ revision: 3 }, hour(2), { cluster: "a".repeat(32) }])("restores %j only once", async (point) => {
+  const first = new ArchivedCluster();
+  const archive = first.store.locate("");
+  await first.archive("Bss");
+  await refuseStaleRestore(archive, point);
+  const second = await first.successor("b", 3);
+  await second.archive("Bss");
+  await expect(refuseStaleRestore(archive, point)).rejects.toMatchObject(refusal(second));
+  await refuseStaleRestore(archive, { revision: second.state.revision - 1 });
+});
+
+it("restores another source only while the cluster's own archive is empty", async () => {
+  const own = new ArchivedCluster();
+  await refuseStaleRestore(own.store.locate(""), {});
+  await own.archive("B");
+  await expect(refuseStaleRestore(own.store.locate(""), {})).rejects.toMatchObject(refusal(own));
+});

@@ -1,9 +1,0 @@
-import type { StoreState } from "../../../src/store/store-state.ts";
-import type { BackupFacts } from "../../../src/store/backup/backup-format.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
-
-export const ABOUT = { cluster: "c".repeat(32), origin: foundedAt(0), member: "m1", release: "0.0.1" };
-
-export function factsOf({ slot, revision, checksum, counts }: StoreState): BackupFacts {
-  return { ...ABOUT, slot, revision, checksum, keys: counts.keys, takenAt: "2026-01-01T00:00:00.000Z" };
-}
