@@ -17,8 +17,8 @@ import { requireDurableFolders } from "../base/system/platform.ts";
 import { count } from "../base/text/printable.ts";
 import { countBytes } from "../base/text/progress.ts";
 import { foundMember, restoreMember, type RestoreOptions } from "../backup/restore/restore-member.ts";
-import { listArchive } from "./backup-list.ts";
-import { type PointFlags, pointOf, withPoint } from "./restore-point.ts";
+import { chooseInArchive, listArchive } from "./backup-list.ts";
+import { parseHistoryId, type PointFlags, pointOf, withPoint } from "./restore-point.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
 import { forgetCommand, runCommand } from "./backup-run-command.ts";
@@ -59,6 +59,13 @@ export function backupCommand(): Command {
       .description("show the revisions and times that an archive can restore, and its gaps")
       .argument("<archive>", "folder or s3:// URL")
       .action(listArchive),
+  );
+  backup.addCommand(
+    new Command("choose")
+      .description("record which history of an archive replaces the others; its archiver then prunes them")
+      .argument("<archive>", "folder or s3:// URL")
+      .requiredOption("--cluster <id>", "the history that a restore without options should give", parseHistoryId)
+      .action(chooseInArchive),
   );
   backup.addCommand(
     withScratch(withPoint(new Command("check")))

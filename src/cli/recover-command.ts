@@ -1,6 +1,7 @@
 import { Command, Option } from "commander";
 import { drawClusterId } from "../api/cluster/cluster-id.ts";
 import { type RecoveryPlan, recoverFolder } from "../backup/restore/recover.ts";
+import { readBackup } from "../backup/archive/backup-location.ts";
 import { inSocketFolder } from "../etcd/process/socket-folder.ts";
 import { archiveRisks, risksOf } from "../backup/restore/risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
@@ -58,11 +59,12 @@ async function recover({ data, address, peers, machine, archive, ...flags }: Rec
       drawClusterId,
       confirm: async (plan) => {
         report(null);
-        process.stdout.write(describe(plan, await archiveRisks(plan, archive, narrator)));
+        const seen = archive === undefined ? undefined : await readBackup(archive, { cluster: plan.cluster }, narrator);
+        process.stdout.write(describe(plan, archiveRisks(plan, seen?.facts.revision)));
         await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS));
         await confirm("Create the new cluster?", flags);
         report("writing the data folder");
-        return true;
+        return seen?.archive ?? true;
       },
       ...(address === undefined ? {} : { address }),
     }),

@@ -14,7 +14,7 @@ export function withPoint(command: Command, hint = "default: the end of the arch
   return command
     .option("--revision <revision>", `use the state at this revision (${hint})`, parsePositive)
     .addOption(
-      new Option("--time <time>", "use the last state that was archived by this time, such as 2026-01-31T12:00:00Z")
+      new Option("--time <time>", "use the state at this time by the leader's clock, such as 2026-01-31T12:00:00Z")
         .argParser(parseTime)
         .conflicts("revision"),
     )
@@ -32,7 +32,7 @@ function parseTime(text: string): string {
   throw new InvalidArgumentError("Give a time with its zone, such as 2026-01-31T12:00:00Z.");
 }
 
-function parseHistoryId(text: string): string {
+export function parseHistoryId(text: string): string {
   if (/^[0-9a-f]{32}(\.[1-9]\d{0,5})?$/.test(text)) return text;
   throw new InvalidArgumentError("Give an id that `synod backup list` shows.");
 }

@@ -4,7 +4,7 @@ import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import type { MemberStatus } from "./types.ts";
 
 /** The state that a cluster begins from. */
-export interface Inheritance extends Pick<Origin, "how" | "revision"> {
+export interface Inheritance extends Pick<Origin, "how" | "revision" | "archive"> {
   readonly predecessor?: { readonly cluster: string; readonly slot: number; readonly origin: Origin } | undefined;
 }
 

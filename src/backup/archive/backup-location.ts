@@ -6,11 +6,10 @@ import { countBytes, type Narrator, SILENT } from "../../base/text/progress.ts";
 import { BackupFolder } from "../files/backup-folder.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { readCatalog } from "./catalog.ts";
-import { choosePoint, type Point } from "./choose-point.ts";
-import { noRestorePoint } from "./lineage.ts";
-import { stampOf } from "./piece.ts";
-import { planReplay, readStored, replay } from "./replay.ts";
+import { problemsOf, readCatalog, relisting } from "./catalog.ts";
+import { endsSeen, noRestorePoint } from "./choose-history.ts";
+import { choosePoint, hasOptions, type Point } from "./choose-point.ts";
+import { readStored, replay } from "./replay.ts";
 import { reading } from "../files/local-files.ts";
 
 // A location is a path, or s3://BUCKET/PATH. Anything else that looks like a URL gets `SYNOD_ERR_BAD_REQUEST`.
@@ -44,9 +43,19 @@ export async function locateBackup(location: string): Promise<StoredBackup> {
  */
 export async function readBackup(location: string, point: Point = {}, narrator = SILENT): Promise<ReadBackup> {
   if (location === "-" || !(await isFolder(location))) return requirePoint(await readFile(location, narrator), point);
-  const store = await openStore(location);
-  const { plan, ...chosen } = await announcePlan(store, point, narrator);
-  return { ...(await replay(store, plan, narrator)), ...chosen };
+  const listed = await narrator.progress("listing the archive", async () => readCatalog(await openStore(location)));
+  const [catalog, chosen] = await relisting(listed, async (each) => [each, await choosePoint(each, point)] as const);
+  const { revision, history } = chosen;
+  narrator.say(`Chose revision ${revision} of cluster ${history.id}.`);
+  if (revision < history.end.revision)
+    narrator.say(`This leaves out the changes up to revision ${history.end.revision}.`);
+  for (const problem of problemsOf(history)) narrator.warn(problem);
+  return {
+    ...(await replay(catalog, chosen, narrator)),
+    history: history.id,
+    highestRevision: Math.max(...catalog.histories.map(({ end }) => end.revision)),
+    archive: { ends: endsSeen(catalog, history), withOptions: hasOptions(point) },
+  };
 }
 
 /**
@@ -61,23 +70,7 @@ export async function isEmptyArchive(location: string): Promise<boolean> {
     if ((await reading(location, async () => lstatSync(location, { throwIfNoEntry: false }))) === undefined)
       return true;
   }
-  if (!(await isFolder(location))) return false;
-  for await (const _ of (await openStore(location)).list()) return false;
-  return true;
-}
-
-async function announcePlan(store: BackupStore, point: Point, { progress, say, warn }: Narrator) {
-  const catalog = await progress("listing the archive", () => readCatalog(store));
-  const chosen = choosePoint(catalog, point);
-  const { revision, history, goal, warnings } = chosen;
-  say(`Chose revision ${revision} of cluster ${history.id}, archived at ${stampOf(goal)}.`);
-  if (revision < history.end.revision) say(`This leaves out the changes up to revision ${history.end.revision}.`);
-  for (const warning of warnings) warn(warning);
-  return {
-    plan: planReplay(chosen),
-    history: history.id,
-    highestRevision: Math.max(...catalog.histories.map(({ end }) => end.revision)),
-  };
+  return (await isFolder(location)) && (await (await openStore(location)).list()).size === 0;
 }
 
 async function readFile(location: string, narrator: Narrator): Promise<ReadBackup> {

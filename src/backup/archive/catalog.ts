@@ -1,126 +1,145 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { isDeepStrictEqual } from "node:util";
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { readFactsOnly } from "../files/backup-reader.ts";
-import type { BackupStore } from "../files/backup-store.ts";
+import { type BackupStore, isMissing, type Listing } from "../files/backup-store.ts";
 import { type Chain, findContradiction, linkChains } from "./chain.ts";
-import { isBackup, parsePiece, type Piece, type Position } from "./piece.ts";
-import { PieceTable } from "./piece-table.ts";
+import { DAMAGED, orDamage } from "./damage.ts";
+import { type Branch, byEnd, idOf, isBackup, LOG_FOLDER, parsePiece, type Piece } from "./piece.ts";
 
-const MAX_OTHERS = 10_000;
+/** How often a reader lists an archive that changes under its hands. */
+const MAX_LISTINGS = 10;
+const PARALLEL_DELETES = 16;
 
 /** The pieces of one branch of one cluster. */
-export interface History extends Pick<Piece, "cluster" | "branch"> {
+export interface History extends Branch {
   /** The value for `--cluster`. It includes the branch if the cluster has several. */
   readonly id: string;
-  readonly chains: readonly Chain[];
-  /** All of its files, in no order. */
+  /** All of its pieces by slot, and the last one. They include the damaged ones, so that no restore ends early. */
   readonly pieces: readonly Piece[];
   readonly end: Piece;
+  /** A message for each piece that is known to be damaged, by its name. */
+  readonly damage: ReadonlyMap<string, string>;
+  /** The other pieces. */
+  readonly chains: readonly Chain[];
   /** The header of its newest full backup that has a readable one. */
   readonly facts: BackupFacts | null;
-  /** One message for each newer full backup. */
-  readonly unreadable: readonly string[];
 }
 
 export interface Catalog {
   readonly store: BackupStore;
   /** Ancestors come before their descendants. */
   readonly histories: readonly History[];
-  /** Up to `MAX_OTHERS` names that no archiver of this release wrote. */
-  readonly others: readonly string[];
+  /** The names at the top of the archive, sorted. */
+  readonly names: readonly string[];
 }
 
-/** Lists an archive, and reads one header of each history. Throws any error from the store. */
+/**
+ * Lists an archive, and reads one header of each history. Throws any error from the store.
+ *
+ * A listing is no snapshot: a merge may move slots to a place that it has passed. So it counts only if no folder has
+ * appeared since, and a problem counts only if two listings show it.
+ */
 export async function readCatalog(store: BackupStore): Promise<Catalog> {
-  const first = await listOnce(store, []).then((catalog) =>
-    catalog.histories.some(hasLoss) ? catalog.histories.map(({ end }) => end) : catalog,
-  );
-  // A listing is no snapshot: it may show a new piece without the one before it. A second one has all up to that piece.
-  return Array.isArray(first) ? listOnce(store, first) : first;
-}
-
-function hasLoss({ chains }: History): boolean {
-  return chains.some(({ missing }) => missing !== null);
-}
-
-/** Leaves out the pieces after `ends`. */
-async function listOnce(store: BackupStore, ends: readonly Piece[]): Promise<Catalog> {
-  const isLater = ({ cluster, branch, slot }: Piece): boolean =>
-    ends.some((end) => slot > end.slot && cluster === end.cluster && branch === end.branch);
-  const [all, others]: [Piece[], string[]] = [[], []];
-  const table = new PieceTable();
-  for await (const name of store.list()) {
-    const piece = parsePiece(name);
-    if (piece === null && others.length < MAX_OTHERS) others.push(name);
-    if (piece !== null && !isLater(piece)) all.push(table.pack(piece));
+  let top = await store.list();
+  for (let tries = 1, known: string[] = []; ; tries++) {
+    const catalog = await listBelow(store, top);
+    const problems = catalog.histories.flatMap(problemsOf);
+    top = await store.list();
+    if (isDeepStrictEqual([[...top.keys()].sort(), problems], [catalog.names, known]) || tries === MAX_LISTINGS)
+      return catalog;
+    known = problems;
   }
-  const histories: History[] = [];
-  for (const [cluster, ofCluster] of Map.groupBy(all, (piece) => piece.cluster)) {
-    const branches = Map.groupBy(ofCluster, (piece) => piece.branch);
-    for (const [branch, pieces] of branches) {
-      const id = branches.size > 1 ? `${cluster}.${branch}` : cluster;
-      const chains = linkChains(pieces);
-      const { end } = chains.at(-1) as Chain;
-      histories.push({ id, cluster, branch, pieces, chains, end, ...(await readNewestFacts(store, chains)) });
+}
+
+/** Calls `use` again with a new catalog if it misses a file, because an archiver may have merged that one. */
+export async function relisting<T>(first: Catalog, use: (catalog: Catalog) => Promise<T>): Promise<T> {
+  for (let tries = 1, catalog = first; ; tries++, catalog = await readCatalog(first.store)) {
+    try {
+      return await use(catalog);
+    } catch (error) {
+      if (!isMissing(error) || tries === MAX_LISTINGS) throw error;
     }
   }
-  histories.sort((a, b) => ancestorsOf(a).length - ancestorsOf(b).length || a.branch - b.branch);
-  return { store, histories, others: others.sort() };
 }
 
-async function readNewestFacts(store: BackupStore, chains: readonly Chain[]) {
-  const unreadable: string[] = [];
-  for (const backup of chains.flatMap(({ pieces }) => pieces.filter(isBackup)).reverse()) {
-    const facts = await orDamage(store, backup, store.read(backup.name, readFactsOnly));
-    if (typeof facts !== "string") return { facts, unreadable };
-    unreadable.push(facts);
+async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
+  const names = [...top.keys()].sort();
+  const files = await listFolders(store, top, () => true, Infinity);
+  const histories: History[] = [];
+  for (const [cluster, ofCluster] of Map.groupBy(piecesIn(files), (piece) => piece.cluster)) {
+    const branches = Map.groupBy(ofCluster, (piece) => piece.branch);
+    for (const [branch, pieces] of branches) {
+      const id = branches.size > 1 ? idOf({ cluster, branch }) : cluster;
+      const { damage, facts } = await examine(store, pieces, files);
+      const chains = linkChains(pieces.filter(({ name }) => !damage.has(name)));
+      histories.push({ id, cluster, branch, pieces, end: pieces.at(-1) as Piece, damage, chains, facts });
+    }
   }
-  return { facts: null, unreadable };
+  const depth = ({ facts }: History): number => facts?.origin.ancestors.length ?? 0;
+  return { store, names, histories: histories.sort((a, b) => depth(a) - depth(b) || a.branch - b.branch) };
 }
 
-/** The result of `read`, or a message that names the damaged piece. A store that fails proves no damage, and throws. */
-export function orDamage<T>(store: BackupStore, piece: Piece, read: Promise<T>): Promise<T | string> {
-  return read.catch((error: unknown) => {
-    if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_BAD_BACKUP") throw error;
-    return `${store.locate(piece.name)}: ${error.message}`;
-  });
+/** Adds the files in the `last` folders that are `wanted`. */
+async function listFolders(store: BackupStore, top: Listing, wanted: (name: string) => boolean, last: number) {
+  const files = new Map([...top].filter(([name]) => wanted(name)));
+  const folders = [...files.keys()].filter((name) => LOG_FOLDER.test(name)).sort();
+  for (const folder of folders.slice(-last))
+    for (const [name, bytes] of await store.list(folder)) files.set(name, bytes);
+  return files;
 }
 
-/** The ids of the clusters that its state came from. The predecessor comes first. */
-export function ancestorsOf({ facts }: History): string[] {
-  return facts?.origin.ancestors.map(({ cluster }) => cluster) ?? [];
+/**
+ * The full backups of a history and its newest segments, by slot. That takes two listings at any age. The folder before
+ * the last one counts, because a second archiver takes a while to see a new full backup.
+ */
+export async function newestPieces(store: BackupStore, top: Listing, history: Branch): Promise<Piece[]> {
+  return piecesIn(await listFolders(store, top, (name) => name.startsWith(`${idOf(history)}-`), 2));
 }
 
-/** One message for each piece that is known to be missing, damaged or contradicted without a replay. */
-export function problemsOf({ id, chains, unreadable }: History): string[] {
+function piecesIn(files: Listing): Piece[] {
+  return [...files.keys()].flatMap((name) => parsePiece(name) ?? []).sort(byEnd);
+}
+
+async function examine(store: BackupStore, pieces: readonly Piece[], files: Listing) {
+  const damage = new Map<string, string>();
+  for (const { name, bytes } of pieces) {
+    if (files.get(name) !== bytes)
+      damage.set(name, `${store.locate(name)} is damaged: it has ${files.get(name)} bytes instead of ${bytes}.`);
+    else if (files.has(name + DAMAGED)) damage.set(name, `${store.locate(name)} is marked as damaged.`);
+  }
+  for (const backup of pieces.filter(isBackup).reverse()) {
+    const facts = await orDamage(store, backup, store.read(backup.name, readFactsOnly));
+    if (typeof facts !== "string") return { facts, damage };
+    damage.set(backup.name, facts);
+  }
+  return { facts: null, damage };
+}
+
+export function historyOf({ histories }: Catalog, id: Branch): History | undefined {
+  return histories.find((history) => idOf(history) === idOf(id));
+}
+
+/** By slot. */
+export function intactPieces({ chains }: History): Piece[] {
+  return chains.flatMap(({ pieces }) => pieces);
+}
+
+/** One message for each piece that is known to be damaged, missing or contradicted without a replay. */
+export function problemsOf({ id, chains, damage }: History): string[] {
   const contradiction = findContradiction(chains)?.map(({ name }) => name);
   return [
+    ...damage.values(),
     ...chains.flatMap(({ missing }) => (missing === null ? [] : [`The archive lacks ${missing} of cluster ${id}.`])),
     ...(contradiction === undefined ? [] : [`${contradiction.join(" contradicts ")}.`]),
-    ...unreadable,
   ];
 }
 
-/** Where an archiver goes on. */
-export interface ChainEnd extends Pick<BackupFacts, "rules"> {
-  readonly branch: number;
-  readonly end: Position;
-  /** The newest full backup. Null if `end` cannot be restored from it. */
-  readonly backup: Piece | null;
-  /** The size and the number of the segments after it. */
-  readonly logBytes: number;
-  readonly segments: number;
-}
-
-/** The end of the cluster's newest branch. Null if the archive has nothing of that cluster. */
-export function chainEnd({ histories }: Catalog, cluster: string): ChainEnd | null {
-  const [history] = histories.filter((each) => each.cluster === cluster).sort((a, b) => b.branch - a.branch);
-  if (history === undefined) return null;
-  const { branch, chains, facts, unreadable } = history;
-  const end = parsePiece(history.end.name) as Piece;
-  const { pieces } = chains.at(-1) as Chain;
-  const backup = unreadable.length === 0 ? (pieces.findLast(isBackup) ?? null) : null;
-  const log = pieces.filter(({ slot }) => slot > (backup?.slot ?? 0));
-  const logBytes = log.reduce((sum, { bytes }) => sum + bytes, 0);
-  return { branch, end, backup, rules: facts?.rules, logBytes, segments: log.length };
+/** Deletes pieces in no order, with their marks. */
+export async function removePieces(store: BackupStore, { damage }: History, pieces: readonly Piece[]): Promise<void> {
+  const remove = async ({ name }: Piece): Promise<void> => {
+    if (damage.has(name)) await store.remove(name + DAMAGED);
+    await store.remove(name);
+  };
+  for (let at = 0; at < pieces.length; at += PARALLEL_DELETES)
+    await Promise.all(pieces.slice(at, at + PARALLEL_DELETES).map(remove));
 }

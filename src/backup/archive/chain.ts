@@ -1,4 +1,4 @@
-import { firstSlot, isBackup, type Piece } from "./piece.ts";
+import { byBeginning, byEnd, firstSlot, isBackup, type Piece } from "./piece.ts";
 
 /** Pieces that cover a range of slots without a hole. */
 export interface Chain {
@@ -14,7 +14,7 @@ export interface Chain {
 /** Splits the pieces of one history into chains. The oldest comes first. */
 export function linkChains(pieces: readonly Piece[]): Chain[] {
   const groups: { readonly from: number; to: number; readonly pieces: Piece[] }[] = [];
-  for (const piece of pieces.toSorted((a, b) => firstSlot(a) - firstSlot(b))) {
+  for (const piece of pieces.toSorted(byBeginning)) {
     let group = groups.at(-1);
     if (group === undefined || firstSlot(piece) > group.to)
       groups.push((group = { from: firstSlot(piece), to: 0, pieces: [] }));
@@ -24,7 +24,7 @@ export function linkChains(pieces: readonly Piece[]): Chain[] {
   // An interrupted prune leaves some segments before the oldest full backup.
   const oldest = groups.findIndex((group) => group.pieces.some(isBackup));
   return groups.slice(Math.max(0, oldest)).map(({ from, pieces }, index, kept) => {
-    pieces.sort((a, b) => a.slot - b.slot || a.atMs - b.atMs);
+    pieces.sort(byEnd);
     const start = pieces.find(isBackup);
     return { pieces, start, end: pieces.at(-1) as Piece, missing: findMissing(kept[index - 1]?.to, from, start) };
   });

@@ -1,124 +1,139 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
 import type { BackupFacts } from "../../api/backup-format.ts";
-import { type Catalog, type History, problemsOf } from "./catalog.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type Catalog, type History, intactPieces, problemsOf } from "./catalog.ts";
 import type { Chain } from "./chain.ts";
-import { chooseLineage, noRestorePoint, theOnly } from "./lineage.ts";
-import { isBackup, type Piece, stampOf } from "./piece.ts";
-
-/** Two healthy archivers stamp the same write at times that differ by less than this. */
-const STAMP_TOLERANCE_MS = 60_000;
-/** The state for a time may lack the writes of this long before it. */
-const MAX_LAG_MS = 5_000;
+import { chooseHistory, noRestorePoint } from "./choose-history.ts";
+import { idOf, type Piece, timeOf } from "./piece.ts";
+import { loggedAt, readSegment } from "./segment.ts";
 
 /** The point that a person asks for. Without a revision or a time, it is the end. */
 export interface Point {
   readonly revision?: number | undefined;
-  /** Milliseconds since 1970, by the archiver's clock. */
+  /** Milliseconds since 1970, by the clock of the leader that logged a write. */
   readonly timeMs?: number | undefined;
   /** The id of a history. The point may also lie in one of its ancestors. */
   readonly cluster?: string | undefined;
-  /** The cluster has written on, so the end of the archive is not its state at a later time. */
-  readonly wentOn?: boolean;
 }
 
-export interface ChosenPoint extends Pick<BackupFacts, "revision" | "rules"> {
+/** The last state with `revision`. A replay reads up to `lastSlot` for it, and fails unless it reaches `leastSlot`. */
+interface Goal {
+  readonly revision: number;
+  readonly leastSlot: number;
+  readonly lastSlot: number;
+}
+
+export interface ChosenPoint extends Goal, Pick<BackupFacts, "rules"> {
   readonly history: History;
-  readonly chain: Chain;
-  /** The piece that has the revision. */
-  readonly goal: Piece;
-  readonly warnings: readonly string[];
+}
+
+type Moment = Pick<Piece, "slot" | "revision" | "latestMs">;
+
+export function hasOptions({ revision, timeMs, cluster }: Point): boolean {
+  return (revision ?? timeMs ?? cluster) !== undefined;
 }
 
 /**
- * Finds a point without reading a file. Throws `SYNOD_ERR_NO_RESTORE_POINT`, or `SYNOD_ERR_BAD_BACKUP` if the archive
- * has lost a piece that the point needs.
+ * Finds a point without a replay. Throws `SYNOD_ERR_NO_RESTORE_POINT`, `SYNOD_ERR_BAD_BACKUP` if the history has lost a
+ * piece, and any error from the store.
  */
-export function choosePoint(catalog: Catalog, point: Point): ChosenPoint {
-  const lineage = chooseLineage(catalog, point.cluster);
-  const { cluster } = lineage.find((history) => beginsBy(history, point)) ?? (lineage.at(-1) as History);
-  const history = theOnly(lineage.filter((each) => each.cluster === cluster));
-  const revision = point.revision;
-  const goal = revision === undefined ? pieceAtTime(lineage, history, point) : pieceWith(history, revision);
-  const chosen = revision ?? goal.revision;
-  const chain = history.chains.find(({ end }) => end.slot >= goal.slot) as Chain;
-  const { start, end } = chain;
-  if (start === undefined || goal.slot < start.slot || chosen < start.revision || chosen > end.revision)
-    throw unreachable(`revision ${chosen}`, lineage, chosen, chosen > end.revision ? null : chain.missing);
-  // The newest rules apply to every point, so that a restore never brings back a revoked right.
-  const rules = lineage[0].facts?.rules ?? history.facts?.rules;
-  const warnings = [...problemsOf(history), ...passedOver(catalog, history)];
-  return { history, chain, goal, revision: chosen, rules, warnings };
+export async function choosePoint(catalog: Catalog, point: Point): Promise<ChosenPoint> {
+  const newest = await chooseHistory(catalog, point.cluster);
+  const lineage = lineageOf(catalog, newest);
+  const found: ChosenPoint[] = [];
+  for (const [history, lastRevision] of lineage) {
+    const goal = await findGoal(catalog, history, point);
+    // The newest rules apply to every point, so that a restore never brings back a revoked right.
+    const rules = newest.facts?.rules ?? history.facts?.rules;
+    if (goal !== null && goal.revision <= lastRevision) found.push({ ...goal, history, rules });
+    if ((point.revision ?? point.timeMs) === undefined || (point.cluster && found[0]?.history === newest)) break;
+  }
+  if (found.length > 1) throw severalMeanings(found);
+  if (found[0] === undefined) throw await unreachable(catalog, [...lineage.keys()], point);
+  return found[0];
 }
 
-function beginsBy({ pieces, facts }: History, { revision, timeMs = Infinity }: Point): boolean {
-  if (revision !== undefined) return pieces.some((piece) => piece.revision <= revision);
-  return (facts !== null && Date.parse(facts.origin.at) <= timeMs) || pieces.some(({ atMs }) => atMs <= timeMs);
+/** A history and its ancestors, each with the last revision that it had before its descendant began. */
+function lineageOf({ histories }: Catalog, newest: History): Map<History, number> {
+  const lineage = new Map([[newest, Infinity]]);
+  for (const { cluster, revision } of newest.facts?.origin.ancestors ?? []) {
+    const sources = [...lineage.keys()].flatMap(({ facts }) => facts?.origin.archive?.ends[0] ?? []);
+    const seen = sources.find((end) => end.cluster === cluster);
+    const ancestor = histories.find((each) => (seen ? idOf(each) === idOf(seen) : each.id === cluster));
+    if (ancestor !== undefined) lineage.set(ancestor, Math.max(revision, seen?.revision ?? 0));
+  }
+  return lineage;
 }
 
-/** Leases and users change without a new revision. So this prefers the last state that has the revision. */
-function pieceWith({ chains, end }: History, revision: number): Piece {
-  return (
-    chains
-      .flatMap(({ pieces, start }) => pieces.filter(({ slot }) => start !== undefined && slot >= start.slot))
-      .findLast((piece) => piece.revision === revision) ??
-    chains.flatMap(({ pieces }) => pieces).find((piece) => piece.revision >= revision) ??
-    end
+async function findGoal(catalog: Catalog, history: History, { revision, timeMs }: Point): Promise<Goal | null> {
+  if (revision !== undefined) {
+    const chain = history.chains.findLast(
+      ({ start, end }) => start && start.revision <= revision && revision <= end.revision,
+    );
+    const last = chain?.pieces.find((piece) => piece.revision > revision) ?? chain?.end;
+    return last ? { revision, leastSlot: 0, lastSlot: last.slot } : null;
+  }
+  const moment = timeMs === undefined ? history.end : await momentAt(catalog, history, timeMs);
+  if (moment === null || chainWith(history, moment) === undefined) return null;
+  return { revision: moment.revision, leastSlot: moment.slot, lastSlot: moment.slot };
+}
+
+/** The chain that can restore the slot. */
+export function chainWith({ chains }: History, { slot }: Pick<Moment, "slot">): Chain | undefined {
+  return chains.find(({ start, end }) => start && start.slot <= slot && slot <= end.slot);
+}
+
+/**
+ * The last entry that was logged by a time. The archive vouches for it only if it also has the next entry, or a later
+ * state with the same revision. Throws if a leader's clock went back across that time.
+ */
+async function momentAt({ store }: Catalog, history: History, timeMs: number): Promise<Moment | null> {
+  const isLater = ({ latestMs }: Moment): boolean => latestMs > timeMs;
+  const moments: Moment[] = [];
+  for (const piece of intactPieces(history)) {
+    const all: Moment[] =
+      piece.earliestMs <= timeMs && isLater(piece)
+        ? (await readSegment(store, piece)).map((each) => ({
+            slot: each.slot,
+            revision: each.revision,
+            latestMs: loggedAt(each),
+          }))
+        : [piece];
+    const [firstLater, lastEarlier] = [all.findIndex(isLater), all.findLastIndex((each) => !isLater(each))];
+    moments.push(...[firstLater - 1, firstLater, lastEarlier, lastEarlier + 1].flatMap((at) => all[at] ?? []));
+  }
+  moments.sort((a, b) => a.slot - b.slot);
+  const last = moments.findLast((each) => !isLater(each));
+  if (last === undefined) return null;
+  const first = moments.some(isLater) ? moments[Math.max(0, moments.findIndex(isLater) - 1)] : last;
+  if (first && first.revision !== last.revision) throw severalMeanings([first, last]);
+  const next = moments.find(({ slot }) => slot > last.slot);
+  const isFollowed = next && (next.revision === last.revision || chainWith(history, next) === chainWith(history, last));
+  return isFollowed || last.latestMs === timeMs ? last : null;
+}
+
+function severalMeanings(points: readonly Pick<Goal, "revision">[]): SynodError {
+  const revisions = points.map(({ revision }) => revision).join(" or ");
+  return noRestorePoint(
+    `A leader's clock went back, so this time may mean revision ${revisions}. Choose with --revision.`,
   );
 }
 
-/** The piece before the first one with a later stamp. Slots give the order, and stamps only say where to stop. */
-function pieceAtTime(lineage: readonly History[], history: History, { timeMs, wentOn }: Point): Piece {
-  const { chains, end, cluster } = history;
-  if (timeMs === undefined) return end;
-  const time = new Date(timeMs).toISOString();
-  // A full backup takes a while, so the log has the better stamps.
-  const pieces = chains.flatMap(({ pieces, start }) => pieces.filter((piece) => piece === start || !isBackup(piece)));
-  const index = pieces.findIndex(({ atMs }) => atMs > timeMs);
-  const [last, next] = [pieces[index - 1], pieces[index]];
-  if (next === undefined) {
-    const left = lineage[0]?.facts?.origin.ancestors.find((ancestor) => ancestor.cluster === cluster);
-    const lacksWrites = left === undefined ? wentOn === true : left.revision > end.revision;
-    if (!lacksWrites || timeMs - end.atMs <= MAX_LAG_MS) return end;
-    throw unreachable(`the time ${time}`, lineage, end.revision, null);
-  }
-  const later = pieces.slice(index).filter(({ atMs, revision }) => atMs <= timeMs && revision !== last?.revision);
-  if (later.some(({ atMs }) => next.atMs - atMs > STAMP_TOLERANCE_MS))
-    throw noRestorePoint(
-      `The archivers' clocks jumped or differed. ${time} may mean revision ${(last ?? next).revision} or ${later.at(-1)?.revision}. Choose with --revision.`,
-    );
-  const overdue = pieces.findLast(({ atMs, lateMs }) => atMs > timeMs && timeMs - (atMs - lateMs) > MAX_LAG_MS);
-  if (last && overdue)
-    throw noRestorePoint(
-      `The archiver was behind, so ${time} may mean any revision from ${last.revision} to ${overdue.revision}. Choose with --revision.`,
-    );
-  const afterHole = chains.find((chain) => chain.pieces[0] === next);
-  if (last && (afterHole === undefined || last.revision === next.revision || last.atMs === timeMs)) return last;
-  throw unreachable(`the time ${time}`, lineage, next.revision - 1, afterHole?.missing ?? null);
-}
-
-function unreachable(what: string, lineage: readonly History[], revision: number, missing: string | null): SynodError {
+async function unreachable(catalog: Catalog, lineage: readonly History[], point: Point): Promise<SynodError> {
+  const { timeMs, revision = (lineage[0] as History).end.revision } = point;
+  const distance = (edge: Piece): number => (timeMs === undefined ? edge.revision - revision : edge.latestMs - timeMs);
   const edges = lineage
     .flatMap(({ chains }) => chains.flatMap(({ start, end }) => (start === undefined ? [] : [start, end])))
-    .sort((a, b) => a.revision - b.revision);
-  const nearest = [edges.findLast((edge) => edge.revision <= revision), edges.find((edge) => edge.revision > revision)]
+    .sort((a, b) => distance(a) - distance(b));
+  const nearest = [edges.findLast((edge) => distance(edge) <= 0), edges.find((edge) => distance(edge) > 0)]
     .filter((edge) => edge !== undefined)
-    .map((edge) => `revision ${edge.revision} (${stampOf(edge)})`);
-  const advice = nearest.length === 0 ? "" : ` The nearest that it can restore: ${nearest.join(" and ")}.`;
-  if (missing === null) return noRestorePoint(`The archive does not cover ${what}.${advice}`);
-  return new SynodError(
-    "SYNOD_ERR_BAD_BACKUP",
-    `The archive lacks ${missing}, so it cannot restore ${what}.${advice} Nothing was changed.`,
-  );
-}
-
-/** A predecessor has later writes if it was restored to an early point, or if it ran on beside its successor. */
-function passedOver({ histories }: Catalog, chosen: History): string[] {
-  return (chosen.facts?.origin.ancestors ?? []).flatMap(({ cluster, revision }) =>
-    histories
-      .filter((history) => history.cluster === cluster && history.end.revision > revision)
-      .map(
-        ({ id, end }) =>
-          `This history left cluster ${id} at revision ${revision}. That cluster went on to revision ${end.revision}, at ${stampOf(end)}. --cluster chooses it.`,
-      ),
-  );
+    .map((edge) => `revision ${edge.revision} (${timeOf(edge)})`);
+  const what = timeMs === undefined ? `revision ${revision}` : `the time ${timeOf({ latestMs: timeMs })}`;
+  const sentences = [`The archive does not cover ${what}.`];
+  if (nearest.length > 0) sentences.push(`The nearest that it can restore: ${nearest.join(" and ")}.`);
+  for (const other of catalog.histories.filter((each) => each !== lineage[0]))
+    if (await findGoal(catalog, other, timeMs === undefined ? { revision } : point).catch(() => null))
+      sentences.push(`Another history has it: --cluster ${other.id}.`);
+  const [problem] = lineage.flatMap(problemsOf);
+  if (problem === undefined) return noRestorePoint(sentences.join(" "));
+  return new SynodError("SYNOD_ERR_BAD_BACKUP", `${problem} ${sentences.join(" ")} Nothing was changed.`);
 }

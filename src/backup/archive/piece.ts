@@ -1,54 +1,78 @@
+import type { BackupFacts } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { MAX_RESTORED_COUNTER } from "../../store/foreign-state.ts";
-import type { BackupFacts } from "../../api/backup-format.ts";
 import type { Position } from "../../store/position.ts";
 
-export type { Position };
-
-/**
- * A file of an archive, with the position at its end. Its name holds all of these fields, so one listing describes the
- * archive. The file repeats or hashes to what a restore relies on.
- */
-export interface Piece extends Position {
-  readonly name: string;
-  readonly kind: "backup" | "segment";
+/** The id of a history. */
+export interface Branch {
   readonly cluster: string;
   /** Starts at 1. It rises when the cluster contradicts its archive, because its volumes went back in time. */
   readonly branch: number;
+}
+
+/**
+ * A full backup or a segment, with the position at its end. Its name holds all of these fields, so listings describe
+ * the archive. The file repeats or hashes to what a restore relies on.
+ *
+ *     PREFIX-….backup     the prefix has the cluster, the branch and the slot of this full backup
+ *     PREFIX/….segment    the log after it
+ */
+export interface Piece extends Position, Branch {
+  readonly name: string;
+  readonly kind: "backup" | "segment";
   /** A segment has the slots after this one. For a full backup, the archive had reached this slot before. */
   readonly afterSlot: number;
-  /** The archiver's stamp, in milliseconds since 1970. */
-  readonly atMs: number;
-  /** The longest that a write of a segment may have waited for that stamp. 0 for a full backup. */
-  readonly lateMs: number;
-  /** The size of a segment. 0 for a full backup. */
+  /** The range of the leaders' times in its entries, in milliseconds since 1970. A full backup has its last entry's. */
+  readonly earliestMs: number;
+  readonly latestMs: number;
+  /** The archiver's time of a full backup, which only retention reads. 0 for a segment. */
+  readonly savedMs: number;
+  /** The size of a segment's entries before compression. 0 for a full backup. */
+  readonly logBytes: number;
+  /** The size of the file. */
   readonly bytes: number;
 }
 
-export const DIGEST_DIGITS = 12;
+const NUMBERS = [
+  "afterSlot",
+  "revision",
+  "checksum",
+  "earliestMs",
+  "latestMs",
+  "savedMs",
+  "logBytes",
+  "bytes",
+] as const;
+const DIGEST_DIGITS = 12;
 /** A bucket lists by name. With padded slots, a listing never shows a new segment without the one before it. */
 const SLOT_DIGITS = 12;
-const NAME = /^([0-9a-f]{32})\.((?:\d{1,16}-){8})[0-9a-f]{12}\.(backup|segment)$/;
-const LAST_STAMP_MS = Date.UTC(9999);
+const PREFIX = String.raw`([0-9a-f]{32})\.(\d{1,6})-(\d{1,16})`;
+export const LOG_FOLDER = new RegExp(`^${PREFIX}/$`);
+const NAME = new RegExp(String.raw`(?:^|/)${PREFIX}-((?:\d{1,16}-){8})[0-9a-f]{12}\.(backup|segment)$`);
+const LAST_TIME_MS = Date.UTC(9999);
 
-/** `digest` is the SHA-256 of the contents, in hex. */
-export function namePiece(piece: Omit<Piece, "name">, digest: string): Piece {
-  const { cluster, branch, slot, afterSlot, revision, checksum, lateMs, bytes, kind } = piece;
-  const atMs = Math.round(piece.atMs);
-  const numbers = [branch, String(slot).padStart(SLOT_DIGITS, "0"), afterSlot, revision, checksum, atMs, lateMs, bytes];
-  const name = `${cluster}.${numbers.join("-")}-${digest.slice(0, DIGEST_DIGITS)}.${kind}`;
-  return { name, kind, cluster, branch, slot, afterSlot, revision, checksum, atMs, lateMs, bytes };
+export function idOf({ cluster, branch }: Branch): string {
+  return `${cluster}.${branch}`;
 }
 
-/** Null for a file that no archiver wrote. */
+export function prefixOf(backup: Branch & Pick<Position, "slot">): string {
+  return `${idOf(backup)}-${String(backup.slot).padStart(SLOT_DIGITS, "0")}`;
+}
+
+/** The name without a folder. `digest` is a SHA-256 in hex. */
+export function fileName(piece: Omit<Piece, "name">, digest: string): string {
+  const numbers = NUMBERS.map((field) => piece[field]).join("-");
+  return `${prefixOf(piece)}-${numbers}-${digest.slice(0, DIGEST_DIGITS)}.${piece.kind}`;
+}
+
+/** Null for any other file. */
 export function parsePiece(name: string): Piece | null {
-  const [, cluster, numbers, ending] = NAME.exec(name) ?? [];
-  if (cluster === undefined || numbers === undefined) return null;
-  const fields = numbers.split("-").map(Number);
-  const [branch = 0, slot = 0, afterSlot = 0, revision = 0, checksum = 0, atMs = 0, lateMs = 0, bytes = 0] = fields;
-  if (revision > MAX_RESTORED_COUNTER || atMs > LAST_STAMP_MS) return null;
-  const kind = ending === "backup" ? "backup" : "segment";
-  return { name, kind, cluster, branch, slot, afterSlot, revision, checksum, atMs, lateMs, bytes };
+  const [, cluster, branch, slot, numbers, kind] = NAME.exec(name) ?? [];
+  if (numbers === undefined) return null;
+  const values = numbers.split("-");
+  const fields = Object.fromEntries(NUMBERS.map((field, at) => [field, Number(values[at])]));
+  const piece = { name, kind, cluster, branch: Number(branch), slot: Number(slot), ...fields } as Piece;
+  return piece.revision > MAX_RESTORED_COUNTER || piece.latestMs > LAST_TIME_MS ? null : piece;
 }
 
 interface HashedBackup {
@@ -56,18 +80,18 @@ interface HashedBackup {
   readonly digest: string;
 }
 
-/** `archivedSlot` is the end of this branch in the archive, or 0. It tells a lost segment from a gap. */
-export function backupPiece(
+export function backupName(
   { facts, digest }: HashedBackup,
-  { branch, atMs, archivedSlot }: { readonly branch: number; readonly atMs: number; readonly archivedSlot: number },
-): Piece {
-  return namePiece({ ...facts, kind: "backup", branch, atMs, afterSlot: archivedSlot, lateMs: 0, bytes: 0 }, digest);
+  about: Pick<Piece, "branch" | "afterSlot" | "savedMs" | "bytes">,
+): string {
+  const atMs = facts.loggedAtMs || Date.parse(facts.origin.at);
+  return fileName({ ...about, ...facts, kind: "backup", earliestMs: atMs, latestMs: atMs, logBytes: 0 }, digest);
 }
 
 /** Throws `SYNOD_ERR_BAD_BACKUP` if the name belongs to another backup. A mix-up would restore another point. */
 export function requireOwnName(name: string, backup: HashedBackup): void {
   const piece = parsePiece(name);
-  if (piece === null || backupPiece(backup, { ...piece, archivedSlot: piece.afterSlot }).name === name) return;
+  if (piece === null || backupName(backup, piece) === name) return;
   throw new SynodError(
     "SYNOD_ERR_BAD_BACKUP",
     "This file has the name of another backup. To use it anyway, give it a name such as mine.backup.",
@@ -78,12 +102,29 @@ export function isBackup({ kind }: Piece): boolean {
   return kind === "backup";
 }
 
+export function isSegment({ kind }: Piece): boolean {
+  return kind === "segment";
+}
+
 /** The piece covers the states from this slot to its own. */
 export function firstSlot(piece: Piece): number {
   return isBackup(piece) ? piece.slot : piece.afterSlot;
 }
 
+/** Of two pieces that begin together, the longer comes first. */
+export function byBeginning(a: Piece, b: Piece): number {
+  return firstSlot(a) - firstSlot(b) || b.slot - a.slot;
+}
+
+export function byEnd(a: Piece, b: Piece): number {
+  return a.slot - b.slot || a.savedMs - b.savedMs || a.checksum - b.checksum;
+}
+
+export function logBytesOf(pieces: readonly Piece[]): number {
+  return pieces.reduce((sum, { logBytes }) => sum + logBytes, 0);
+}
+
 /** In ISO 8601. */
-export function stampOf({ atMs }: Piece): string {
-  return new Date(atMs).toISOString();
+export function timeOf({ latestMs }: Pick<Piece, "latestMs">): string {
+  return new Date(latestMs).toISOString();
 }

@@ -1,69 +1,57 @@
+import type { LogEntry } from "../../api/archiving.ts";
 import { STATE_VERSIONS } from "../../base/codec/formats.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { countBytes, type Narrator } from "../../base/text/progress.ts";
 import { decodeEngineCommand, ENGINE_COMMANDS } from "../../engine/state/commands.ts";
-import { decodeValue } from "../../paxos/value.ts";
 import type { StoreState } from "../../store/store-state.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { orDamage } from "./catalog.ts";
-import type { ChosenPoint } from "./choose-point.ts";
-import { isBackup, type Piece, requireOwnName, stampOf } from "./piece.ts";
-import { PieceTable } from "./piece-table.ts";
-import { readSegment, type SegmentEntry } from "./segment.ts";
+import { type Catalog, historyOf, intactPieces, relisting } from "./catalog.ts";
+import { chainWith, type ChosenPoint } from "./choose-point.ts";
+import { orDamage } from "./damage.ts";
+import { byBeginning, idOf, isBackup, isSegment, type Piece, requireOwnName, timeOf } from "./piece.ts";
+import { commandsOf, prefetch } from "./segment.ts";
 
-/** A bucket answers slowly, and most segments are small. These bound the downloads ahead of the replay. */
-const PREFETCH_SEGMENTS = 32;
-const PREFETCH_BYTES = 8 * 1024 * 1024;
 const RECLAIM_STEPS = 1_024;
 /** How many full backups a restore tries, from the newest on. */
 const MAX_BASES = 2;
 
-/** The part of a catalog that one replay needs. The rest may be large, and must not share the memory with the state. */
-export interface ReplayPlan extends Pick<ChosenPoint, "goal" | "revision" | "rules"> {
-  /** The best comes first. */
-  readonly bases: readonly Piece[];
-  /** Sorted by slot. */
-  readonly segments: readonly Piece[];
-}
-
-export function planReplay({ chain: { pieces }, goal, revision, rules }: ChosenPoint): ReplayPlan {
-  const bases = pieces
-    .filter((piece) => isBackup(piece) && piece.slot <= goal.slot && piece.revision <= revision)
-    .slice(-MAX_BASES);
-  const from = bases[0]?.slot ?? 0;
-  const segments = pieces.filter((piece) => !isBackup(piece) && piece.slot >= from && piece.afterSlot < goal.slot);
-  const table = new PieceTable();
-  return { goal, revision, rules, bases: bases.reverse(), segments: segments.map((piece) => table.pack(piece)) };
-}
-
 /**
- * Reads a full backup, and applies the log after it. A damaged piece is only a warning if others have the same slots.
+ * Reads a full backup, and applies the log after it. A damaged piece is only a warning if the point does not need it.
  * Throws `SYNOD_ERR_BAD_BACKUP`, `SYNOD_ERR_VERSION`, and any error from the store.
  */
-export async function replay(store: BackupStore, plan: ReplayPlan, narrator: Narrator): Promise<ReadBackup> {
-  const { goal, revision, rules } = plan;
-  const { state, facts } = await readBase(store, plan.bases, narrator);
-  const replayer = new Replayer(store, state, plan);
-  const log = plan.segments.filter(({ slot }) => slot > state.slot).sort((a, b) => a.afterSlot - b.afterSlot);
-  const damage: string[] = [];
-  await narrator.progress("replaying the log", async (report) => {
-    for (const { piece, read } of prefetch(store, log)) {
-      if (replayer.isDone || piece.afterSlot > replayer.slot) break;
-      const entries = await read;
-      if (typeof entries === "string") damage.push(entries);
-      else replayer.apply(piece, entries);
-      report(`${state.revision - facts.revision} of ${revision - facts.revision} revisions`);
-    }
-  });
-  if (!replayer.isDone) throw failed(`${damage.join(" ")} The archive can restore revision ${state.revision}.`);
-  for (const message of damage) narrator.warn(`${message} Other segments have the same slots.`);
-  const { slot, checksum, counts } = state;
+export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narrator): Promise<ReadBackup> {
+  const { store } = catalog;
+  const { history, revision, rules, leastSlot, lastSlot } = goal;
+  const { state, facts } = await readBase(store, goal, narrator);
+  const damage = new Set<string>();
+  await narrator.progress("replaying the log", (report) =>
+    // It goes on from the state that it has. A new beginning could lose the race with each next merge.
+    relisting(catalog, async (current) => {
+      const pieces = intactPieces(historyOf(current, history) ?? history).filter(({ slot }) => slot > state.slot);
+      const ends = Map.groupBy(pieces, ({ slot }) => slot);
+      const log = pieces.filter((piece) => isSegment(piece) && piece.afterSlot < lastSlot).sort(byBeginning);
+      for (const { piece, read } of prefetch(store, log)) {
+        if (piece.afterSlot > state.slot) return;
+        const entries = await orDamage(store, piece, read);
+        if (typeof entries === "string") damage.add(entries);
+        else if (apply(state, piece, entries, goal, ends) === "done") return;
+        report(`${state.revision - facts.revision} of ${revision - facts.revision} revisions`);
+      }
+    }),
+  );
+  if (state.revision < revision || state.slot < leastSlot)
+    throw failed(
+      `${[...damage].join(" ") || "A segment is gone."} The archive can restore revision ${state.revision}.`,
+    );
+  for (const message of damage) narrator.warn(`${message} The restore does not need it.`);
+  const { slot, checksum, counts, loggedAtMs } = state;
+  const takenAt = loggedAtMs === 0 ? facts.takenAt : timeOf({ latestMs: loggedAtMs });
   return {
     state,
-    facts: { ...facts, slot, revision, checksum, keys: counts.keys, takenAt: stampOf(goal), rules },
+    facts: { ...facts, slot, revision, checksum, loggedAtMs, keys: counts.keys, takenAt, rules },
     // Members that chose the same revision must agree, although the archive has grown between their restores.
-    digest: `${goal.cluster}.${goal.branch}-${revision}`,
+    digest: `${idOf(history)}-${revision}`,
   };
 }
 
@@ -76,9 +64,15 @@ export async function readStored(store: BackupStore, name: string, { progress }:
   return backup;
 }
 
-async function readBase(store: BackupStore, bases: readonly Piece[], narrator: Narrator): Promise<ReadBackup> {
+async function readBase(
+  store: BackupStore,
+  { history, lastSlot, revision }: ChosenPoint,
+  narrator: Narrator,
+): Promise<ReadBackup> {
+  const { pieces = [] } = chainWith(history, { slot: lastSlot }) ?? {};
+  const bases = pieces.filter((piece) => isBackup(piece) && piece.slot <= lastSlot && piece.revision <= revision);
   const damage: string[] = [];
-  for (const base of bases) {
+  for (const base of bases.slice(-MAX_BASES).reverse()) {
     const backup = await orDamage(store, base, readStored(store, base.name, narrator));
     if (typeof backup !== "string") {
       for (const message of damage) narrator.warn(`${message} An older backup and the log replace it.`);
@@ -89,88 +83,45 @@ async function readBase(store: BackupStore, bases: readonly Piece[], narrator: N
   throw failed(damage.join(" "));
 }
 
-interface Download {
-  readonly piece: Piece;
-  readonly read: Promise<SegmentEntry[] | string>;
-}
-
-function* prefetch(store: BackupStore, segments: readonly Piece[]): Generator<Download> {
-  const ahead: Download[] = [];
-  const bytes = (): number => ahead.reduce((sum, { piece }) => sum + piece.bytes, 0);
-  for (const piece of segments) {
-    const read = orDamage(store, piece, readSegment(store, piece));
-    // The replay may end before it waits for this one.
-    read.catch(() => {});
-    ahead.push({ piece, read });
-    while (ahead.length >= PREFETCH_SEGMENTS || bytes() >= PREFETCH_BYTES) yield ahead.shift() as Download;
+/** After each entry, the state must be the one that a member had, and that of all pieces which end at its slot. */
+function apply(
+  state: StoreState,
+  source: Piece,
+  entries: readonly LogEntry[],
+  goal: ChosenPoint,
+  ends: ReadonlyMap<number, readonly Piece[]>,
+): "done" | "more" {
+  for (const entry of entries.filter(({ slot }) => slot > state.slot)) {
+    const isBeyond = entry.revision > goal.revision;
+    if (entry.slot > goal.lastSlot || (isBeyond && state.revision === goal.revision)) return "done";
+    const commands = commandsOf(entry);
+    const version = laterVersion(commands);
+    if (version !== null && state.revision === goal.revision && state.slot >= goal.leastSlot) return "done";
+    if (version !== null) throw unknownVersion(version, state.revision);
+    state.applySlot(entry.slot, commands, isBeyond ? goal.revision : Infinity);
+    while (state.reclaim(RECLAIM_STEPS));
+    if (isBeyond) return "done";
+    if (entry.checksum !== state.checksum)
+      throw failed(`${source.name} contradicts the pieces before slot ${entry.slot}.`);
+    const other = ends.get(entry.slot)?.find(({ checksum }) => checksum !== state.checksum);
+    if (other !== undefined) throw failed(`${other.name} contradicts ${source.name}.`);
   }
-  yield* ahead;
-}
-
-/** Applies segments that may overlap. At the end of each, it compares the state with the one that a member had. */
-class Replayer {
-  /** Every slot up to here is applied. */
-  slot: number;
-  readonly #store: BackupStore;
-  readonly #state: StoreState;
-  readonly #lastSlot: number;
-  /** Finite if the replay ends inside a segment. */
-  readonly #lastRevision: number;
-  /** The next one comes last. */
-  readonly #unchecked: Piece[];
-
-  constructor(store: BackupStore, state: StoreState, { goal, revision, segments, bases }: ReplayPlan) {
-    this.slot = state.slot;
-    this.#store = store;
-    this.#state = state;
-    this.#lastSlot = goal.slot;
-    this.#lastRevision = revision < goal.revision ? revision : Infinity;
-    this.#unchecked = [...segments, ...bases].filter(({ slot }) => slot >= state.slot).sort((a, b) => b.slot - a.slot);
-  }
-
-  get isDone(): boolean {
-    return this.slot >= this.#lastSlot || this.#state.revision >= this.#lastRevision;
-  }
-
-  apply(source: Piece, entries: readonly SegmentEntry[]): void {
-    const lastSlot = Math.min(source.slot, this.#lastSlot);
-    for (const { slot, value } of entries) {
-      if (slot <= this.slot || slot > lastSlot) continue;
-      this.#reach(slot - 1, source);
-      const decoded = decodeValue(value);
-      if (decoded.kind === "commands") {
-        for (const command of decoded.commands) refuseLaterVersion(command, this.#state.revision);
-        this.#state.applySlot(slot, decoded.commands, this.#lastRevision);
-      }
-      while (this.#state.reclaim(RECLAIM_STEPS));
-      if (this.isDone) return;
-      this.slot = slot;
-    }
-    this.#reach(lastSlot, source);
-  }
-
-  #reach(slot: number, source: Piece): void {
-    this.slot = Math.max(this.slot, slot);
-    const { revision, checksum } = this.#state;
-    while ((this.#unchecked.at(-1)?.slot ?? Infinity) <= slot) {
-      const piece = this.#unchecked.pop() as Piece;
-      if (piece.revision === revision && piece.checksum === checksum) continue;
-      throw failed(
-        `${this.#store.locate(piece.name)} contradicts ${piece === source ? "the pieces before it" : source.name}. ` +
-          `At slot ${piece.slot}, a member had revision ${piece.revision} with checksum ${piece.checksum}. ` +
-          `The replay has revision ${revision} with checksum ${checksum}.`,
-      );
-    }
-  }
+  return "more";
 }
 
 /** A cluster raises its state version once its members know it. It cannot ask those who read its archive. */
-function refuseLaterVersion(bytes: Uint8Array, revision: number): void {
-  const command = bytes[0] === ENGINE_COMMANDS.upgradeStateVersion.code ? decodeEngineCommand(bytes) : null;
-  if (command?.type !== "upgradeStateVersion" || command.version <= STATE_VERSIONS.newest) return;
-  throw new SynodError(
+function laterVersion(commands: readonly Uint8Array[]): number | null {
+  for (const bytes of commands) {
+    const command = bytes[0] === ENGINE_COMMANDS.upgradeStateVersion.code ? decodeEngineCommand(bytes) : null;
+    if (command?.type === "upgradeStateVersion" && command.version > STATE_VERSIONS.newest) return command.version;
+  }
+  return null;
+}
+
+function unknownVersion(version: number, revision: number): SynodError {
+  return new SynodError(
     "SYNOD_ERR_VERSION",
-    `After revision ${revision}, the archive has state version ${command.version}, which this release does not know. Nothing was changed. Use the release that wrote it.`,
+    `After revision ${revision}, the archive has state version ${version}, which this release does not know. Nothing was changed. Use the release that wrote it.`,
   );
 }
 

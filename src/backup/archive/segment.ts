@@ -1,84 +1,129 @@
 import { createHash } from "node:crypto";
+import { promisify } from "node:util";
+import { zstdCompress, zstdDecompress } from "node:zlib";
+import { type LogEntry, readEntry, writeEntry } from "../../api/archiving.ts";
 import { assert } from "../../base/codec/assert.ts";
-import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { BACKUP_FORMAT } from "../../base/codec/formats.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { checkValue } from "../../paxos/value.ts";
+import { loggedAtOf } from "../../engine/state/commands.ts";
+import { checkValue, decodeValue } from "../../paxos/value.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { namePiece, type Piece, type Position } from "./piece.ts";
+import { fileName, logBytesOf, type Piece, prefixOf } from "./piece.ts";
 
 /**
  * A segment is one file:
  *
  *     first line   "synod segment", and `BACKUP_FORMAT`
- *     entries      each has its slot, and its value as in the log
+ *     entries      compressed with Zstandard; each has its value as in the log, and the position after it
  *
  * The digest in its name covers the rest of the name, and these bytes.
  */
 const FIRST_LINE = Buffer.from(`synod segment ${BACKUP_FORMAT}\n`);
-export const MAX_SEGMENT_BYTES = 32 * 1024 * 1024;
-
-export interface SegmentEntry {
-  readonly slot: number;
-  readonly value: Uint8Array;
-}
+const MAX_SEGMENT_BYTES = 32 * 1024 * 1024;
+/** A bucket answers slowly, and most segments are small. These bound the downloads ahead of their reader. */
+const PREFETCH = { segments: 32, bytes: 8 * 1024 * 1024 };
 
 /** A part of a cluster's chosen log. */
-export interface Segment extends Pick<Piece, "cluster" | "branch" | "atMs" | "lateMs"> {
-  readonly from: Pick<Position, "slot">;
-  /** A member had this position after the last entry. */
-  readonly to: Position;
-  /** In the order of their slots. Entries without commands may be left out. */
-  readonly entries: readonly SegmentEntry[];
+export interface Segment extends Pick<Piece, "cluster" | "branch" | "afterSlot"> {
+  /** The slot of the full backup whose folder gets the file. */
+  readonly backupSlot: number;
+  /** In the order of their slots, and without the entries that have no commands. */
+  readonly entries: readonly LogEntry[];
+}
+
+export function commandsOf({ value }: LogEntry): readonly Uint8Array[] {
+  const decoded = decodeValue(value);
+  return decoded.kind === "commands" ? decoded.commands : [];
+}
+
+/** When its leader logged the entry, in milliseconds since 1970. */
+export function loggedAt(entry: LogEntry): number {
+  return loggedAtOf(commandsOf(entry)) ?? 0;
 }
 
 /** Stores a segment durably. It is safe to repeat. Throws any error from the store. */
-export async function addSegment(store: BackupStore, { from, to, entries, ...about }: Segment): Promise<Piece> {
-  const writer = new ByteWriter().raw(FIRST_LINE);
-  for (const { slot, value } of entries) writer.u53(slot).bytes(value);
-  const bytes = writer.view();
-  assert(from.slot < to.slot && bytes.length <= MAX_SEGMENT_BYTES, "a segment has slots, and a bounded size");
-  const piece = seal({ ...to, ...about, kind: "segment", afterSlot: from.slot, bytes: bytes.length }, bytes);
-  await store.put(piece.name, bytes);
-  return piece;
+export async function addSegment(store: BackupStore, { entries, backupSlot, ...about }: Segment): Promise<Piece> {
+  const writer = new ByteWriter();
+  for (const entry of entries) writeEntry(writer, entry);
+  const [log, last] = [writer.view(), entries.at(-1)];
+  assert(last !== undefined && log.length < MAX_SEGMENT_BYTES, "a segment has entries, and a bounded size");
+  const bytes = Buffer.concat([FIRST_LINE, await promisify(zstdCompress)(log)]);
+  const times = entries.map(loggedAt);
+  const { value: _, ...end } = last;
+  const piece = {
+    ...about,
+    ...end,
+    kind: "segment",
+    earliestMs: times.reduce((a, b) => Math.min(a, b)),
+    latestMs: times.reduce((a, b) => Math.max(a, b)),
+    savedMs: 0,
+    logBytes: log.length,
+    bytes: bytes.length,
+  } as const;
+  const name = `${prefixOf({ ...about, slot: backupSlot })}/${sealedName(piece, bytes)}`;
+  await store.put(name, bytes);
+  return { ...piece, name };
 }
 
-/** Throws `SYNOD_ERR_BAD_BACKUP`, and any error from the store. */
-export async function readSegment(store: BackupStore, piece: Piece): Promise<SegmentEntry[]> {
+/** Reads the file, and checks its digest. Throws `SYNOD_ERR_BAD_BACKUP`, and any error from the store. */
+export async function readSealed(store: BackupStore, piece: Piece): Promise<Buffer> {
   const bytes = await store.read(piece.name, async (parts) => {
     const read: Uint8Array[] = [];
     let room = Math.min(piece.bytes, MAX_SEGMENT_BYTES);
     for await (const part of parts) {
       room -= part.length;
-      if (room < 0) throw badSegment("it is too long");
+      if (room < 0) throw badSegment(store, piece, "it is too long");
       read.push(part);
     }
     return Buffer.concat(read);
   });
-  if (seal(piece, bytes).name !== piece.name) throw badSegment("its bytes or its name were changed");
-  if (!FIRST_LINE.equals(bytes.subarray(0, FIRST_LINE.length))) throw badSegment("it has another format");
+  if (piece.name.endsWith(sealedName(piece, bytes))) return bytes;
+  throw badSegment(store, piece, "its bytes or its name were changed");
+}
+
+/** Throws as `readSealed` does. */
+export async function readSegment(store: BackupStore, piece: Piece): Promise<LogEntry[]> {
+  const bytes = await readSealed(store, piece);
+  if (!FIRST_LINE.equals(bytes.subarray(0, FIRST_LINE.length))) throw badSegment(store, piece, "it has another format");
   try {
-    return readEntries(new ByteReader(bytes.subarray(FIRST_LINE.length)));
+    const maxOutputLength = Math.min(piece.logBytes, MAX_SEGMENT_BYTES);
+    const reader = new ByteReader(
+      await promisify(zstdDecompress)(bytes.subarray(FIRST_LINE.length), { maxOutputLength }),
+    );
+    const entries: LogEntry[] = [];
+    while (reader.remaining > 0) entries.push(readEntry(reader));
+    for (const { value } of entries) checkValue(value);
+    return entries;
   } catch (error) {
-    throw error instanceof DecodeError ? badSegment(error.message) : error;
+    throw badSegment(store, piece, (error as Error).message);
   }
 }
 
-function readEntries(reader: ByteReader): SegmentEntry[] {
-  const entries: SegmentEntry[] = [];
-  while (reader.remaining > 0) {
-    const entry = { slot: reader.u53(), value: reader.bytes() };
-    checkValue(entry.value);
-    entries.push(entry);
+interface Download {
+  readonly piece: Piece;
+  readonly read: Promise<LogEntry[]>;
+}
+
+/** Reads segments a little ahead of the caller. */
+export function* prefetch(store: BackupStore, segments: readonly Piece[]): Generator<Download> {
+  const ahead: Download[] = [];
+  for (const piece of segments) {
+    const read = readSegment(store, piece);
+    // The caller may end before it waits for this one.
+    read.catch(() => {});
+    ahead.push({ piece, read });
+    while (ahead.length >= PREFETCH.segments || logBytesOf(ahead.map((each) => each.piece)) >= PREFETCH.bytes)
+      yield ahead.shift() as Download;
   }
-  return entries;
+  yield* ahead;
 }
 
-function seal(piece: Omit<Piece, "name">, bytes: Uint8Array): Piece {
-  return namePiece(piece, createHash("sha256").update(namePiece(piece, "").name).update(bytes).digest("hex"));
+function sealedName(piece: Omit<Piece, "name">, bytes: Uint8Array): string {
+  return fileName(piece, createHash("sha256").update(fileName(piece, "")).update(bytes).digest("hex"));
 }
 
-function badSegment(why: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_BACKUP", `This is not a segment that this release can read: ${why}.`);
+function badSegment(store: BackupStore, { name }: Piece, why: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_BACKUP", `Cannot use the segment ${store.locate(name)}: ${why}.`);
 }

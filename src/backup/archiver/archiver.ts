@@ -1,13 +1,27 @@
-import { setTimeout as sleep } from "node:timers/promises";
-import { type LogPage, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
+import { type ArchiveReport, type LogPage, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { count } from "../../base/text/printable.ts";
 import { orAborted, untilAborted } from "../../base/time/abort-signals.ts";
 import { type BackOffBounds, backOffMs } from "../../base/time/back-off.ts";
+import { atMost, pause } from "../../base/time/clock.ts";
+import {
+  type Catalog,
+  type History,
+  historyOf,
+  intactPieces,
+  newestPieces,
+  problemsOf,
+  readCatalog,
+  relisting,
+} from "../archive/catalog.ts";
+import { isRestoredByDefault, replacedBy } from "../archive/choose-history.ts";
+import { Scrubber } from "../archive/damage.ts";
+import { mergeSegments } from "../archive/merge.ts";
+import { LOG_FOLDER, type Piece } from "../archive/piece.ts";
+import { oldBackups, prune } from "../archive/prune.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
-import { JOBS, runJob } from "./jobs.ts";
 import { continues } from "./members.ts";
-import { OpenChain } from "./open-chain.ts";
+import { type OpenChain, openChain } from "./open-chain.ts";
 import { removeLeftovers } from "./scratch.ts";
 
 /** One segment a second leaves four of the promised five seconds for an election and an upload. */
@@ -16,10 +30,10 @@ const SEGMENT_MS = 1_000;
 const LOOK_MS = 200;
 /** An unchanged report is repeated, because another archiver's may have replaced it. */
 const REPORT_MS = 10_000;
+/** The pause between two inspections. A bucket charges for each listing, so it grows with their number. */
+const INSPECT_MS = { least: 10_000, perFolder: 1_000 };
 /** Trouble that ends sooner, such as an election, is only logged. The own cluster has this long to answer again. */
 const LASTING_MS = 3_000;
-/** A full archive is pruned sooner. */
-const PRUNE_MS = { usual: 3_600_000, failing: 60_000 };
 /** Kubernetes waits 30 s after SIGTERM. */
 const STOP_MS = 15_000;
 const QUICK_RETRY = { firstMs: 100, mostMs: 1_000 };
@@ -27,157 +41,244 @@ const SLOW_RETRY = { firstMs: 1_000, mostMs: 60_000 };
 
 const COPY = "archive the log";
 const SAVE = "keep a full backup";
-const PRUNE = "delete expired pieces";
+const TIDY = "prune, merge and verify the archive";
 /** The cluster hears the error of the first of these tasks that fails. */
-const REPORTED = [COPY, SAVE, PRUNE];
+const REPORTED = [COPY, SAVE, TIDY];
 
-/** Copies a cluster's log to an archive. Its four tasks run side by side, so that none of them delays a segment. */
+type Verdict = Pick<ArchiveReport, "choose" | "warning">;
+
+/** A listing of the whole archive, and what it means for a chain. */
+interface Inspection {
+  readonly chain: OpenChain;
+  readonly catalog: Catalog;
+  readonly verdict: Verdict;
+  readonly untilMs: number;
+}
+
+/**
+ * Copies a cluster's log to an archive. `run` repeats `copy`, `save`, `tidy` and `report` side by side, so that none of
+ * them delays a segment.
+ */
 export class Archiver {
   readonly #options: ArchiveOptions;
   readonly #stop: AbortSignal;
   /** Ends the work that is under way. */
   readonly #abort = new AbortController();
+  readonly #backups: FullBackups;
+  readonly #scrubber = new Scrubber();
   /** The last error of each task that fails, and since when it does. */
   readonly #failures = new Map<string, { readonly text: string; readonly sinceMs: number }>();
   #cluster: string | null = null;
   #chain: OpenChain | null = null;
+  #inspection: Inspection | null = null;
+  #untidy: Inspection | null = null;
+  /** When the log was last read, and when the last copy ended if it succeeded. */
   #readMs = 0;
+  #copiedMs = 0;
   #reported = { text: "", atMs: 0 };
-  #prunedMs = -Infinity;
 
   constructor(options: ArchiveOptions, stop: AbortSignal) {
     this.#options = options;
     this.#stop = stop;
+    this.#backups = new FullBackups(options, this.#abort.signal);
   }
 
   /** Retries every failure until it is stopped. It then stores the rest of the log, and throws if it cannot. */
   async run(): Promise<void> {
-    await removeLeftovers(this.#options.scratch);
+    const { scratch, clock } = this.#options;
+    await removeLeftovers(scratch);
     const { signal } = this.#abort;
-    const backups = new FullBackups(this.#options, signal);
-    const copying = this.#repeat(COPY, SEGMENT_MS, QUICK_RETRY, () => this.#copy());
-    const saving = this.#repeat(SAVE, LOOK_MS, backups.retry, async () => this.#chain && backups.step(this.#chain));
-    const reporting = this.#repeat("report to the cluster", LOOK_MS, QUICK_RETRY, () => this.#report());
-    void this.#repeat(PRUNE, SEGMENT_MS, SLOW_RETRY, () => this.#prune());
+    const copying = this.#repeat(COPY, SEGMENT_MS, QUICK_RETRY, () => this.copy());
+    const saving = this.#repeat(SAVE, LOOK_MS, this.#backups.retry, () => this.save());
+    const reporting = this.#repeat("report to the cluster", LOOK_MS, QUICK_RETRY, () => this.report());
+    void this.#repeat(TIDY, SEGMENT_MS, SLOW_RETRY, () => this.tidy());
     await untilAborted(this.#stop);
     const late = new SynodError("SYNOD_ERR_TIMEOUT", "The archiver stopped before it had stored the last writes.");
-    const timer = setTimeout(() => this.#abort.abort(late), STOP_MS);
+    const cancel = clock.schedule(STOP_MS, () => this.#abort.abort(late));
     try {
       await orAborted(
-        copying.then(() => this.#finish(backups, saving)),
+        copying.then(() => this.#finish(saving)),
         signal,
       );
       await orAborted(
-        reporting.then(() => this.#report()),
+        reporting.then(() => this.report()),
         signal,
       ).catch(() => {});
     } finally {
-      clearTimeout(timer);
+      cancel();
       this.#abort.abort();
       // It deletes its temporary files, unless an upload hangs.
-      await Promise.race([saving, sleep(SEGMENT_MS)]);
+      await atMost(clock, SEGMENT_MS, saving);
     }
   }
 
-  async #finish(backups: FullBackups, saving: Promise<void>): Promise<void> {
-    while ((await this.#copy()) === "behind");
-    const chain = this.#chain as OpenChain;
-    if (chain.backup === null) await saving;
-    if (chain.backup === null) await backups.take(chain);
+  async #finish(saving: Promise<void>): Promise<void> {
+    while ((await this.copy()) === "behind" || this.#chain === null);
+    const chain = this.#chain;
+    if (!chain.progress.archived?.revision) await saving.then(() => this.#inspect(chain));
+    if (chain !== this.#chain) return this.#finish(saving);
+    if (chain.backup === null) await this.#backups.take(chain).then(() => this.#inspect(chain));
     await chain.flush(this.#options.store);
     this.#options.say(`Stopped. The archive reaches revision ${chain.progress.archived?.revision}.`);
   }
 
   /** Starts `step` every `everyMs`, at once if it is "behind", and after a growing pause if it fails. */
   async #repeat(task: string, everyMs: number, retry: BackOffBounds, step: () => Promise<unknown>): Promise<void> {
-    const { say } = this.#options;
+    const { say, clock } = this.#options;
     for (let failures = 0; !this.#stop.aborted;) {
-      const startedMs = performance.now();
+      const startedMs = clock.nowMs();
       let pauseMs = 0;
       try {
-        if ((await step()) !== "behind") pauseMs = Math.max(0, startedMs + everyMs - performance.now());
+        if ((await step()) !== "behind") pauseMs = Math.max(0, startedMs + everyMs - clock.nowMs());
         if (this.#failures.delete(task)) say(`Can ${task} again.`);
         failures = 0;
       } catch (error) {
         if (this.#stop.aborted) return;
         const text =
           error instanceof SynodError ? `${error.code}: ${error.message}` : `SYNOD_ERR_INTERNAL: ${String(error)}`;
-        this.#failures.set(task, { text, sinceMs: this.#failures.get(task)?.sinceMs ?? performance.now() });
+        this.#failures.set(task, { text, sinceMs: this.#failures.get(task)?.sinceMs ?? clock.nowMs() });
         failures += 1;
         if (Number.isInteger(Math.log2(failures))) say(`Cannot ${task}, attempt ${failures}. ${text}`);
-        pauseMs = backOffMs(retry, failures, Math.random());
+        pauseMs = backOffMs(retry, failures, clock.random());
       }
-      await sleep(pauseMs, null, { signal: this.#stop }).catch(() => {});
+      await pause(clock, pauseMs, this.#stop);
     }
   }
 
   /** Reads up to the end of the log, or for one segment. It stores those entries even if the cluster is gone. */
-  async #copy(): Promise<"behind" | "done"> {
-    const { members, store } = this.#options;
-    const chain = (this.#chain ??= await this.#open());
-    const untilMs = performance.now() + SEGMENT_MS;
-    try {
-      while (!chain.isFull && performance.now() < untilMs) {
-        const page = await members.read(chain);
-        if (!continues(page, chain.cluster)) return await this.#close(chain, page);
-        this.#readMs = performance.now();
-        chain.take(page);
-        if (page.outcome === "complete") return "done";
-      }
-      return "behind";
-    } finally {
-      if (chain.isDue) await chain.flush(store);
+  async copy(): Promise<"behind" | "done"> {
+    const { store, clock } = this.#options;
+    const chain = this.#chain;
+    const wasAway = clock.nowMs() - this.#copiedMs >= LASTING_MS;
+    this.#copiedMs = -Infinity;
+    const outcome = await (chain === null
+      ? this.#open()
+      : this.#read(chain, wasAway).finally(() => chain === this.#chain && chain.isDue && chain.flush(store)));
+    this.#copiedMs = clock.nowMs();
+    return outcome;
+  }
+
+  /** The first segment comes before the first inspection, which lists every folder. */
+  async #open(): Promise<"behind"> {
+    const { members, archive, store, say } = this.#options;
+    const now = await members.read();
+    this.#cluster = now.cluster;
+    const chain = await openChain(this.#options, now);
+    say(`Archiving cluster ${chain.cluster} to ${archive}, after revision ${chain.stored.revision}.`);
+    await Promise.resolve(chain.isDue && chain.flush(store)).finally(() => (this.#chain = chain));
+    return "behind";
+  }
+
+  async #read(chain: OpenChain, wasAway: boolean): Promise<"behind" | "done"> {
+    const { members, store, clock } = this.#options;
+    for (const untilMs = clock.nowMs() + SEGMENT_MS; !chain.isFull && clock.nowMs() < untilMs; wasAway = false) {
+      const page = await members.read(chain);
+      if (!continues(page, chain.cluster)) return this.#close(chain, page);
+      // Meanwhile, another archiver may have stored entries that the cluster has lost since.
+      if (wasAway) await this.#leaveIfForked(chain, (await newestPieces(store, await store.list(), chain)).at(-1));
+      this.#readMs = clock.nowMs();
+      chain.take(page);
+      if (page.outcome === "complete") return chain === this.#chain ? "done" : "behind";
     }
+    return "behind";
   }
 
   async #close(chain: OpenChain, { cluster }: LogPage): Promise<"behind"> {
-    if (cluster !== chain.cluster && performance.now() - this.#readMs < LASTING_MS)
+    if (cluster !== chain.cluster && this.#options.clock.nowMs() - this.#readMs < LASTING_MS)
       throw new SynodError("SYNOD_ERR_OTHER_CLUSTER", `Only members of another cluster answer: ${cluster}.`);
     await chain.flush(this.#options.store);
     this.#chain = null;
     return "behind";
   }
 
-  /** Continues where the archive ends, if the cluster can. Another archiver may have moved that end. */
-  async #open(): Promise<OpenChain> {
-    const { members, archive, say } = this.#options;
-    const { cluster } = await members.read();
-    this.#cluster = cluster;
-    const found = await JOBS.findEnd(archive, cluster);
-    const page = await members.read(found === null ? undefined : { cluster, end: found.end });
-    if (page.cluster !== cluster) throw new SynodError("SYNOD_ERR_OTHER_CLUSTER");
-    const chain = new OpenChain(found, page);
-    if (found !== null && page.outcome === "gap")
-      say(`The archive has a gap after revision ${found.end.revision}, because no member has kept that log.`);
-    if (page.outcome === "forked")
-      say(`The cluster went back in time. Its history goes on as ${cluster}.${chain.branch}.`);
-    say(`Archiving cluster ${cluster} to ${archive}, after revision ${chain.stored.revision}.`);
-    return chain;
+  /** Somebody else has stored `end`. If the cluster was never there, its next entries need a branch of their own. */
+  async #leaveIfForked(chain: OpenChain, end: Piece | undefined): Promise<void> {
+    const { cluster, stored } = chain;
+    if (end === undefined || end.slot < stored.slot || end.checksum === stored.checksum) return;
+    const page = await this.#options.members.read({ cluster, end });
+    if (page.cluster === cluster && page.outcome === "forked" && chain === this.#chain) this.#chain = null;
   }
 
-  async #report(): Promise<void> {
-    const atMs = performance.now();
+  /** Inspects the archive when that is due, and takes a full backup if the chain needs one. */
+  async save(): Promise<void> {
+    const [chain, last] = [this.#chain, this.#inspection];
+    if (chain === null) return;
+    const isRecent = last?.chain === chain && this.#options.clock.nowMs() < last.untilMs && !this.#failures.has(SAVE);
+    const { catalog } = isRecent ? last : await this.#inspect(chain);
+    if (chain === this.#chain && (await this.#backups.takeIfDue(chain, historyOf(catalog, chain))))
+      await this.#inspect(chain);
+  }
+
+  async #inspect(chain: OpenChain): Promise<Inspection> {
+    const { store, say, clock, retentionMs } = this.#options;
+    const { stored, backup } = chain;
+    await store.stage("");
+    const catalog = await readCatalog(store);
+    const own = historyOf(catalog, chain);
+    await this.#leaveIfForked(chain, own?.end);
+    chain.compare(own, Math.max(stored.slot, backup?.slot ?? 0));
+    if (backup !== null && chain.backup === null)
+      say("The archive has lost pieces, so its end needs a new full backup.");
+    const verdict = own === undefined ? { choose: "", warning: "" } : judge(catalog, own, this.#options);
+    const { choose, warning } = this.#inspection?.verdict ?? {};
+    if (verdict.choose && verdict.choose !== choose)
+      say(`A restore without options would not give this cluster. If it should, run: ${verdict.choose}`);
+    if (verdict.warning && verdict.warning !== warning) say(verdict.warning);
+    const folders = catalog.names.filter((name) => LOG_FOLDER.test(name)).length;
+    const pauseMs = Math.min(retentionMs / 4, Math.max(INSPECT_MS.least, folders * INSPECT_MS.perFolder));
+    return (this.#untidy = this.#inspection = { chain, catalog, verdict, untilMs: clock.nowMs() + pauseMs });
+  }
+
+  /** Works once on each inspection. Pruning comes first, because the rest may need room. */
+  async tidy(): Promise<void> {
+    const { store, members, name, retentionMs, say, clock } = this.#options;
+    const inspection = this.#untidy;
+    if (inspection?.chain !== this.#chain) return;
+    const { chain } = inspection;
+    const leaderMs = async () => (await members.report(chain.cluster, { name, askTime: true })).leaderMs;
+    await relisting(inspection.catalog, async (catalog) => {
+      const own = historyOf(catalog, chain);
+      if (own === undefined) return;
+      const deleted = await prune(catalog, own, { retentionMs, nowMs: clock.wallMs(), leaderMs });
+      if (deleted > 0) say(`Deleted ${count(deleted, "expired piece")}.`);
+      await this.#scrubber
+        .step(store, catalog.histories.flatMap(intactPieces), clock.nowMs())
+        .finally(() => mergeSegments(store, own));
+    });
+    if (inspection === this.#untidy) this.#untidy = null;
+  }
+
+  /** Tells the cluster how far the archive reaches, and what is wrong with it. */
+  async report(): Promise<void> {
+    const { members, name, clock } = this.#options;
+    const atMs = clock.nowMs();
     const lasting = REPORTED.map((task) => this.#failures.get(task)).find(
       (failure) => failure !== undefined && atMs - failure.sinceMs >= LASTING_MS,
     );
-    const error = (lasting?.text ?? "").replaceAll(/[^ -~]/g, "?").slice(0, MAX_REPORTED_CHARS);
     // A restart must not clear the last error before it has seen the archive.
-    if (this.#cluster === null || (this.#chain === null && error === "")) return;
-    const report = { ...this.#chain?.progress, error };
+    const verdict = this.#inspection?.chain === this.#chain && { ...this.#inspection.verdict, error: "" };
+    const report = { name, ...this.#chain?.progress, ...verdict, ...(lasting && { error: reportable(lasting.text) }) };
     const text = JSON.stringify([this.#cluster, report]);
-    if (text === this.#reported.text && atMs - this.#reported.atMs < REPORT_MS) return;
-    await this.#options.members.report(this.#cluster, report);
+    if (this.#cluster === null || (text === this.#reported.text && atMs - this.#reported.atMs < REPORT_MS)) return;
+    await members.report(this.#cluster, report);
     this.#reported = { text, atMs };
   }
+}
 
-  async #prune(): Promise<void> {
-    const { archive, retentionMs, say } = this.#options;
-    const everyMs = Math.min(retentionMs / 4, this.#failures.size > 0 ? PRUNE_MS.failing : PRUNE_MS.usual);
-    if (this.#chain === null || performance.now() - this.#prunedMs < everyMs) return;
-    // A missing full backup comes first, unless it finds no room.
-    if (this.#chain.backup === null && this.#failures.size === 0) return;
-    const deleted = await runJob(this.#abort.signal, "prune", archive, this.#chain.cluster, retentionMs);
-    this.#prunedMs = performance.now();
-    if (deleted > 0) say(`Deleted ${count(deleted, "expired piece")}.`);
-  }
+function judge(catalog: Catalog, own: History, { archive, retentionMs, clock }: ArchiveOptions): Verdict {
+  const place = /^[\w/:.-]+$/.test(archive) ? archive : `'${archive.replaceAll("'", `'\\''`)}'`;
+  const choose = `synod backup choose ${place} --cluster ${own.id}`;
+  const isChosen = isRestoredByDefault(catalog, own);
+  const pruned = [own, ...replacedBy(catalog, own)];
+  const hasExpired = (each: History): boolean => oldBackups(each, { retentionMs, nowMs: clock.wallMs() }).length > 0;
+  const warnings = [own, ...catalog.histories].flatMap(problemsOf).slice(0, 1);
+  if (isChosen && catalog.histories.some((each) => !pruned.includes(each) && hasExpired(each)))
+    warnings.push(
+      `Other histories have expired points. If this cluster has replaced them, "${choose}" frees that room.`,
+    );
+  return { choose: isChosen ? "" : reportable(choose), warning: reportable(warnings.join(" ")) };
+}
+
+export function reportable(text: string): string {
+  return text.replaceAll(/[^ -~]/g, "?").slice(0, MAX_REPORTED_CHARS);
 }

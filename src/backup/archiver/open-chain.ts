@@ -1,11 +1,12 @@
-import type { ArchiveReport, LogPage } from "../../api/archiving.ts";
-import type { BackupStore } from "../files/backup-store.ts";
-import type { ChainEnd } from "../archive/catalog.ts";
-import type { Piece } from "../archive/piece.ts";
-import { digestOfRules } from "../../api/backup-format.ts";
-import { addSegment, type SegmentEntry } from "../archive/segment.ts";
+import type { ArchiveReport, LogEntry, LogPage } from "../../api/archiving.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Position } from "../../store/position.ts";
-import { continues } from "./members.ts";
+import { type History, newestPieces } from "../archive/catalog.ts";
+import { chainWith } from "../archive/choose-point.ts";
+import { isBackup, type Piece } from "../archive/piece.ts";
+import { addSegment } from "../archive/segment.ts";
+import type { BackupStore } from "../files/backup-store.ts";
+import { continues, type Members } from "./members.ts";
 
 /** The archiver reads no further page while this much waits for the archive. */
 const FULL_BYTES = 16 * 1024 * 1024;
@@ -14,45 +15,77 @@ const QUIET_BYTES = 1024 * 1024;
 /** The objects around an entry. */
 const ENTRY_BYTES = 64;
 
+interface Opening {
+  readonly store: BackupStore;
+  readonly members: Pick<Members, "read">;
+  /** The members know the archive by this name. */
+  readonly name: string;
+  readonly say: (line: string) => void;
+}
+
+/**
+ * Goes on in the branch whose end the cluster has passed through. If no member has kept that log, it goes on after a
+ * gap in the branch that was last reported to the cluster. Otherwise it begins a branch. `now` is any recent page.
+ */
+export async function openChain({ store, members, name, say }: Opening, now: LogPage): Promise<OpenChain> {
+  const { cluster } = now;
+  // This creates a missing folder.
+  await store.stage("");
+  const top = await store.list();
+  const branches = [...top.keys()].flatMap((file) => Number(file.match(`^${cluster}\\.(\\d{1,6})-`)?.[1]) || []);
+  const highest = Math.max(0, ...branches);
+  const mark = now.marks.find((each) => each.name === name);
+  const reported = mark?.branch || highest;
+  let gap: { readonly end: Piece; readonly page: LogPage } | undefined;
+  for (const branch of new Set([reported, ...branches.sort((a, b) => b - a)])) {
+    const pieces = await newestPieces(store, top, { cluster, branch });
+    const end = pieces.at(-1);
+    if (end === undefined) continue;
+    const page = await members.read({ cluster, end });
+    if (page.cluster !== cluster) throw new SynodError("SYNOD_ERR_OTHER_CLUSTER");
+    if (continues(page, cluster)) return new OpenChain(branch, page, Math.min(mark?.slot ?? 0, end.slot), pieces);
+    if (page.outcome === "gap" && branch === reported) gap = { end, page };
+  }
+  if (gap !== undefined) {
+    say(`The archive has a gap after revision ${gap.end.revision}, because no member has kept that log.`);
+    return new OpenChain(reported, gap.page, gap.end.slot);
+  }
+  if (highest > 0)
+    say(`The cluster went back in time, or has a copy. Its history goes on as ${cluster}.${highest + 1}.`);
+  return new OpenChain(highest + 1, now, 0);
+}
+
 /** The unbroken run of pieces that an archiver extends, and the entries that wait to be added. */
 export class OpenChain {
   readonly cluster: string;
   readonly branch: number;
-  /** The newest full backup, with the digest of its access rules. Null while nothing can be restored. */
-  backup: (Piece & { readonly rules: string }) | null = null;
-  /** The segments since that backup. */
-  log = { bytes: 0, segments: 0 };
-  /** The name of the last segment that this process has stored. */
-  lastSegment: string | null = null;
+  /** The newest full backup. Null while the end cannot be restored. */
+  backup: Piece | null;
   /** The end of the last segment. */
   stored: Position;
-  /** The last page, and when it arrived. */
   #page: Omit<LogPage, "entries">;
-  #pageMs = 0;
-  /** No waiting write is older than this, by the archiver's clock. */
-  #oldestMs = Infinity;
-  #waiting: SegmentEntry[] = [];
+  #waiting: LogEntry[] = [];
   #waitingBytes = 0;
   /** No write that is unread, or not stored, is older than this. */
   readonly #sinceMs = { read: 0, stored: 0 };
   /** Where the archive had ended when it last could be restored. */
   #earlierSlot: number;
+  /** Whether a listing of the whole archive has shown that `backup` leads to the end. */
+  #isConfirmed = false;
   /** Whether the cluster's record of the archive no longer holds. After a mere gap, it does. */
   #disowned: boolean;
 
-  /** `page` is the cluster's answer to the end that was `found` in the archive. */
-  constructor(found: ChainEnd | null, page: LogPage) {
-    const forked = found !== null && page.outcome === "forked";
-    const resumes = found !== null && continues(page, page.cluster);
+  /** `page` follows the last of `pieces`. Without them, the chain begins at the end of the page. */
+  constructor(branch: number, page: LogPage, earlierSlot: number, pieces: readonly Piece[] = []) {
     this.cluster = page.cluster;
-    this.branch = (found?.branch ?? 1) + (forked ? 1 : 0);
-    this.stored = resumes ? found.end : page.to;
+    this.branch = branch;
+    this.backup = pieces.findLast(isBackup) ?? null;
+    this.stored = pieces.at(-1) ?? page.to;
     this.#page = page;
-    this.#disowned = found === null || forked;
-    this.#earlierSlot = this.#disowned ? 0 : found?.backup ? found.end.slot : page.archivedSlot;
-    if (resumes) this.compare(found, found.end.slot);
+    this.#earlierSlot = earlierSlot;
+    this.#disowned = this.backup === null && (earlierSlot === 0 || pieces.length > 0);
     this.take(page);
-    if (!resumes) this.#sinceMs.stored = page.askedMs;
+    if (pieces.length === 0) this.#sinceMs.stored = page.askedMs;
   }
 
   /** The position after the last entry that was read. */
@@ -65,7 +98,7 @@ export class OpenChain {
   }
 
   get archivedSlot(): number {
-    return this.backup === null ? this.#earlierSlot : this.stored.slot;
+    return this.#isConfirmed ? this.stored.slot : this.#earlierSlot;
   }
 
   get isFull(): boolean {
@@ -82,12 +115,7 @@ export class OpenChain {
       this.#waiting.push(entry);
       this.#waitingBytes += entry.value.length + ENTRY_BYTES;
     }
-    if (page.to.revision > this.stored.revision) {
-      const ageMs = Math.min(page.unarchivedMs, page.askedMs - this.#sinceMs.read);
-      this.#oldestMs = Math.min(this.#oldestMs, Date.now() - ageMs);
-    }
     this.#page = page;
-    if (entries.length > 0) this.#pageMs = Date.now();
     if (page.outcome !== "partial") this.#sinceMs.read = page.askedMs;
   }
 
@@ -97,38 +125,32 @@ export class OpenChain {
    */
   async flush(store: BackupStore): Promise<void> {
     if (this.#waiting.length === 0 || (this.backup === null && !this.isFull)) return;
-    const { cluster, branch, stored: from, end: to } = this;
-    const stamp = { atMs: this.#pageMs, lateMs: Math.max(0, Math.round(this.#pageMs - this.#oldestMs)) };
-    const piece = await addSegment(store, { cluster, branch, from, to, ...stamp, entries: this.#waiting });
-    this.stored = to;
-    this.lastSegment = piece.name;
-    this.log = { bytes: this.log.bytes + piece.bytes, segments: this.log.segments + 1 };
+    const { cluster, branch, backup, stored } = this;
+    const place = { cluster, branch, afterSlot: stored.slot, backupSlot: backup?.slot ?? this.#earlierSlot };
+    this.stored = await addSegment(store, { ...place, entries: this.#waiting });
     this.#sinceMs.stored = this.#sinceMs.read;
-    this.#oldestMs = Infinity;
     this.#waiting = [];
     this.#waitingBytes = 0;
   }
 
-  /** Adopts what a listing has `found`. The archive must reach `slot`, or else it has lost a piece. */
-  compare(found: ChainEnd | null, slot: number): void {
-    this.lastSegment = null;
-    if (found?.backup && found.branch === this.branch && found.end.slot >= slot) {
-      this.backup = { ...found.backup, rules: digestOfRules(found.rules) };
-      this.log = { bytes: found.logBytes, segments: found.segments };
-    } else if (this.backup !== null) {
-      this.backup = null;
-      this.#earlierSlot = slot;
-      this.#disowned = true;
-    }
+  /** Adopts what a listing shows. The history must reach `slot`, and its newest full backup must lead to its end. */
+  compare(history: History | undefined, slot: number): void {
+    const backup = history?.pieces.findLast(isBackup);
+    const isSound =
+      history && backup && history.end.slot >= slot && chainWith(history, history.end)?.pieces.includes(backup);
+    if (!isSound && this.backup !== null) this.#disowned = true;
+    this.#earlierSlot = this.archivedSlot;
+    this.backup = isSound ? backup : null;
+    this.#isConfirmed = this.backup !== null;
   }
 
   /** Segments count as archived only once a full backup leads to them. */
-  get progress(): Omit<ArchiveReport, "error"> {
-    const { backup, stored } = this;
+  get progress(): Pick<ArchiveReport, "neededAbove" | "archived"> {
+    const { backup, stored, branch } = this;
     const neededAbove = stored.slot;
-    if (backup === null)
-      return { neededAbove, ...(this.#disowned && { archived: { slot: 0, revision: 0, sinceMs: 0 } }) };
+    if (backup === null || !this.#isConfirmed)
+      return { neededAbove, ...(this.#disowned && { archived: { branch, slot: 0, revision: 0, sinceMs: 0 } }) };
     const { slot, revision } = backup.slot > stored.slot ? backup : stored;
-    return { neededAbove, archived: { slot, revision, sinceMs: this.#sinceMs.stored } };
+    return { neededAbove, archived: { branch, slot, revision, sinceMs: this.#sinceMs.stored } };
   }
 }

@@ -5,14 +5,14 @@ import { Readable } from "node:stream";
 import { S3 } from "@aws-sdk/client-s3";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { nameTaken } from "./backup-folder.ts";
-import type { BackupStore } from "./backup-store.ts";
+import type { BackupStore, Listing } from "./backup-store.ts";
 import { type Attempt, BUCKET_LIMITS, type BucketLimits, statusOf, withRetries } from "./bucket-retries.ts";
 import { reading } from "./local-files.ts";
 
 /** S3's limit for one request. A multipart upload would leave parts behind when its job is killed. */
 const MAX_UPLOAD_BYTES = 5 * 1024 ** 3;
-/** A page has up to 1,000 objects. A week of a busy cluster fills several hundred pages. */
-const MAX_PAGES = 20_000;
+/** A page has up to 1,000 objects. */
+const MAX_PAGES = 200;
 /** Each part that leaves shows that a slow upload still moves. */
 const PART_BYTES = 64 * 1024;
 const PRECONDITION_FAILED = 412;
@@ -35,32 +35,28 @@ export class BackupBucket implements BackupStore {
     return `s3://${this.#bucket}/${this.#prefix}${name}`;
   }
 
-  async *list(): AsyncGenerator<string> {
+  async list(folder = ""): Promise<Listing> {
+    const listing = new Map<string, number>();
     let next: string | undefined;
     for (let pages = 0; pages < MAX_PAGES; pages++) {
-      const query = { Bucket: this.#bucket, Prefix: this.#prefix, Delimiter: "/", ContinuationToken: next };
-      const page = await this.#request("list", "", ({ abortSignal }) => this.#s3.listObjectsV2(query, { abortSignal }));
+      const query = { Bucket: this.#bucket, Prefix: this.#prefix + folder, Delimiter: "/", ContinuationToken: next };
+      const page = await this.#request("list", folder, ({ abortSignal }) =>
+        this.#s3.listObjectsV2(query, { abortSignal }),
+      );
       const { Contents: files = [], CommonPrefixes: folders = [] } = page;
-      for (const key of [...files.map((file) => file.Key), ...folders.map((folder) => folder.Prefix)])
+      for (const { Key: key, Size: bytes = 0 } of [
+        ...files,
+        ...folders.map(({ Prefix }) => ({ Key: Prefix, Size: 0 })),
+      ])
         // A slice of a string would keep the whole response in memory.
-        if (key && key !== this.#prefix) yield Buffer.from(key.slice(this.#prefix.length)).toString();
+        if (key && key !== query.Prefix) listing.set(Buffer.from(key.slice(this.#prefix.length)).toString(), bytes);
       // A web server that is not S3 may answer with any page, and that must not pass for an empty archive.
       if (page.IsTruncated === undefined)
         throw new SynodError("SYNOD_ERR_BUCKET", `The answer for ${this.locate("")} is no list. Check the endpoint.`);
-      if (!page.IsTruncated) return;
+      if (!page.IsTruncated) return listing;
       next = page.NextContinuationToken;
     }
     throw new SynodError("SYNOD_ERR_BUCKET", `${this.locate("")} has too many objects. Give backups their own folder.`);
-  }
-
-  has(name: string): Promise<boolean> {
-    const head = this.#request("find", name, ({ abortSignal }) =>
-      this.#s3.headObject(this.#object(name), { abortSignal }),
-    );
-    return head.then(
-      () => true,
-      () => false,
-    );
   }
 
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {

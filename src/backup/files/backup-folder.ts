@@ -1,17 +1,17 @@
 import { randomUUID } from "node:crypto";
 import { createReadStream, existsSync } from "node:fs";
-import { opendir, rename, rm, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { readdir, rename, rm, rmdir, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import type { BackupStore } from "./backup-store.ts";
-import { readError, reading, writeParts, writing } from "./local-files.ts";
+import type { BackupStore, Listing } from "./backup-store.ts";
+import { reading, writeParts, writing } from "./local-files.ts";
 
 /** Matches a backup that is not complete or not checked yet. */
 const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
 /** A member aborts a backup after ten minutes, so a file that has not changed for this long is abandoned. */
 const LEFTOVER_AFTER_MS = 60 * 60_000;
-const LISTING = { bufferSize: 1_024 };
+const MAX_LOOKS = 10;
 const READ_BYTES = 1024 * 1024;
 
 /** Backups in a folder on a disk. */
@@ -26,20 +26,22 @@ export class BackupFolder implements BackupStore {
     return join(this.#folder, name);
   }
 
-  async *list(): AsyncGenerator<string> {
-    try {
-      for await (const { name } of await opendir(this.#folder, LISTING))
-        if (!STAGED.test(name) && name !== "lost+found") yield name;
-    } catch (error) {
-      throw readError(this.#folder, error);
-    }
-  }
-
-  has(name: string): Promise<boolean> {
-    return stat(this.locate(name)).then(
-      () => true,
-      () => false,
-    );
+  /** A file may be gone before its size is known. A merge has then added another one, so this looks again. */
+  list(folder = ""): Promise<Listing> {
+    return reading(this.locate(folder), async () => {
+      const listing = new Map<string, number>();
+      for (let looks = 0, again = true; again && looks < MAX_LOOKS; looks++) {
+        again = false;
+        const names = readdir(this.locate(folder));
+        for (const name of (await (folder === "" ? names : orGone(names))) ?? []) {
+          if (STAGED.test(name) || name === "lost+found" || listing.has(folder + name)) continue;
+          const file = await orGone(stat(this.locate(folder + name)));
+          if (file === null) again = true;
+          else listing.set(folder + name + (file.isDirectory() ? "/" : ""), file.size);
+        }
+      }
+      return listing;
+    });
   }
 
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
@@ -59,7 +61,7 @@ export class BackupFolder implements BackupStore {
   stage(): Promise<string> {
     return writing(this.#folder, async () => {
       await new NodeFileSystem().makeFolder(this.#folder);
-      for await (const { name } of await opendir(this.#folder, LISTING)) {
+      for (const name of await readdir(this.#folder)) {
         if (!STAGED.test(name)) continue;
         // Another backup may finish and rename its file meanwhile.
         const file = await stat(this.locate(name)).catch(() => null);
@@ -92,14 +94,20 @@ export class BackupFolder implements BackupStore {
 
   #publish(staged: string, path: string): Promise<void> {
     return writing(path, async () => {
+      if (!existsSync(dirname(path))) await new NodeFileSystem().makeFolder(dirname(path));
       await rename(staged, path);
-      await new NodeFileSystem().syncFolder(this.#folder);
+      await new NodeFileSystem().syncFolder(dirname(path));
     });
   }
 
-  remove(name: string): Promise<void> {
-    return writing(this.#folder, () => rm(this.locate(name), { force: true }));
+  async remove(name: string): Promise<void> {
+    await writing(this.#folder, () => rm(this.locate(name), { force: true }));
+    if (name.includes("/")) await rmdir(dirname(this.locate(name))).catch(() => {});
   }
+}
+
+function orGone<T>(call: Promise<T>): Promise<T | null> {
+  return call.catch((error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? null : Promise.reject(error)));
 }
 
 /** No backup is ever overwritten: it could be the only good one. */

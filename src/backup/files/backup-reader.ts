@@ -6,7 +6,7 @@ import { StateRestorer } from "../../engine/state/restorer.ts";
 import { CounterReader } from "../../store/foreign-state.ts";
 import { STORE, type StoreState } from "../../store/store-state.ts";
 import { type BackupFacts, DIGEST_BYTES, FIRST_LINE, MAX_HEAD_BYTES } from "../../api/backup-format.ts";
-import { readId, readOrigin, readTime } from "../../engine/storage/folder/origin.ts";
+import { readId, readOrigin, readTime, type SeenArchive } from "../../engine/storage/folder/origin.ts";
 import { integer, object, textLike } from "../../base/input/checks.ts";
 import { NAME_PATTERN, NAME_RULE } from "../../paxos/ids.ts";
 import { readRules } from "../../security/access/access-file.ts";
@@ -28,6 +28,8 @@ export interface ReadBackup {
   readonly highestRevision?: number;
   /** For a point of an archive: the `cluster` of a `Point` that chooses the same history again. */
   readonly history?: string;
+  /** For a point of an archive: what a new cluster records in its origin. */
+  readonly archive?: SeenArchive;
 }
 
 /** Reads a backup from a stream. Throws `SYNOD_ERR_BAD_BACKUP`. */
@@ -48,8 +50,8 @@ export async function readFactsOnly(parts: AsyncIterable<Uint8Array>): Promise<B
   throw badBackup("it has no beginning");
 }
 
-/** Checks that a backup has not changed, without the memory for its state. Throws `SYNOD_ERR_BAD_BACKUP`. */
-export async function checkDigest(parts: AsyncIterable<Uint8Array>): Promise<void> {
+/** The digest of a backup in hex, or null if its bytes have changed. It needs no memory for the state. */
+export async function readDigest(parts: AsyncIterable<Uint8Array>): Promise<string | null> {
   const digest = createHash("sha256");
   let held = NOTHING;
   for await (const part of parts) {
@@ -57,7 +59,7 @@ export async function checkDigest(parts: AsyncIterable<Uint8Array>): Promise<voi
     digest.update(joined.subarray(0, -DIGEST_BYTES));
     held = joined.subarray(-DIGEST_BYTES);
   }
-  if (!digest.digest().equals(held)) throw badBackup(WRONG_DIGEST);
+  return digest.digest().equals(held) ? held.toString("hex") : null;
 }
 
 /**

@@ -42,7 +42,9 @@ export async function withRetries<T>(
       if (error instanceof SynodError || !(error instanceof Error)) throw error;
       if (tries >= attempts || !isTransient(error)) {
         const effort = tries === 1 ? "" : ` after ${tries} attempts`;
-        throw new SynodError("SYNOD_ERR_BUCKET", `Cannot ${what}${effort}: ${reasonOf(error)}`);
+        throw new SynodError("SYNOD_ERR_BUCKET", `Cannot ${what}${effort}: ${reasonOf(error)}`, {
+          missing: error.name === "NoSuchKey",
+        });
       }
       await pause(backOffMs({ firstMs, mostMs: Infinity }, tries, 0));
     }

@@ -42,15 +42,12 @@ export async function reading<T>(path: string, work: () => Promise<T>): Promise<
   try {
     return await work();
   } catch (error) {
-    throw readError(path, error);
+    if (!isSystemError(error)) throw error;
+    const missing = error.code === "ENOENT";
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read ${path}: ${error.message}`, { missing });
   }
 }
 
-export function readError(path: string, error: unknown): unknown {
-  if (!isSystemError(error)) return error;
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read ${path}: ${error.message}`);
-}
-
-function isSystemError(error: unknown): error is Error {
+function isSystemError(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && !(error instanceof SynodError) && "code" in error;
 }

@@ -5,6 +5,7 @@ import type { Slot } from "../../paxos/ids.ts";
 import { join, LOCK_FILE, RECOVERED_FOLDER } from "../../engine/storage/folder/folder-layout.ts";
 import { commitSwap, finishSwap } from "../../engine/storage/folder/folder-swap.ts";
 import { requireKnownFormat } from "../../engine/storage/folder/identity-file.ts";
+import type { SeenArchive } from "../../engine/storage/folder/origin.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { StorageOptions } from "../../engine/storage/open.ts";
 import { type FolderContents, readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
@@ -47,8 +48,8 @@ export interface RecoverOptions {
   readonly drawClusterId: () => string;
   /** Milliseconds since 1970. Default: now. */
   readonly nowMs?: number;
-  /** Called before anything is changed. */
-  readonly confirm: (plan: RecoveryPlan) => Promise<boolean>;
+  /** Called before anything is changed. Returns the archive if the person has compared it with the folder. */
+  readonly confirm: (plan: RecoveryPlan) => Promise<boolean | SeenArchive>;
   readonly storage?: StorageOptions | undefined;
 }
 
@@ -117,9 +118,14 @@ async function prepare(options: RecoverOptions, old: FolderContents): Promise<Re
     damage,
     logDamaged,
   };
-  if (!(await options.confirm(plan))) return null;
+  const answer = await options.confirm(plan);
+  if (answer === false) return null;
   const folder = join(options.folder, RECOVERED_FOLDER);
-  const { cluster, memberId } = await writeSuccessor(old, { ...options, folder, name: identity.name, address });
+  const { cluster, memberId } = await writeSuccessor(
+    old,
+    { ...options, folder, name: identity.name, address },
+    answer === true ? undefined : answer,
+  );
   const kept = `replaced-${identity.id.slice(0, 8)}`;
   await commitSwap(options.fileSystem, options.folder, kept);
   return { cluster, memberId, kept };
@@ -132,8 +138,11 @@ export function writeSuccessor(
     peers = [],
     ...member
   }: Omit<SoleMember, "state" | "from" | "note" | "start" | "round"> & Pick<RecoverOptions, "peers">,
+  seen?: SeenArchive,
 ): ReturnType<typeof writeSoleMember> {
   const predecessor = { ...bootstrap, slot: handle.slot };
-  const from = { how: "recovered", revision: state.revision, predecessor } as const;
+  // The person has compared the folder with its own history, and chosen against no other.
+  const archive = seen && { ...seen, ends: seen.ends.slice(0, 1), withOptions: false };
+  const from = { how: "recovered", revision: state.revision, predecessor, ...(archive && { archive }) } as const;
   return writeSoleMember({ ...member, state, from, note: { source: identity.id, peers }, start: handle, round });
 }

@@ -79,7 +79,7 @@ async function write(
   note: RestoreNote,
 ): Promise<{ readonly cluster: string; readonly memberId: string }> {
   const { fileSystem, backup, folder, name, address, drawClusterId, storage, nowMs } = options;
-  const { state, facts, highestRevision } = backup;
+  const { state, facts, highestRevision, archive } = backup;
   const { revision } = state;
   if (highestRevision !== undefined) state.skipRevisions(highestRevision);
   const made = await writeSoleMember({
@@ -90,7 +90,12 @@ async function write(
     state,
     from: backup.isNew
       ? { how: "founded", revision: 0 }
-      : { how: facts === undefined ? "imported" : "restored", revision, predecessor: facts },
+      : {
+          how: facts === undefined ? "imported" : "restored",
+          revision,
+          predecessor: facts,
+          ...(archive && { archive }),
+        },
     note,
     nowMs,
     start: { slot: slot(state.slot), leaderBallot: ZERO_BALLOT },

@@ -1,5 +1,3 @@
-import type { Narrator } from "../../base/text/progress.ts";
-import { readBackup } from "../archive/backup-location.ts";
 import type { RecoveryPlan } from "./recover.ts";
 
 /** Says what a recovery may lose, for the person who asked for it. */
@@ -29,15 +27,10 @@ export function risksOf({
   return risks;
 }
 
-/** Says whether a restore would lose less than the recovery. Throws the errors of `readBackup`. */
-export async function archiveRisks(
-  plan: RecoveryPlan,
-  archive: string | undefined,
-  narrator: Narrator,
-): Promise<string[]> {
-  if (archive === undefined)
+/** Says whether a restore would lose less than the recovery. `revision` is the end of the archive, if it was read. */
+export function archiveRisks(plan: RecoveryPlan, revision: number | undefined): string[] {
+  if (revision === undefined)
     return plan.archived ? ["This cluster has an archive, which may be newer. Add --archive to compare them."] : [];
-  const { revision } = (await readBackup(archive, { cluster: plan.cluster }, narrator)).facts;
   return revision > plan.revision
     ? [`The archive is newer: it has revision ${revision}. "synod backup restore" would lose less.`]
     : [];

@@ -21,7 +21,7 @@ export async function* keysInCluster(client: RawClient, range: KeyRange, revisio
 
 /** Holds the whole state in memory. Throws as `readBackup` does. */
 export async function* keysInArchive(archive: string, range: KeyRange, point: Point, narrator: Narrator): Keys {
-  const { state } = await readBackup(archive, { ...point, wentOn: true }, narrator);
+  const { state } = await readBackup(archive, point, narrator);
   for (const item of allKeys(state, true, range)) yield stateOf(item);
   return state.revision;
 }

@@ -1,4 +1,4 @@
-import { integer, listOf, object, oneOf, textLike, titled } from "../../../base/input/checks.ts";
+import { boolean, integer, listOf, object, oneOf, textLike, titled } from "../../../base/input/checks.ts";
 import { ID_PATTERN } from "../../../paxos/ids.ts";
 
 export const MAX_ANCESTORS = 32;
@@ -10,6 +10,23 @@ export interface Ancestor {
   readonly revision: number;
 }
 
+/** How far one history of an archive reached. */
+export interface ArchivedEnd {
+  readonly cluster: string;
+  readonly branch: number;
+  readonly revision: number;
+}
+
+/** An archive as a restore or a recovery saw it. The new cluster's first full backup takes this back there. */
+export interface SeenArchive {
+  /** The new cluster succeeds these. The history that its state came from is the first. */
+  readonly ends: readonly ArchivedEnd[];
+  /** Whether somebody named a revision, a time or a cluster. */
+  readonly withOptions: boolean;
+  /** The cluster that a person has stopped and replaced with the new one. */
+  readonly replaces?: string;
+}
+
 /** Where a cluster came from. All of its members have the same origin, and it never changes. */
 export interface Origin {
   readonly how: "founded" | "restored" | "imported" | "recovered";
@@ -19,6 +36,7 @@ export interface Origin {
   readonly revision: number;
   /** The predecessor comes first. A snapshot of etcd names none. */
   readonly ancestors: readonly Ancestor[];
+  readonly archive?: SeenArchive;
 }
 
 export function foundedAt(nowMs: number): Origin {
@@ -39,6 +57,15 @@ const ancestor = object<Ancestor>({ cluster: readId, slot: integer, revision: in
   "slot",
   "revision",
 ]);
+const end = object<ArchivedEnd>({ cluster: readId, branch: integer, revision: integer }, [
+  "cluster",
+  "branch",
+  "revision",
+]);
+export const readSeenArchive = object<SeenArchive>(
+  { ends: listOf(end, MAX_ANCESTORS), withOptions: boolean, replaces: readId },
+  ["ends", "withOptions"],
+);
 
 export const readOrigin = titled(
   "Origin",
@@ -48,6 +75,7 @@ export const readOrigin = titled(
       at: readTime,
       revision: integer,
       ancestors: listOf(ancestor, MAX_ANCESTORS),
+      archive: readSeenArchive,
     },
     ["how", "at", "revision", "ancestors"],
   ),

@@ -1,6 +1,8 @@
-// The process of `runJob`. It ends with its parent, which alone decides what a signal to their group means.
+// The process of `checkInChild`. It ends with its parent, which alone decides what a signal to their group means.
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { type JobOutcome, JOBS } from "./jobs.ts";
+import { SILENT } from "../../base/text/progress.ts";
+import { checkBackup } from "../restore/checked-backup.ts";
+import type { Outcome } from "./check-in-child.ts";
 import { collectUnderPressure } from "../../server/process/collect-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";
 
@@ -12,11 +14,10 @@ if (!process.connected) process.exit(1);
 const PARENT_BYTES = 150 * 1024 * 1024;
 collectUnderPressure(Math.max(PARENT_BYTES, availableBytes() - PARENT_BYTES));
 
-const [name, args = ""] = process.argv.slice(2);
-const job = JOBS[name as keyof typeof JOBS] as (...args: unknown[]) => Promise<unknown>;
-const finish = (outcome: JobOutcome): void => void process.send?.(outcome, () => process.exit(0));
-job(...(JSON.parse(args) as unknown[])).then(
-  (result) => finish({ result }),
+const [file = "", scratch] = process.argv.slice(2);
+const finish = (outcome: Outcome): void => void process.send?.(outcome, () => process.exit(0));
+checkBackup(file, { scratch }, SILENT).then(
+  ({ facts, digest }) => finish({ facts, digest }),
   (error: Error) =>
     finish({ code: error instanceof SynodError ? error.code : "SYNOD_ERR_INTERNAL", message: error.message }),
 );

@@ -1,0 +1,136 @@
+// Which history does a restore take? Only records answer that, and no clock. Decision 63 has the reasons.
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type ArchivedEnd, MAX_ANCESTORS } from "../../engine/storage/folder/origin.ts";
+import { type Catalog, type History, intactPieces } from "./catalog.ts";
+import { orDamage } from "./damage.ts";
+import { idOf, isBackup, timeOf } from "./piece.ts";
+import { loggedAt, readSegment } from "./segment.ts";
+
+/** A choice is one empty file for each history that it replaces: `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`. */
+const CHOICE = /^(\d{1,15})-([0-9a-f.]{34,39})-replaces-([0-9a-f.]{34,39})-(\d{1,16})\.choice$/;
+
+/** A record that one history succeeds another. It holds until the other changes a key beyond `revision`. */
+interface Succession {
+  readonly successor: string;
+  readonly other: string;
+  readonly revision: number;
+  /** Choices count from 1. An origin has 0, because it is older than any choice that names its cluster. */
+  readonly number: number;
+  /** A person said that the successor replaces the other. A mere descendant may be a drill. */
+  readonly replaces: boolean;
+}
+
+/** The histories that no other succeeds. A restore chooses by itself only if there is one. */
+export function candidatesOf(catalog: Catalog): History[] {
+  const { histories } = catalog;
+  const records = validRecords(catalog);
+  // A lost cluster may be created again without its data, for example by a GitOps tool.
+  const used = histories.filter((each) => !isUnused(each) || records.some(({ successor }) => successor === idOf(each)));
+  if (used.length === 0) return histories.slice(-1);
+  const left = used.filter((each) => !records.some(({ other }) => other === idOf(each)));
+  return left.length > 0 ? left : used;
+}
+
+/** Whether a restore without options gives the keys of this history. */
+export function isRestoredByDefault(catalog: Catalog, own: History): boolean {
+  return candidatesOf(catalog).every((each) => each === own || (isUnused(each) && isUnused(own)));
+}
+
+/** The histories that a person has replaced with `own`, and that have changed no key since. */
+export function replacedBy(catalog: Catalog, own: History): History[] {
+  const records = validRecords(catalog).filter(({ successor, replaces }) => replaces && successor === idOf(own));
+  return catalog.histories.filter((each) => records.some(({ other }) => other === idOf(each)));
+}
+
+/** An empty store has revision 1. */
+function isUnused({ end }: History): boolean {
+  return end.revision === 1;
+}
+
+function validRecords({ histories, names }: Catalog): Succession[] {
+  const ends = new Map(histories.map((history) => [idOf(history), history.end.revision]));
+  const choices = choicesIn(names);
+  const holds = ({ successor, other, revision, number }: Succession): boolean =>
+    ends.has(successor) &&
+    (ends.get(other) ?? Infinity) <= revision &&
+    !choices.some((later) => later.successor === other && later.other === successor && later.number >= number);
+  const chosen = choices.filter(holds);
+  const branches = histories.filter(
+    (each) => !chosen.some(({ successor, other }) => other === idOf(each) && successor.startsWith(each.cluster)),
+  );
+  return [...chosen, ...histories.flatMap((history) => recordsInOrigin(history, branches)).filter(holds)];
+}
+
+function choicesIn(names: readonly string[]): Succession[] {
+  return names.flatMap((name) => {
+    const [, number, successor, other = "", revision] = CHOICE.exec(name) ?? [];
+    return successor ? [{ successor, other, revision: Number(revision), number: Number(number), replaces: true }] : [];
+  });
+}
+
+/**
+ * A cluster succeeds the ends that its restore saw, and its ancestors as far as it has their writes. An ancestor has no
+ * branch in the origin, so it counts only if it has just one among `branches`.
+ */
+function recordsInOrigin(history: History, branches: readonly History[]): Succession[] {
+  const { ancestors = [], archive } = history.facts?.origin ?? {};
+  const inherited = ancestors.flatMap(({ cluster, revision }) => {
+    const [only, more] = branches.filter((each) => each.cluster === cluster);
+    return only && !more ? [{ cluster, branch: only.branch, revision }] : [];
+  });
+  return [...(archive?.ends ?? []), ...inherited].map((end) => ({
+    successor: idOf(history),
+    other: idOf(end),
+    revision: end.revision,
+    number: 0,
+    replaces: end.cluster === archive?.replaces,
+  }));
+}
+
+/** The ends that a cluster records if it begins from `source`. Older histories already have a successor. */
+export function endsSeen(catalog: Catalog, source: History): ArchivedEnd[] {
+  return [...new Set([source, ...candidatesOf(catalog), ...catalog.histories.toReversed()])]
+    .slice(0, MAX_ANCESTORS)
+    .map(({ cluster, branch, end }) => ({ cluster, branch, revision: end.revision }));
+}
+
+/** Records that `chosen` replaces all other histories as they are now, and returns those. It is safe to repeat. */
+export async function recordChoice({ store, histories, names }: Catalog, chosen: History): Promise<History[]> {
+  const number = 1 + Math.max(0, ...choicesIn(names).map((choice) => choice.number));
+  const others = histories.filter((each) => each !== chosen);
+  for (const other of others)
+    await store.put(`${number}-${idOf(chosen)}-replaces-${idOf(other)}-${other.end.revision}.choice`, new Uint8Array());
+  for (const name of names) if (CHOICE.test(name)) await store.remove(name);
+  return others;
+}
+
+/** The history that `id` names, or else the only candidate. Throws `SYNOD_ERR_NO_RESTORE_POINT`. */
+export async function chooseHistory(catalog: Catalog, id?: string): Promise<History> {
+  const { store, histories, names } = catalog;
+  if (histories.length === 0) {
+    const instead = `has nothing that an archiver of this release wrote, but it has ${names[0]}. Name a backup or an archive`;
+    throw noRestorePoint(`${store.locate("")} ${names.length === 0 ? "is empty" : instead}.`);
+  }
+  const named = histories.filter((each) => id === undefined || id === each.cluster || id === idOf(each));
+  const candidates = candidatesOf(catalog).filter((each) => named.includes(each));
+  const left = candidates.length > 0 ? candidates : named;
+  if (left.length === 1) return left[0] as History;
+  const why = left.length === 0 ? `nothing of cluster ${id}` : "several histories, and none succeeds the others";
+  const choices: string[] = [];
+  for (const history of left.length === 0 ? histories : left) choices.push(await describeHistory(catalog, history));
+  throw noRestorePoint(`The archive has ${why}. Choose one with --cluster: ${choices.join(", ")}.`);
+}
+
+/** Its id and its last write. A full backup does not know when its last key changed. */
+export async function describeHistory({ store }: Catalog, history: History): Promise<string> {
+  const { id, end } = history;
+  const piece = intactPieces(history).find(({ revision }) => revision === end.revision) ?? end;
+  const entries = isBackup(piece) ? "" : await orDamage(store, piece, readSegment(store, piece));
+  const write = typeof entries === "string" ? undefined : entries.find(({ revision }) => revision === end.revision);
+  const when = write === undefined ? `by ${timeOf(piece)}` : `at ${timeOf({ latestMs: loggedAt(write) })}`;
+  return `${id} (last write: revision ${end.revision} ${when})`;
+}
+
+export function noRestorePoint(why: string): SynodError {
+  return new SynodError("SYNOD_ERR_NO_RESTORE_POINT", `${why} Nothing was changed.`);
+}
