@@ -1,9 +1,17 @@
 // The messages between members and archivers.
 import { ByteReader } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
+import type { ArchiveMark } from "../store/archive-table.ts";
 import type { Position } from "../store/position.ts";
 
 export const MAX_REPORTED_CHARS = 1_000;
+export const MAX_ARCHIVE_NAME_CHARS = 200;
+const ENTRY_HEAD_BYTES = 28;
+
+/** A chosen entry, with the position after it. */
+export interface LogEntry extends Position {
+  readonly value: Uint8Array;
+}
 
 /** The response of `GET /v1/log`. */
 export interface LogPage {
@@ -19,36 +27,47 @@ export interface LogPage {
   readonly to: Position;
   /** When the request arrived, in milliseconds since 1970 by the member's clock. */
   readonly askedMs: number;
-  /** The age of the oldest write that no archiver has reported. */
-  readonly unarchivedMs: number;
   /** The last slot that changed etcd's users. */
   readonly usersSlot: number;
-  /** The last slot that an archiver has reported as restorable. */
-  readonly archivedSlot: number;
+  /** The end that was last reported for each archive. */
+  readonly marks: readonly { readonly name: string; readonly branch: number; readonly slot: number }[];
   /** Changes when the access rules do. */
   readonly rules: string;
   /** The chosen entries that have commands. */
-  readonly entries: readonly { readonly slot: number; readonly value: Uint8Array }[];
+  readonly entries: readonly LogEntry[];
 }
 
 /** The body of `POST /v1/archive`. A missing field keeps its value. `ArchiveMark` explains the fields. */
 export interface ArchiveReport {
+  readonly name: string;
   readonly neededAbove?: number;
-  readonly archived?: { readonly slot: number; readonly revision: number; readonly sinceMs: number };
-  readonly error: string;
+  readonly archived?: Pick<ArchiveMark, "branch" | "slot" | "revision" | "sinceMs">;
+  readonly error?: string;
+  readonly choose?: string;
+  readonly warning?: string;
+  /** Logs an entry even if nothing has changed, so that `leaderMs` is fresh. */
+  readonly askTime?: boolean;
 }
 
 /** Both calls need a quorum, and reject with the same errors as a read or a write. */
 export interface Archiving {
   readLog(after: Position | null): Promise<LogPage>;
-  /** Null says that the cluster has no archiver any more. */
-  report(report: ArchiveReport | null): Promise<void>;
+  /** Null forgets all archives. `leaderMs` is the leader's clock at the last applied entry. */
+  report(report: ArchiveReport | null): Promise<{ readonly leaderMs: number }>;
+}
+
+export function writeEntry(writer: ByteWriter, { slot, revision, checksum, value }: LogEntry): void {
+  writer.u53(slot).u53(revision).u53(checksum).bytes(value);
+}
+
+export function readEntry(reader: ByteReader): LogEntry {
+  return { slot: reader.u53(), revision: reader.u53(), checksum: reader.u53(), value: reader.bytes() };
 }
 
 export function encodePage({ entries, ...head }: LogPage): Uint8Array {
-  const writer = new ByteWriter(entries.reduce((sum, { value }) => sum + value.length + 12, 512));
+  const writer = new ByteWriter(entries.reduce((sum, { value }) => sum + value.length + ENTRY_HEAD_BYTES, 512));
   writer.text(JSON.stringify(head)).u32(entries.length);
-  for (const { slot, value } of entries) writer.u53(slot).bytes(value);
+  for (const entry of entries) writeEntry(writer, entry);
   return writer.view();
 }
 
@@ -56,7 +75,7 @@ export function encodePage({ entries, ...head }: LogPage): Uint8Array {
 export function decodePage(bytes: Uint8Array): LogPage {
   const reader = new ByteReader(bytes);
   const head = JSON.parse(reader.text()) as Omit<LogPage, "entries">;
-  const entries = reader.list(12, () => ({ slot: reader.u53(), value: reader.bytes() }));
+  const entries = reader.list(ENTRY_HEAD_BYTES, () => readEntry(reader));
   reader.end();
   return { ...head, entries };
 }

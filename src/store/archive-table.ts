@@ -2,14 +2,17 @@ import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 
-/** The last report of an archiver. It is replicated, so it outlives that archiver and any member. */
+export const MAX_ARCHIVES = 8;
+
+/** The last report about one archive. It is replicated, so it outlives the archiver and any member. */
 export interface ArchiveMark {
-  /** Grows by one with each change. */
+  /** A command with the empty name forgets all archives. */
+  readonly name: string;
+  /** Higher than every version that the author of this mark has seen. */
   readonly version: number;
-  /** Whether an archiver has reported, and nobody has said since that it is gone for good. */
-  readonly expected: boolean;
   /** The archiver still needs the log above this slot. */
   readonly neededAbove: number;
+  readonly branch: number;
   /** The archive can restore this slot and revision. Both are 0 if it can restore nothing. */
   readonly slot: number;
   readonly revision: number;
@@ -17,37 +20,60 @@ export interface ArchiveMark {
   readonly sinceMs: number;
   /** Empty while the archiver works. */
   readonly error: string;
+  /** Empty, or the command that makes a restore give this cluster's state and not another history's. */
+  readonly choose: string;
+  /** Empty, or a fault that leaves the newest state restorable. */
+  readonly warning: string;
 }
 
 export const NO_MARK: ArchiveMark = {
+  name: "",
   version: 0,
-  expected: false,
   neededAbove: 0,
+  branch: 0,
   slot: 0,
   revision: 0,
   sinceMs: 0,
   error: "",
+  choose: "",
+  warning: "",
 };
 
 export class ArchiveTable implements StateTable {
   readonly recordKind = 21;
   readonly size = 0;
-  mark = NO_MARK;
+  marks: readonly ArchiveMark[] = [];
   /** The last slot that changed etcd's users. Such a write has no revision. */
   usersSlot = 0;
+  /** Marks up to this version are forgotten. */
+  #forgotten = 0;
 
-  /** Does nothing unless the mark has the next version. */
+  get version(): number {
+    return Math.max(this.#forgotten, ...this.marks.map(({ version }) => version));
+  }
+
+  /** A command that comes late or twice does nothing. */
   swap(mark: ArchiveMark): void {
-    if (mark.version === this.mark.version + 1) this.mark = mark;
+    const old = this.marks.find(({ name }) => name === mark.name);
+    if (mark.version <= (old?.version ?? this.#forgotten)) return;
+    if (mark.name === "") {
+      this.#forgotten = mark.version;
+      this.marks = this.marks.filter(({ version }) => version > mark.version);
+    } else if (old !== undefined) this.marks = this.marks.with(this.marks.indexOf(old), mark);
+    else if (this.marks.length < MAX_ARCHIVES) this.marks = [...this.marks, mark];
   }
 
   freeze(): FrozenTable {
-    const { mark, usersSlot } = this;
-    return { size: 0, writeCounters: (writer) => void writeMark(writer, mark).u53(usersSlot), *writeRecords() {} };
+    const [{ marks, usersSlot }, forgotten] = [this, this.#forgotten];
+    const writeCounters = (writer: ByteWriter): void =>
+      void marks.reduce(writeMark, writer.u32(marks.length)).u53(forgotten).u53(usersSlot);
+    return { size: 0, writeCounters, *writeRecords() {} };
   }
 
   readCounters(reader: ByteReader): void {
-    this.mark = readMark(reader);
+    this.marks = reader.list(1, () => readMark(reader));
+    if (this.marks.length > MAX_ARCHIVES) throw new DecodeError("too many archives");
+    this.#forgotten = reader.u53();
     this.usersSlot = reader.u53();
   }
 
@@ -57,13 +83,15 @@ export class ArchiveTable implements StateTable {
 }
 
 export function writeMark(writer: ByteWriter, mark: ArchiveMark): ByteWriter {
-  writer.u53(mark.version).u8(mark.expected ? 1 : 0);
-  return writer.u53(mark.neededAbove).u53(mark.slot).u53(mark.revision).u53(mark.sinceMs).text(mark.error);
+  writer.text(mark.name).u53(mark.version).u53(mark.neededAbove);
+  writer.u53(mark.branch).u53(mark.slot).u53(mark.revision).u53(mark.sinceMs);
+  return writer.text(mark.error).text(mark.choose).text(mark.warning);
 }
 
 function readMark(reader: ByteReader): ArchiveMark {
-  const head = { version: reader.u53(), expected: reader.boolean(), neededAbove: reader.u53() };
-  return { ...head, slot: reader.u53(), revision: reader.u53(), sinceMs: reader.u53(), error: reader.text() };
+  const head = { name: reader.text(), version: reader.u53(), neededAbove: reader.u53() };
+  const end = { branch: reader.u53(), slot: reader.u53(), revision: reader.u53(), sinceMs: reader.u53() };
+  return { ...head, ...end, error: reader.text(), choose: reader.text(), warning: reader.text() };
 }
 
 /** Decodes a `markArchive` command. Throws `DecodeError`. */

@@ -45,7 +45,7 @@ import { CALLER_CODE, callerOf, withoutCaller } from "./etcd-users/caller.ts";
 import { applyUserRules } from "./etcd-users/check-rights.ts";
 import type { TokenTable } from "./etcd-users/token-table.ts";
 import type { Users } from "./etcd-users/user-table.ts";
-import { type ArchiveTable, markOf, NO_MARK } from "./archive-table.ts";
+import { type ArchiveTable, markOf } from "./archive-table.ts";
 
 /** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
 const LOG_BYTES_PER_SCANNED_KEY = 4;
@@ -122,7 +122,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#tables.roster;
   }
 
-  get archive(): Readonly<Pick<ArchiveTable, "mark" | "usersSlot">> {
+  get archive(): Readonly<Pick<ArchiveTable, "marks" | "version" | "usersSlot">> {
     return this.#tables.archive;
   }
 
@@ -465,7 +465,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     this.#tables.leases.inherit(this.logTimeMs);
     this.#tables.alarms.clear();
     this.#tables.roster.clear();
-    this.#tables.archive.mark = NO_MARK;
+    this.#tables.archive.marks = [];
     this.#tables.tokens.clear();
     this.#store.restartAt(continueAfter(this.#store.revision, nowMs));
     super.beginNewCluster(nowMs);

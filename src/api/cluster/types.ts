@@ -80,6 +80,10 @@ export interface ArchiveStatus {
   readonly revision: number | null;
   /** The archiver's last error, with its code. Null once it works again. */
   readonly error: string | null;
+  /** Null, unless another history keeps a restore from giving this cluster's state. Then this command mends that. */
+  readonly choose: string | null;
+  /** A fault that leaves the newest state restorable, such as damage to older points. */
+  readonly warning: string | null;
 }
 
 export interface ResetOptions {

@@ -163,7 +163,7 @@ export class Archiver {
     const error = (lasting?.text ?? "").replaceAll(/[^ -~]/g, "?").slice(0, MAX_REPORTED_CHARS);
     // A restart must not clear the last error before it has seen the archive.
     if (this.#cluster === null || (this.#chain === null && error === "")) return;
-    const report = { ...this.#chain?.progress, error };
+    const report = { ...this.#chain?.progress, name: process.env["SYNOD_ARCHIVE_NAME"] ?? "archive", error };
     const text = JSON.stringify([this.#cluster, report]);
     if (text === this.#reported.text && atMs - this.#reported.atMs < REPORT_MS) return;
     await this.#options.members.report(this.#cluster, report);

@@ -49,7 +49,7 @@ export class OpenChain {
     this.stored = resumes ? found.end : page.to;
     this.#page = page;
     this.#disowned = found === null || forked;
-    this.#earlierSlot = this.#disowned ? 0 : found?.backup ? found.end.slot : page.archivedSlot;
+    this.#earlierSlot = this.#disowned ? 0 : found?.backup ? found.end.slot : (page.marks[0]?.slot ?? 0);
     if (resumes) this.compare(found, found.end.slot);
     this.take(page);
     if (!resumes) this.#sinceMs.stored = page.askedMs;
@@ -83,7 +83,7 @@ export class OpenChain {
       this.#waitingBytes += entry.value.length + ENTRY_BYTES;
     }
     if (page.to.revision > this.stored.revision) {
-      const ageMs = Math.min(page.unarchivedMs, page.askedMs - this.#sinceMs.read);
+      const ageMs = page.askedMs - (this.#sinceMs.read || page.askedMs);
       this.#oldestMs = Math.min(this.#oldestMs, Date.now() - ageMs);
     }
     this.#page = page;
@@ -123,12 +123,12 @@ export class OpenChain {
   }
 
   /** Segments count as archived only once a full backup leads to them. */
-  get progress(): Omit<ArchiveReport, "error"> {
+  get progress(): Omit<ArchiveReport, "name"> {
     const { backup, stored } = this;
     const neededAbove = stored.slot;
     if (backup === null)
-      return { neededAbove, ...(this.#disowned && { archived: { slot: 0, revision: 0, sinceMs: 0 } }) };
+      return { neededAbove, ...(this.#disowned && { archived: { branch: this.branch, slot: 0, revision: 0, sinceMs: 0 } }) };
     const { slot, revision } = backup.slot > stored.slot ? backup : stored;
-    return { neededAbove, archived: { slot, revision, sinceMs: this.#sinceMs.stored } };
+    return { neededAbove, archived: { branch: this.branch, slot, revision, sinceMs: this.#sinceMs.stored } };
   }
 }

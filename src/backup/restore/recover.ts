@@ -110,7 +110,7 @@ async function prepare(options: RecoverOptions, old: FolderContents): Promise<Re
     slot,
     revision: state.revision,
     keys: state instanceof StoreState ? state.counts.keys : null,
-    archived: state instanceof StoreState && state.archive.mark.expected,
+    archived: state instanceof StoreState && state.archive.marks.length > 0,
     knownChosen,
     missing,
     fence,

@@ -1,6 +1,6 @@
-import { type ArchiveReport, encodePage, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
+import { type ArchiveReport, encodePage, MAX_ARCHIVE_NAME_CHARS, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
 import type { Service } from "../../api/service.ts";
-import { about, badRequest, integer, object, textLike } from "../../base/input/checks.ts";
+import { about, badRequest, boolean, integer, object, textLike } from "../../base/input/checks.ts";
 import { RAW_BYTES, shape } from "./openapi/shape.ts";
 import { decimal } from "./parameters.ts";
 import { type Route, route } from "./routes.ts";
@@ -11,16 +11,21 @@ const AFTER = {
   checksum: about("The state's checksum after that slot.", decimal()),
 };
 
+const printable = (least: number, most: number) =>
+  textLike(new RegExp(`^[ -~]{${least},${most}}$`), `${least} to ${most} printable ASCII characters`);
+const END = { branch: integer, slot: integer, revision: integer, sinceMs: integer };
+
 const reportBody = object<ArchiveReport>(
   {
+    name: printable(1, MAX_ARCHIVE_NAME_CHARS),
     neededAbove: integer,
-    archived: object({ slot: integer, revision: integer, sinceMs: integer }, ["slot", "revision", "sinceMs"]),
-    error: textLike(
-      new RegExp(`^[ -~]{0,${MAX_REPORTED_CHARS}}$`),
-      `at most ${MAX_REPORTED_CHARS} printable ASCII characters`,
-    ),
+    archived: object(END, ["branch", "slot", "revision", "sinceMs"]),
+    error: printable(0, MAX_REPORTED_CHARS),
+    choose: printable(0, MAX_REPORTED_CHARS),
+    warning: printable(0, MAX_REPORTED_CHARS),
+    askTime: boolean,
   },
-  ["error"],
+  ["name"],
 );
 
 /** The routes that `synod backup run` calls. */
@@ -53,23 +58,18 @@ export function archiveRoutes(service: Service): readonly Route[] {
       access: "archiver",
       bodyLimit: 8 * MAX_REPORTED_CHARS,
       body: reportBody,
-      responds: shape({}),
-      handler: ({ body }) => report(body),
+      responds: shape({ leaderMs: integer }),
+      handler: ({ body }) => service.archiving().report(body),
     }),
     route({
       id: "forgetArchive",
-      summary: "Stop expecting an archiver",
+      summary: "Stop expecting any archiver",
       method: "DELETE",
       path: "/v1/archive",
       internal: true,
       access: "backup",
-      responds: shape({}),
-      handler: () => report(null),
+      responds: shape({ leaderMs: integer }),
+      handler: () => service.archiving().report(null),
     }),
   ];
-
-  async function report(body: ArchiveReport | null): Promise<object> {
-    await service.archiving().report(body);
-    return {};
-  }
 }

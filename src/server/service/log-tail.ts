@@ -1,4 +1,4 @@
-import type { LogPage } from "../../api/archiving.ts";
+import type { LogEntry, LogPage } from "../../api/archiving.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import { holdsCommands } from "../../paxos/value.ts";
@@ -36,7 +36,7 @@ export class LogTail {
   }
 
   async #page(after: number, through: number): Promise<Read> {
-    const entries: LogPage["entries"][number][] = [];
+    const entries: LogEntry[] = [];
     let slot = Math.max(after, this.#member.positions.loadedSlot);
     for (let bytes = 0; slot < through && bytes < PAGE.bytes && entries.length < PAGE.entries;) {
       const last = Math.min(through, slot + STEP.entries) as Slot;
@@ -45,7 +45,10 @@ export class LogTail {
       for (const value of values) {
         slot += 1;
         bytes += value.length;
-        if (holdsCommands(value)) entries.push({ slot, value });
+        if (!holdsCommands(value)) continue;
+        const position = this.#member.positions.at(slot);
+        if (position === null) return this.#without("gap");
+        entries.push({ ...position, value });
       }
     }
     const to = this.#member.positions.at(entries.at(-1)?.slot ?? after);

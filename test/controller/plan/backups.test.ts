@@ -10,7 +10,7 @@ const KEY = "Deployment/demo-backup";
 
 /** A cluster whose members report this about the archive, and whose Deployment has this status. */
 function archiving(report: Partial<ObservedMember["archive"]>, status: object = { readyReplicas: 1 }): Observed {
-  const archive = { expected: true, unarchivedMs: 0, revision: 7, error: null, ...report };
+  const archive = { expected: true, unarchivedMs: 0, revision: 7, error: null, choose: null, warning: null, ...report };
   const observed = observe({ spec: { backup } }, { members: [0, 1, 2].map((each) => member(each, { archive })) });
   Object.assign(observed.objects.get(KEY) ?? {}, { status });
   return observed;

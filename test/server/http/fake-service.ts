@@ -150,12 +150,11 @@ export class FakeService implements Service {
       cluster: "",
       to: { slot, revision, checksum },
       askedMs: 0,
-      unarchivedMs: 0,
       usersSlot: 0,
       rules: "",
       entries: [],
     };
-    return { readLog: async () => ({ ...page, archivedSlot: 0, outcome: "gap" }), report: async () => {} };
+    return { readLog: async () => ({ ...page, marks: [], outcome: "gap" }), report: async () => ({ leaderMs: 0 }) };
   }
 
   async backup(): Promise<Backup> {

@@ -76,7 +76,7 @@ export const status = shape<Status>(
     keys: about("The fingerprints of the cluster keys that the member accepts.", listOf(text)),
     security,
     diskFull: boolean,
-    archive: shape({ expected: boolean, unarchivedMs: integer, revision: orNull(integer), error: orNull(text) }),
+    archive: shape({ expected: boolean, unarchivedMs: integer, revision: orNull(integer), error: orNull(text), choose: orNull(text), warning: orNull(text) }),
     cpuThrottled: about("The share of the last minute, from 0 to 1, in which the CPU limit throttled it.", number),
     timings: shape({ syncMs: number, electionTimeoutMs: number, diskStallMs: number }),
     founding: about(
