@@ -56,6 +56,12 @@ export interface Archiving {
   report(report: ArchiveReport | null): Promise<{ readonly leaderMs: number }>;
 }
 
+/** What to tell a person while an archive reports `choose`. */
+export function chooseAdvice(command: string): string {
+  const cause = "The archive holds another history, so a restore without options would not give this cluster's state.";
+  return `${cause} Only if restores should give this cluster, and it is no drill, run: ${command}`;
+}
+
 export function writeEntry(writer: ByteWriter, { slot, revision, checksum, value }: LogEntry): void {
   writer.u53(slot).u53(revision).u53(checksum).bytes(value);
 }

@@ -34,7 +34,7 @@ export function runCommand(): Command {
 
 export function forgetCommand(): Command {
   return withKeyFolder(withEndpoint(new Command("forget")))
-    .description("tell the cluster that its archiver has stopped for good; deletes nothing")
+    .description("make the cluster forget its archives, until their archivers report again; deletes nothing")
     .action(forget);
 }
 

@@ -16,6 +16,8 @@ import { printable } from "../base/text/printable.ts";
 /** Timeout for querying each of the other members on a fast link. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;
 const HEAD = ["MEMBER", "ROLE", "LEADER", "BALLOT", "CHOSEN", "APPLIED", "REVISION", "LINKS", "RTT", "SYNC", "ADDRESS"];
+/** An archive that is this far behind may have no archiver any more. */
+const STOPPED_MS = 5_000;
 
 export function statusCommand(): Command {
   return withEndpoint(new Command("status"))
@@ -48,7 +50,7 @@ async function showStatus(flags: EndpointFlags & { readonly json?: true }): Prom
   const lost = oldCopiesNote(all.filter((each) => each !== null)) ?? lostNote(status);
   const notes = [
     originNote(status),
-    archiveNote(status),
+    ...(status.archives ?? []).map(archiveNote),
     ...lists,
     updateNote(status, others),
     lost,
@@ -69,15 +71,19 @@ function originNote({ cluster, origin }: Status): string {
   return `\nCluster ${cluster} was ${how} at ${at}${how === "founded" ? "" : `, from ${from} revision ${revision}`}.\n`;
 }
 
-function archiveNote({ archive }: Status): string {
-  if (archive?.expected !== true) return "";
-  const { revision, unarchivedMs, error } = archive;
+function archiveNote({ name, revision, unarchivedMs, error, choose, warning }: ArchiveStatus): string {
   const end = revision === null ? "has no full backup of this cluster" : `reaches revision ${revision}`;
   const age =
     unarchivedMs === 0
       ? "No write waits for it"
       : `The oldest write that it lacks is ${Math.ceil(unarchivedMs / 1_000)} s old`;
-  return `\nThe archive ${end}. ${age}.\n${error === null ? "" : `The archiver reports: ${printable(error)}\n`}`;
+  const lines = [
+    `The archive ${name} ${end}. ${age}.`,
+    unarchivedMs > STOPPED_MS && "If it has moved or has ended for good, run: synod backup forget",
+    ...[error, warning].map((text) => text && `The archiver reports: ${text}`),
+    choose && chooseAdvice(choose),
+  ];
+  return `\n${lines.map((line) => (line ? `${printable(line)}\n` : "")).join("")}`;
 }
 
 function forkNotes(all: readonly (Status | null)[]): Set<string> {

@@ -16,7 +16,7 @@ export interface ArchiveMark {
   /** The archive can restore this slot and revision. Both are 0 if it can restore nothing. */
   readonly slot: number;
   readonly revision: number;
-  /** No unarchived write is older than this time, in milliseconds since 1970 by a member's clock. */
+  /** No unarchived write is older than this time, in milliseconds since 1970 by a member's clock. 0 if unknown. */
   readonly sinceMs: number;
   /** Empty while the archiver works. */
   readonly error: string;
@@ -59,8 +59,25 @@ export class ArchiveTable implements StateTable {
     if (mark.name === "") {
       this.#forgotten = mark.version;
       this.marks = this.marks.filter(({ version }) => version > mark.version);
-    } else if (old !== undefined) this.marks = this.marks.with(this.marks.indexOf(old), mark);
-    else if (this.marks.length < MAX_ARCHIVES) this.marks = [...this.marks, mark];
+    } else if (old !== undefined) {
+      const sinceMs = Math.max(mark.sinceMs, mark.slot >= old.slot ? old.sinceMs : 0);
+      this.marks = this.marks.with(this.marks.indexOf(old), { ...mark, sinceMs });
+    } else if (this.marks.length < MAX_ARCHIVES) this.marks = [...this.marks, mark];
+  }
+
+  /** Whether the archive has every write of the store, which is at `revision`. An empty store has revision 1. */
+  isComplete(mark: ArchiveMark, revision: number): boolean {
+    return revision <= Math.max(1, mark.revision) && this.usersSlot <= mark.slot;
+  }
+
+  /**
+   * Call this after each command. The time of a complete archive follows the stamps, so it stops at the stamp of the
+   * first write that the archive lacks. A time in the future would hide that write's age.
+   */
+  noteTime(revision: number, loggedAtMs: number): void {
+    for (const mark of this.marks)
+      if (mark.sinceMs > loggedAtMs || (mark.sinceMs < loggedAtMs && this.isComplete(mark, revision)))
+        this.marks = this.marks.with(this.marks.indexOf(mark), { ...mark, sinceMs: loggedAtMs });
   }
 
   freeze(): FrozenTable {

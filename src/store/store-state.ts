@@ -122,7 +122,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#tables.roster;
   }
 
-  get archive(): Readonly<Pick<ArchiveTable, "marks" | "version" | "usersSlot">> {
+  get archive(): Readonly<Pick<ArchiveTable, "marks" | "version" | "usersSlot" | "isComplete">> {
     return this.#tables.archive;
   }
 
@@ -473,8 +473,9 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   /** The checksum covers the sizes of the tables, because results do not show what expired. */
   protected override commandEnded(): void {
-    const { idempotencyKeys, leases, users, tokens } = this.#tables;
+    const { idempotencyKeys, leases, users, tokens, archive } = this.#tables;
     idempotencyKeys.expire(this.logTimeMs);
+    archive.noteTime(this.#store.revision, this.loggedAtMs);
     let sum = mixInteger(idempotencyKeys.size, this.#store.revision);
     sum = mixInteger(mix(sum, leases.size), users.revision);
     this.mixIntoChecksum(mix(mix(mix(sum, users.enabled ? 1 : 0), users.bytes), tokens.size));

@@ -743,6 +743,30 @@ tests:
               description: The oldest write that a restore would lack is 5m 0s old.
       - { eval_time: 13m, alertname: SynodBackupBehind }
 
+  - name: a person chooses between two histories, and a member that is cut off does not hear of it
+    interval: 1m
+    input_series:
+      - series: 'synod_archive_contested{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}'
+        values: "0 1x9 0x9"
+      - series: 'synod_ready{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}'
+        values: "1x20"
+      - series: 'synod_archive_contested{namespace="n", app_kubernetes_io_instance="c", pod="c-1"}'
+        values: "0 1x19"
+      - series: 'synod_ready{namespace="n", app_kubernetes_io_instance="c", pod="c-1"}'
+        values: "1x9 0x10"
+    alert_rule_test:
+      - { eval_time: 5m, alertname: SynodBackupContested }
+      - eval_time: 8m
+        alertname: SynodBackupContested
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, app_kubernetes_io_instance: c }
+            exp_annotations:
+              summary: A restore would not give the state of n/c
+              description: >-
+                The archive holds another history. If restores should give this cluster, run "synod backup choose".
+                "synod status" prints the whole command.
+      - { eval_time: 13m, alertname: SynodBackupContested }
+
   - name: rare slow syncs of an idle member cause no alert
     interval: 1m
     input_series:

@@ -117,9 +117,15 @@ tests:
             },
           ]
 
-  - name: one of two clusters has a failed backup
+  - name: one of three clusters has a failed backup, and a contested archive has its own alert
     interval: 30s
     input_series:
+      - {
+          series:
+            'synod_controller_condition{type="BackedUp", status="False", reason="Contested", namespace="s", pod="a",
+            paxos_namespace="n", paxos_cluster="e"}',
+          values: "1x50",
+        }
       - {
           series:
             'synod_controller_condition{type="BackedUp", status="False", reason="ArchiverFailing", namespace="s",

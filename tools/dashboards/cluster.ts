@@ -278,13 +278,16 @@ const storage = {
 const archive = {
   title: "Backup",
   height: 8,
-  width: 24,
+  width: 12,
   panels: [
     lines(
       "Oldest write that is not archived",
       [{ expr: `max(synod_unarchived_age_seconds{${OF}} and synod_ready{${OF}} == 1)`, legend: "age" }],
       { unit: "s", description: "A restore would lack the writes of this time. Without an archiver, it only grows." },
     ),
+    states("Contested archive", [{ expr: `max by (pod) (synod_archive_contested{${OF}})`, legend: "{{pod}}" }], BAD, {
+      description: "Whether another history keeps a restore from giving this cluster's state. See synod status.",
+    }),
   ],
 };
 

@@ -63,6 +63,7 @@ export const SAMPLE: MemberSample & StoreSample = {
   watches: 4,
   watchLag: 2,
   unarchivedSeconds: 0.5,
+  archiveContested: 0,
   archiverExpected: 1,
   watchLagSeconds: 1.5,
   keys: 5,

@@ -70,11 +70,13 @@ export interface MemberEntry {
   readonly health: Health | null;
 }
 
-/** The progress of the cluster's archive. */
+/** The progress of an archive. */
 export interface ArchiveStatus {
+  /** Its location, or its archiver's `SYNOD_ARCHIVE_NAME`. Empty if no archiver is expected. */
+  readonly name: string;
   /** Whether an archiver has reported to this cluster, and was not forgotten since. */
   readonly expected: boolean;
-  /** The age of the oldest write that is in no archive, in milliseconds. 0 if there is none. */
+  /** The age of the oldest write that the archive lacks, in milliseconds. 0 if there is none. */
   readonly unarchivedMs: number;
   /** The newest revision that the archive can restore. Null if it has no full backup of this cluster. */
   readonly revision: number | null;
@@ -188,6 +190,8 @@ export interface Status {
   readonly diskFull: boolean;
   /** Only a member that serves the store has it. */
   readonly archive?: ArchiveStatus;
+  /** All archives that have reported. The worst comes first, and `archive` repeats it. */
+  readonly archives?: readonly ArchiveStatus[];
   /**
    * The share of the last minute's scheduling periods, from 0 to 1, in which the kernel throttled the member because of
    * its CPU limit.

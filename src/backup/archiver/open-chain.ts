@@ -127,7 +127,10 @@ export class OpenChain {
     const { backup, stored } = this;
     const neededAbove = stored.slot;
     if (backup === null)
-      return { neededAbove, ...(this.#disowned && { archived: { branch: this.branch, slot: 0, revision: 0, sinceMs: 0 } }) };
+      return {
+        neededAbove,
+        ...(this.#disowned && { archived: { branch: this.branch, slot: 0, revision: 0, sinceMs: 0 } }),
+      };
     const { slot, revision } = backup.slot > stored.slot ? backup : stored;
     return { neededAbove, archived: { branch: this.branch, slot, revision, sinceMs: this.#sinceMs.stored } };
   }

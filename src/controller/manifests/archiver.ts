@@ -1,6 +1,6 @@
 import type { V1Deployment, V1EnvVar, V1ResourceRequirements, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
 import { MEMBER_PORT } from "../../base/defaults.ts";
-import { clientHost, memberAddress, namesOf } from "../resource/names.ts";
+import { ARCHIVE_NAME, clientHost, memberAddress, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { audienceOf } from "../resource/access.ts";
 import { locationIn } from "./backup-place.ts";
@@ -53,7 +53,11 @@ export function archiver(
       template: backupPod(cluster, {
         command: "run",
         args: [locationIn(spec.backup, cluster), ...(retention === undefined ? [] : ["--retention", retention])],
-        env: [{ name: "SYNOD_ENDPOINT", value: endpoints.join(",") }, CREDENTIALS_ENV],
+        env: [
+          { name: "SYNOD_ENDPOINT", value: endpoints.join(",") },
+          { name: "SYNOD_ARCHIVE_NAME", value: ARCHIVE_NAME },
+          CREDENTIALS_ENV,
+        ],
         labels,
         resources: archiverResources(cluster),
         restartPolicy: "Always",

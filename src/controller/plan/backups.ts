@@ -1,6 +1,7 @@
 import type { V1Deployment } from "@kubernetes/client-node";
+import { chooseAdvice } from "../../api/archiving.ts";
 import { asSentence } from "../../base/errors/synod-error.ts";
-import { namesOf } from "../resource/names.ts";
+import { ARCHIVE_NAME, namesOf } from "../resource/names.ts";
 import type { Situation } from "./situation.ts";
 import { act, type Step, type Verdict } from "./step.ts";
 
@@ -16,7 +17,7 @@ const AGES = [
 ] as const;
 const MAX_ERROR_CHARS = 500;
 
-/** Whether the archive keeps up with the writes. Null if the cluster has no archive. */
+/** Whether a restore from `spec.backup` would give this cluster's state. Null if the cluster has no archive. */
 export function backedUp(situation: Situation): Verdict | null {
   const { observed, desired, name } = situation;
   const { cluster, objects, missing = [], backupFaults } = observed;
@@ -37,14 +38,20 @@ export function backedUp(situation: Situation): Verdict | null {
   const { archiver } = namesOf(name);
   const { status }: V1Deployment = objects.get(`Deployment/${archiver}`) ?? {};
   const runs = (status?.readyReplicas ?? 0) > 0;
-  const see = `See "kubectl ${runs ? "logs" : "describe"} -n ${cluster.metadata.namespace} deployment/${archiver}".`;
+  const deployment = `-n ${cluster.metadata.namespace} deployment/${archiver}`;
+  const see = `See "kubectl ${runs ? "logs" : "describe"} ${deployment}".`;
   const refusal = status?.conditions?.find(({ type }) => type === "ReplicaFailure")?.message;
-  const error = (backupFaults?.archiver ?? refusal ?? archive.error)?.slice(0, MAX_ERROR_CHARS);
+  const error = (backupFaults?.archiver ?? refusal ?? archive?.error)?.slice(0, MAX_ERROR_CHARS);
   if (error !== undefined) return failing("ArchiverFailing", `The archiver fails. ${asSentence(error)} ${see}`);
+  if (archive === null) return failing("Behind", `Only other archives have reported to the members. ${see}`);
+  // A person pastes this text, so an archiver must not be able to add a command to it.
+  const choose = archive.choose?.replaceAll(/[;&|<>`$()!]/g, "?");
+  if (choose) return failing("Contested", chooseAdvice(`kubectl exec ${deployment} -- ${choose}`));
   if (age !== undefined) return failing("Behind", see);
   if (!runs) return unknown("Starting", `The archiver does not run yet. ${see}`);
   if (archive.revision === null) return unknown("Starting", "The archiver takes the first full backup.");
-  return { status: "True", reason: "Archived", message: `The archive has every write older than ${AGES[0][1]}.` };
+  const message = `The archive has every write older than ${AGES[0][1]}. ${archive.warning ?? ""}`.trim();
+  return { status: "True", reason: "Archived", message };
 }
 
 /** Tells the members that `spec.backup` was removed. A write that waits shows that the last archiver has ended. */
@@ -58,13 +65,16 @@ export function forgetArchive(situation: Situation): Step | null {
 function wasRemoved(situation: Situation): boolean {
   const { spec, status } = situation.observed.cluster;
   const had = status?.conditions?.some(({ type }) => type === "BackedUp") === true;
-  return spec.backup === undefined && had && archiveOf(situation)?.expected !== false;
+  const archive = archiveOf(situation);
+  return spec.backup === undefined && had && archive !== null && archive?.expected !== false;
 }
 
-/** The report of the member with the newest state. */
+/** What the member with the newest state says about `spec.backup`. Null if it knows only other archives. */
 function archiveOf({ members, clusterId }: Situation) {
   const own = [...members.values()].filter(({ cluster, fence }) => cluster !== null && cluster === clusterId && !fence);
-  return (own.find(({ role }) => role === "leader") ?? own.toSorted((a, b) => b.chosen - a.chosen)[0])?.archive;
+  const newest = own.find(({ role }) => role === "leader") ?? own.toSorted((a, b) => b.chosen - a.chosen)[0];
+  if (!newest?.archives?.length) return newest?.archive;
+  return newest.archives.find(({ name }) => name === ARCHIVE_NAME) ?? null;
 }
 
 function unknown(reason: string, message: string): Verdict {

@@ -95,6 +95,7 @@ export interface ObservedMember {
   readonly security: SecurityStatus;
   readonly origin?: Status["origin"];
   readonly archive?: Status["archive"];
+  readonly archives?: Status["archives"];
   /** The URL of its etcd port, if it has one. */
   readonly etcd?: string | undefined;
 }

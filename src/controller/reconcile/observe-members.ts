@@ -58,6 +58,7 @@ function describeMember({ pod, status }: Answer): ObservedMember {
     cpuThrottled,
     security,
     archive: status.archive,
+    archives: status.archives,
     origin: status.origin,
     etcd: status.etcd,
   };

@@ -6,6 +6,8 @@ import type { PaxosCluster } from "./paxos-cluster.ts";
 export const MEMBER_PORT_NAME = "synod";
 export const ETCD_PORT_NAME = "etcd";
 export const DATA_CLAIM = "data";
+/** The members know the archive of `spec.backup` by this name, wherever it lies. */
+export const ARCHIVE_NAME = "spec.backup";
 
 /** Selectors are immutable, so they use only these labels. None of them contains the chart's version. */
 export const NAME_LABEL = "app.kubernetes.io/name";

@@ -5,7 +5,7 @@ import { plainGauges } from "./gauges.ts";
 import { Tally, type TallySeries } from "./counter.ts";
 import { NO_ENTRIES } from "../../store/all-tables.ts";
 import type { MemberMetrics } from "./metrics.ts";
-import type { ArchiveStatus } from "../../api/cluster/types.ts";
+import type { Status } from "../../api/cluster/types.ts";
 
 /** The name and the help text of each gauge, by its field in `StoreSample`. */
 const GAUGES = {
@@ -26,9 +26,13 @@ const GAUGES = {
   idempotencyKeys: ["synod_idempotency_keys", "The number of idempotency keys with a recorded result."],
   unarchivedSeconds: [
     "synod_unarchived_age_seconds",
-    "The age of the oldest write that is in no archive; 0 if there is none.",
+    "The age of the oldest write that an archive lacks; 0 if there is none.",
   ],
   archiverExpected: ["synod_archiver_expected", "1 from an archiver's first report until `synod backup forget`."],
+  archiveContested: [
+    "synod_archive_contested",
+    "1 while another history keeps a restore from giving this cluster's state. `synod backup choose` mends that.",
+  ],
 } as const;
 
 export type StoreSample = Readonly<Record<keyof typeof GAUGES, number>>;
@@ -40,10 +44,11 @@ const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[
   ["denied", "denied"],
 ];
 
-export function sampleStore(member: StoreMember | null, archive?: ArchiveStatus): StoreSample {
+export function sampleStore(member: StoreMember | null, { archive, archives = [] }: Partial<Status> = {}): StoreSample {
   return {
-    unarchivedSeconds: (archive?.unarchivedMs ?? 0) / 1_000,
+    unarchivedSeconds: Math.max(...[archive, ...archives].map((each) => each?.unarchivedMs ?? 0)) / 1_000,
     archiverExpected: archive?.expected === true ? 1 : 0,
+    archiveContested: archives.some(({ choose }) => choose !== null) ? 1 : 0,
     revision: member?.state.revision ?? 0,
     watches: member?.watches.size ?? 0,
     watchLag: member?.watches.lag ?? 0,

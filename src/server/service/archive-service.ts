@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ArchiveReport, Archiving, LogPage } from "../../api/archiving.ts";
-import type { ArchiveStatus } from "../../api/cluster/types.ts";
+import type { ArchiveStatus, Status } from "../../api/cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Clock } from "../../base/time/clock.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type ArchiveMark, MAX_ARCHIVES, NO_MARK } from "../../store/archive-table.ts";
 import { digestOfRules } from "../../api/backup-format.ts";
@@ -17,27 +18,31 @@ const KEPT_MARKS = 3;
 /** A disk needs this much free space, and room for a snapshot, to keep any log for an archiver. */
 const SPARE_BYTES = 128 * 1024 * 1024;
 
+type WallClock = Pick<Clock, "wallMs">;
+
 /** A member's side of archiving. It serves the log, keeps it for a while, and knows what is not archived yet. */
 export class ArchiveService implements Archiving {
   readonly #member: StoreMember;
   readonly #record: BootstrapRecord;
   readonly #parts: ServiceParts;
   readonly #disk: DiskGauge;
+  readonly #clock: WallClock;
   readonly #tail: LogTail;
   #needed: readonly (readonly number[])[] = [];
 
-  constructor(member: StoreMember, record: BootstrapRecord, parts: ServiceParts, disk: DiskGauge) {
+  constructor(member: StoreMember, record: BootstrapRecord, parts: ServiceParts, disk: DiskGauge, clock: WallClock) {
     this.#member = member;
     this.#record = record;
     this.#parts = parts;
     this.#disk = disk;
+    this.#clock = clock;
     this.#tail = new LogTail(member);
     this.#keepLog();
     member.listen({ everySecond: () => this.#keepLog() });
   }
 
   async readLog(after: Position | null): Promise<LogPage> {
-    const askedMs = Date.now();
+    const askedMs = this.#clock.wallMs();
     await this.#ask((done) => this.#member.read(done));
     const read = await this.#tail.read(after);
     if (this.#member.refusal !== null) throw this.#member.refusal;
@@ -55,7 +60,7 @@ export class ArchiveService implements Archiving {
       const command = encodeCommand({ type: "markArchive", mark: { ...mark, version: this.#table.version + 1 } });
       await this.#ask((done) => this.#member.write(command, done));
     }
-    return { leaderMs: Date.now() };
+    return { leaderMs: this.#member.state.loggedAtMs };
   }
 
   #markFor({ archived, askTime: _, ...report }: ArchiveReport, old = NO_MARK): ArchiveMark {
@@ -67,18 +72,22 @@ export class ArchiveService implements Archiving {
     const mark = { ...old, ...report, ...archived };
     if (mark.slot > this.#member.appliedSlot || mark.revision > this.#member.state.revision)
       throw new SynodError("SYNOD_ERR_FUTURE_REVISION", "The report is ahead of this cluster. Nothing was changed.");
-    const known = Math.max(mark.sinceMs, mark.slot >= old.slot ? old.sinceMs : 0);
-    return { ...mark, sinceMs: Math.min(known, Date.now()) };
+    return mark;
   }
 
-  /** Undefined while this member's state may be an old one. */
-  status(): ArchiveStatus | undefined {
-    if (this.#member.refusal !== null) return undefined;
-    const { name, slot, revision, sinceMs, error, choose, warning } = this.#table.marks[0] ?? NO_MARK;
-    const isWhole = this.#member.state.revision <= Math.max(1, revision) && this.#table.usersSlot <= slot;
-    const unarchivedMs = isWhole ? 0 : Math.max(1, Date.now() - (sinceMs || Date.parse(this.#record.origin.at)));
-    const texts = { error: error || null, choose: choose || null, warning: warning || null };
-    return { expected: name !== "", unarchivedMs, revision: revision || null, ...texts };
+  /** Has no fields while this member's state may be an old one. */
+  status(): Pick<Status, "archive" | "archives"> {
+    if (this.#member.refusal !== null) return {};
+    const archives = this.#table.marks.map((mark) => this.#statusOf(mark));
+    archives.sort((a, b) => severityOf(b) - severityOf(a));
+    return { archive: archives[0] ?? this.#statusOf(NO_MARK), archives };
+  }
+
+  #statusOf(mark: ArchiveMark): ArchiveStatus {
+    const ageMs = this.#clock.wallMs() - (mark.sinceMs || Date.parse(this.#record.origin.at));
+    const unarchivedMs = this.#table.isComplete(mark, this.#member.state.revision) ? 0 : Math.max(1, ageMs);
+    const texts = { error: mark.error || null, choose: mark.choose || null, warning: mark.warning || null };
+    return { name: mark.name, expected: mark !== NO_MARK, unarchivedMs, revision: mark.revision || null, ...texts };
   }
 
   get #table() {
@@ -96,4 +105,9 @@ export class ArchiveService implements Archiving {
       request((outcome) => (outcome instanceof SynodError ? reject(outcome) : resolve())),
     );
   }
+}
+
+/** A fault counts for more than any delay, and a warning for less. */
+function severityOf({ error, choose, revision, unarchivedMs, warning }: ArchiveStatus): number {
+  return (error || choose || revision === null ? 2 ** 48 : 0) + unarchivedMs + (warning ? 0.5 : 0);
 }

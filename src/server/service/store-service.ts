@@ -55,7 +55,7 @@ export class StoreService extends MemberService<StoreMember> {
         watchEnded: (code) => this.#metrics.watchEnded(code),
       },
     );
-    this.#archive = new ArchiveService(member, parts.bootstrap, this.parts, this.disk);
+    this.#archive = new ArchiveService(member, parts.bootstrap, this.parts, this.disk, parts.clock);
     return member;
   }
 
@@ -65,8 +65,7 @@ export class StoreService extends MemberService<StoreMember> {
   }
 
   override status(): Status {
-    const archive = this.#archive?.status();
-    return { ...super.status(), ...(archive && { archive }) };
+    return { ...super.status(), ...this.#archive?.status() };
   }
 
   #retentionCut(revision: number, lack: string, observer: Pick<MemberObserver, "warning">): void {

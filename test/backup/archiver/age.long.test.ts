@@ -30,10 +30,11 @@ it("uploads nothing for a lease, and dates the next write without an archiver, a
     for (const { name, url } of cluster.list()) {
       await cluster.untilServing(name);
       const leastMs = Date.now() - answeredMs;
-      const ageMs = 1_000 * (await metric(url, "synod_unarchived_age_seconds"));
+      const ageMs = Math.round(1_000 * (await metric(url, "synod_unarchived_age_seconds")));
       expect(ageMs).toBeGreaterThanOrEqual(leastMs);
-      expect(ageMs).toBeLessThan(Date.now() - sentMs + 3_000);
+      expect(ageMs).toBeLessThanOrEqual(Date.now() - sentMs);
     }
+    expect((await synod(["status", "--endpoint", cluster.urls.join()])).output).toContain("run: synod backup forget");
     expect((await synod(["backup", "forget", "--endpoint", cluster.urls.join()])).code).toBe(0);
     await site.until(({ expected }) => !expected);
   }));
@@ -54,7 +55,11 @@ it("refuses bad requests, and serves no log without a quorum", () =>
   withArchiving({ nodes: 2 }, async ({ cluster }) => {
     const { name, url } = await cluster.leader();
     expect((await call(`${url}/v1/log?slot=1`)).code).toBe("SYNOD_ERR_BAD_REQUEST");
-    for (const report of [{ error: "\u001b[2J" }, { error: "", archived: { slot: 0, revision: 99, sinceMs: 0 } }])
+    for (const report of [
+      { name: "" },
+      { name: "a", error: "\u001b[2J" },
+      { name: "a", archived: { branch: 1, slot: 0, revision: 99, sinceMs: 0 } },
+    ])
       expect((await fetch(`${url}/v1/archive`, { method: "POST", body: JSON.stringify(report) })).status).toBe(400);
     expect((await synod(["backup", "run", "x", "--retention", "7"])).output).toContain("with a unit");
     await cluster.pause(cluster.names.find((other) => other !== name) as string);

@@ -4,7 +4,15 @@ import { end, withArchiving } from "./archiving.ts";
 
 it("archives writes, stores the rest on SIGTERM, and resumes without a full backup", () =>
   withArchiving({}, async (site) => {
-    expect(await site.status()).toEqual({ expected: false, unarchivedMs: 0, revision: null, error: null });
+    expect(await site.status()).toEqual({
+      name: "",
+      expected: false,
+      unarchivedMs: 0,
+      revision: null,
+      error: null,
+      choose: null,
+      warning: null,
+    });
     await site.write();
     expect((await site.status())?.unarchivedMs).toBeGreaterThan(0);
     const first = site.start();
@@ -15,7 +23,7 @@ it("archives writes, stores the rest on SIGTERM, and resumes without a full back
 
     await site.write();
     const { output } = await synod(["status", "--endpoint", site.cluster.urls.join()]);
-    expect(output).toContain(`The archive reaches revision ${last}. The oldest write that it lacks is`);
+    expect(output).toContain(` reaches revision ${last}. The oldest write that it lacks is`);
     site.start();
     await site.roundTrip();
     expect(site.pieces("backup")).toHaveLength(1);

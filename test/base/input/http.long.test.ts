@@ -14,7 +14,15 @@ const BODIES: Readonly<Record<string, object>> = {
   "/v1/transactions": wholeTransaction({ base64: "YQ==" }, "7"),
   "/v1/leases": { ttlMs: 5_000, id: "7" },
   "/v1/leases/:id/renew": {},
-  "/v1/archive": { neededAbove: 1, archived: { slot: 1, revision: 1, sinceMs: 1 }, error: "" },
+  "/v1/archive": {
+    name: "a",
+    neededAbove: 1,
+    archived: { branch: 1, slot: 1, revision: 1, sinceMs: 1 },
+    error: "",
+    choose: "",
+    warning: "",
+    askTime: true,
+  },
   "/v1/compactions": { revision: 1 },
   "/v1/bootstrap": {
     memberId: MEMBER_ID,

@@ -1,17 +1,34 @@
 import type { V1Deployment } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
-import type { Observed, ObservedMember } from "../../../src/controller/plan/observed.ts";
+import type { ArchiveStatus } from "../../../src/api/cluster/types.ts";
+import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import { condition, later, member, message, observe, planned, UNSTARTED } from "./observation.ts";
 import { resource } from "./resource.ts";
 
 const backup = { claimName: "backups" };
 const KEY = "Deployment/demo-backup";
+const WORKING = {
+  name: "spec.backup",
+  expected: true,
+  unarchivedMs: 0,
+  revision: 7,
+  error: null,
+  choose: null,
+  warning: null,
+};
+const choose = "synod backup choose /archive --cluster c.2";
 
 /** A cluster whose members report this about the archive, and whose Deployment has this status. */
-function archiving(report: Partial<ObservedMember["archive"]>, status: object = { readyReplicas: 1 }): Observed {
-  const archive = { expected: true, unarchivedMs: 0, revision: 7, error: null, choose: null, warning: null, ...report };
-  const observed = observe({ spec: { backup } }, { members: [0, 1, 2].map((each) => member(each, { archive })) });
+function archiving(
+  report: Partial<ArchiveStatus>,
+  status: object = { readyReplicas: 1 },
+  others: ArchiveStatus[] = [],
+): Observed {
+  const archive = { ...WORKING, ...report };
+  const archives = archive.expected ? [...others, archive] : [];
+  const members = [0, 1, 2].map((each) => member(each, { archive: archives[0] ?? archive, archives }));
+  const observed = observe({ spec: { backup } }, { members });
   Object.assign(observed.objects.get(KEY) ?? {}, { status });
   return observed;
 }
@@ -23,6 +40,16 @@ describe("the condition BackedUp", () => {
     ["True Archived", "every write", archiving({ unarchivedMs: 2_000 })],
     ["Unknown Starting", "first full backup", archiving({ revision: null })],
     ["Unknown Starting", "does not run", archiving({}, {})],
+    ["True Archived", "A file is damaged.", archiving({ warning: "A file is damaged." })],
+    ["True Archived", "every write", archiving({}, undefined, [{ ...WORKING, name: "b", error: "full", choose }])],
+    ["False Behind", "Only other archives", archiving({ name: "b" })],
+    ["False Behind", "older than 30 seconds", archiving({ name: "", expected: false, unarchivedMs: 31_000 })],
+    [
+      "False Contested",
+      `run: kubectl exec -n ${resource().metadata.namespace} deployment/demo-backup -- ${choose}`,
+      archiving({ choose }),
+    ],
+    ["False Contested", "c.2? id", archiving({ choose: `${choose}; id` })],
     ["Unknown NoMembers", "No member", { ...archiving({}), members: [] }],
     ["False Behind", "older than 10 minutes", archiving({ unarchivedMs: 700_000 })],
     ["False Behind", "older than 30 seconds", archiving({ unarchivedMs: 31_000, revision: null }, {})],
@@ -70,5 +97,6 @@ it("makes the members forget a removed archiver, but not one that somebody else 
   expect(planned(removed)).not.toContain("forgetArchive");
   expect(planned(behind)).toContain("forgetArchive");
   expect(planned({ ...behind, cluster: resource() })).not.toContain("forgetArchive");
-  expect(message({ ...removed, members: archiving({ expected: false }).members }, "BackedUp")).toBeUndefined();
+  for (const report of [{ expected: false }, { name: "b" }])
+    expect(message({ ...removed, members: archiving(report).members }, "BackedUp")).toBeUndefined();
 });

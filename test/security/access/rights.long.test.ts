@@ -42,7 +42,7 @@ const ROUTES: readonly (readonly [route: string, allowed: readonly string[], bod
   ["POST /v1/compactions", ["all"], { revision: 1 }],
   ["GET /v1/backup", ["backup"]],
   ["GET /v1/log", ["backup"]],
-  ["POST /v1/archive", ["backup"], { error: "" }],
+  ["POST /v1/archive", ["backup"], { name: "a" }],
   ["DELETE /v1/archive", ["backup"]],
   ["GET /v1/events", KNOWN],
   ["GET /v1/status", KNOWN],

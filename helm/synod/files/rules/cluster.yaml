@@ -240,6 +240,16 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} is behind"
           description: The oldest write that a restore would lack is {{ $value | humanizeDuration }} old.
+      - alert: SynodBackupContested
+        expr: max by (namespace, app_kubernetes_io_instance) (synod_archive_contested and synod_ready == 1) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A restore would not give the state of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }}"
+          description: >-
+            The archive holds another history. If restores should give this cluster, run "synod backup choose".
+            "synod status" prints the whole command.
       - alert: SynodCertificateNotRenewed
         # 75 days, because cert-manager renews after 60 by default. Both metrics are 0 without a certificate.
         expr: |

@@ -56,7 +56,11 @@ groups:
           summary: "Cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} has {{ $labels.type }}={{ $labels.status }}"
           description: This has lasted for 15 minutes. The condition's message in "kubectl describe synod" says why.
       - alert: SynodBackupFailed
-        expr: max by (paxos_namespace, paxos_cluster) (synod_controller_condition{type="BackedUp", status="False"})
+        # SynodBackupContested covers the excepted reason.
+        expr: |
+          max by (paxos_namespace, paxos_cluster) (
+            synod_controller_condition{type="BackedUp", status="False", reason!="Contested"}
+          )
         for: 5m
         labels:
           severity: warning

@@ -29,6 +29,16 @@ export const probedPeers = shape({
   unreachable: listOf(shape<UnreachablePeer>({ id: readMemberId, address: text, problem: text })),
 });
 
+const archive = shape<NonNullable<Status["archive"]>>({
+  name: text,
+  expected: boolean,
+  unarchivedMs: integer,
+  revision: orNull(integer),
+  error: orNull(text),
+  choose: orNull(text),
+  warning: orNull(text),
+});
+
 const peer = shape<PeerStatus>(
   {
     ...MEMBER,
@@ -76,7 +86,8 @@ export const status = shape<Status>(
     keys: about("The fingerprints of the cluster keys that the member accepts.", listOf(text)),
     security,
     diskFull: boolean,
-    archive: shape({ expected: boolean, unarchivedMs: integer, revision: orNull(integer), error: orNull(text), choose: orNull(text), warning: orNull(text) }),
+    archive: about("The worst of the archives.", archive),
+    archives: listOf(archive),
     cpuThrottled: about("The share of the last minute, from 0 to 1, in which the CPU limit throttled it.", number),
     timings: shape({ syncMs: number, electionTimeoutMs: number, diskStallMs: number }),
     founding: about(
@@ -100,7 +111,7 @@ export const status = shape<Status>(
     version: text,
     stateVersion: integer,
   },
-  ["origin", "forks", "archive", "timings", "founding", "restoring", "waiting", "mismatch", "etcd"],
+  ["origin", "forks", "archive", "archives", "timings", "founding", "restoring", "waiting", "mismatch", "etcd"],
 );
 
 const entry = shape<MemberEntry>({

@@ -99,7 +99,8 @@ export class Tenant {
   }
 
   #drawMark(): Uint8Array {
-    const mark = { ...NO_MARK, version: 1 + this.#deps.random.below(3), sinceMs: this.#unique };
+    const version = 1 + this.#deps.random.below(3);
+    const mark = { ...NO_MARK, name: "a".repeat(this.#unique % 3), version, sinceMs: this.#unique };
     return encodeCommand({ type: "markArchive", mark });
   }
 

@@ -73,7 +73,7 @@ const CASES: Record<CommandType, Case> = {
   },
   upgradeStateVersion: { command: () => ({ type: "upgradeStateVersion", version: 1 }), meanwhile: () => {} },
   markArchive: {
-    command: () => ({ type: "markArchive", mark: { ...NO_MARK, version: 1 } }),
+    command: () => ({ type: "markArchive", mark: { ...NO_MARK, name: "a", version: 1 } }),
     meanwhile: (machine) => machine.apply(encodeCommand({ type: "markArchive", mark: { ...NO_MARK, version: 2 } })),
   },
   swapRoster: {
@@ -106,6 +106,7 @@ function observable({ state }: Machine): unknown {
     logTimeMs,
     users: users.revision,
     roster: state.roster.version,
+    marks: state.archive.marks,
     counts,
   };
 }
