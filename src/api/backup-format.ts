@@ -31,7 +31,9 @@ export interface BackupFacts {
   readonly checksum: number;
   /** The number of keys in the backup. */
   readonly keys: number;
-  /** When the backup was taken according to that member's clock, in ISO 8601. */
+  /** When a leader logged the last slot according to its clock, in milliseconds since 1970. */
+  readonly loggedAtMs: number;
+  /** When the backup was taken according to the clock of `member`, in ISO 8601. */
   readonly takenAt: string;
   /** The release of synod that wrote it. */
   readonly release: string;

@@ -21,8 +21,8 @@ interface CommandTraits {
   readonly repeatable: "withToken" | "always" | "never";
   /** synod's own API accepts only `client` commands. */
   readonly sender: "client" | "leader" | "member" | "etcdPort";
-  /** The `kind` label of the `synod_commands_total` metric. */
-  readonly metric: string;
+  /** The `kind` label of the `synod_commands_total` metric. Null if the metric leaves it out. */
+  readonly metric: string | null;
 }
 
 /** Every command of the replicated state. To add one, add a row here and follow the recipe in CONTRIBUTING.md. */
@@ -48,6 +48,7 @@ export const COMMANDS = {
   openSession: { ...ENGINE_COMMANDS.openSession, since: 1, result: "sessionOpened", metric: "session" },
   closeSession: { ...ENGINE_COMMANDS.closeSession, since: 1, result: "sessionClosed", metric: "session" },
   advanceTime: { ...ENGINE_COMMANDS.advanceTime, since: 1, result: "timeAdvanced", metric: "time" },
+  stamp: { ...ENGINE_COMMANDS.stamp, since: 1, result: "stamped", metric: null },
   transaction: {
     code: 6,
     since: 1,

@@ -58,10 +58,10 @@ export async function replay(store: BackupStore, plan: ReplayPlan, narrator: Nar
   });
   if (!replayer.isDone) throw failed(`${damage.join(" ")} The archive can restore revision ${state.revision}.`);
   for (const message of damage) narrator.warn(`${message} Other segments have the same slots.`);
-  const { slot, checksum, counts } = state;
+  const { slot, checksum, loggedAtMs, counts } = state;
   return {
     state,
-    facts: { ...facts, slot, revision, checksum, keys: counts.keys, takenAt: stampOf(goal), rules },
+    facts: { ...facts, slot, revision, checksum, keys: counts.keys, loggedAtMs, takenAt: stampOf(goal), rules },
     // Members that chose the same revision must agree, although the archive has grown between their restores.
     digest: `${goal.cluster}.${goal.branch}-${revision}`,
   };

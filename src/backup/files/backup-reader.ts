@@ -89,8 +89,9 @@ export class BackupReader {
     if (this.#held.length < DIGEST_BYTES || !this.#digest.digest().equals(this.#held)) throw badBackup(WRONG_DIGEST);
     const state = restoring(() => this.#restorer.finish());
     restoring(() => state.checkForeign());
-    const { slot, revision, checksum, keys } = this.#facts;
-    if (state.slot !== slot || state.revision !== revision || state.checksum !== checksum || state.counts.keys !== keys)
+    const { slot, revision, checksum, keys, loggedAtMs } = this.#facts;
+    const isSameMoment = state.slot === slot && state.revision === revision && state.loggedAtMs === loggedAtMs;
+    if (!isSameMoment || state.checksum !== checksum || state.counts.keys !== keys)
       throw badBackup("it holds another state than it says");
     return { facts: this.#facts, state, digest: this.#held.toString("hex") };
   }
@@ -148,11 +149,12 @@ const checkFacts = object<BackupFacts>(
     revision: integer,
     checksum: integer,
     keys: integer,
+    loggedAtMs: integer,
     takenAt: readTime,
     release: textLike(/^[\w.+-]{1,64}$/, "a version"),
     rules: readRules,
   },
-  ["cluster", "origin", "slot", "member", "revision", "checksum", "keys", "takenAt", "release"],
+  ["cluster", "origin", "slot", "member", "revision", "checksum", "keys", "loggedAtMs", "takenAt", "release"],
 );
 
 function readFacts(line: string): BackupFacts {

@@ -14,7 +14,7 @@ import type { Clock, EventLoop } from "../../base/time/clock.ts";
 import type { WriteEnd } from "./writes/write.ts";
 
 /** A member's time and randomness. Without `schedule`, work that is due before the next tick waits for that tick. */
-export type MemberClock = EventLoop & Pick<Clock, "nowMs" | "random"> & Partial<Pick<Clock, "schedule">>;
+export type MemberClock = EventLoop & Pick<Clock, "nowMs" | "wallMs" | "random"> & Partial<Pick<Clock, "schedule">>;
 
 /** A member's interface to its peer links. src/engine/transport implements it. */
 export interface PeerLinks {

@@ -20,7 +20,9 @@ export type EngineCommand =
   /** Does nothing if the state has this version or a later one. */
   | { readonly type: "upgradeStateVersion"; readonly version: number }
   /** The alarm stops nothing, because the side that raised it has a quorum. It lasts until it is cleared. */
-  | { readonly type: "setForkAlarm"; readonly fork: Fork; readonly raised: boolean };
+  | { readonly type: "setForkAlarm"; readonly fork: Fork; readonly raised: boolean }
+  /** The first command of every entry: the wall clock of the leader that proposed it. See `loggedAtMs`. */
+  | { readonly type: "stamp"; readonly wallMs: number };
 
 /** In the order of their codes. */
 export const ENGINE_COMMANDS = {
@@ -29,10 +31,13 @@ export const ENGINE_COMMANDS = {
   advanceTime: { code: 242, growsState: false, repeatable: "never", sender: "leader" },
   upgradeStateVersion: { code: 243, growsState: false, repeatable: "always", sender: "leader" },
   setForkAlarm: { code: 244, growsState: false, repeatable: "never", sender: "member" },
+  stamp: { code: 245, growsState: false, repeatable: "never", sender: "leader" },
 } as const;
 
 const ROWS = Object.values(ENGINE_COMMANDS);
 const BALLOT_BYTES = 23;
+/** Every stamp is a date with a year of four digits. */
+const MAX_STAMP_MS = Date.UTC(9999);
 
 export function isEngineCode(code = 0): code is (typeof ROWS)[number]["code"] {
   return code >= FIRST_ENGINE_CODE && code < FIRST_ENGINE_CODE + ROWS.length;
@@ -55,6 +60,8 @@ export function writeEngineCommand(writer: ByteWriter, command: EngineCommand): 
       return writer.u53(command.version);
     case "setForkAlarm":
       return writeFork(writer, command.fork).u8(command.raised ? 1 : 0);
+    case "stamp":
+      return writer.u53(command.wallMs);
   }
 }
 
@@ -78,9 +85,26 @@ function readFields(reader: ByteReader, code: number): EngineCommand {
       return { type: "upgradeStateVersion", version: reader.u53() };
     case ENGINE_COMMANDS.setForkAlarm.code:
       return { type: "setForkAlarm", fork: readFork(reader), raised: reader.boolean() };
+    case ENGINE_COMMANDS.stamp.code:
+      return { type: "stamp", wallMs: toStampMs(reader.u53()) };
     default:
       throw new DecodeError(`unknown command code ${code}`);
   }
+}
+
+/** A wall clock may show anything, and that must not stop writes. */
+export function toStampMs(wallMs: number): number {
+  return wallMs > 0 ? Math.min(Math.floor(wallMs), MAX_STAMP_MS) : 0;
+}
+
+export function stampCommand(wallMs: number): Uint8Array {
+  return encodeEngineCommand({ type: "stamp", wallMs: toStampMs(wallMs) });
+}
+
+/** The stamp of the entry with these commands, or null if it has none. Throws `DecodeError` for a malformed one. */
+export function loggedAtOf([first]: readonly Uint8Array[]): number | null {
+  const command = first?.[0] === ENGINE_COMMANDS.stamp.code ? decodeEngineCommand(first) : null;
+  return command?.type === "stamp" ? command.wallMs : null;
 }
 
 export function writeFork(writer: ByteWriter, { id, name }: Fork): ByteWriter {

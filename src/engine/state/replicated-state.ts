@@ -2,7 +2,7 @@ import { assert } from "../../base/codec/assert.ts";
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { Digest, mix, mixInteger } from "../../base/codec/digest.ts";
 import type { Result, StateMachine, Steps } from "../state-machine.ts";
-import { decodeEngineCommand, type Fork, isEngineCode, type SessionToken } from "./commands.ts";
+import { decodeEngineCommand, type Fork, isEngineCode, type SessionToken, toStampMs } from "./commands.ts";
 import { ForkTable } from "./fork-table.ts";
 import { continueAfter } from "./new-cluster-numbers.ts";
 import { type EngineResult, mixAnyResult } from "./results.ts";
@@ -34,6 +34,7 @@ export interface StateMemory {
 }
 
 const SESSION_CLOSED: EngineResult = Object.freeze({ type: "sessionClosed" });
+const STAMPED: EngineResult = Object.freeze({ type: "stamped" });
 const TIME_ADVANCED: EngineResult = Object.freeze({ type: "timeAdvanced" });
 
 /**
@@ -59,6 +60,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
   #logTimeMs = 0;
   /** The ballot of the leader that last set log time. */
   #timeBallot: Uint8Array = new Uint8Array();
+  #loggedAtMs = 0;
   #checksum = 0;
 
   constructor(machine: StateMachine<ReplicatedState, R>, limits: SessionLimits = DEFAULT_SESSION_LIMITS) {
@@ -130,6 +132,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
   beginNewCluster(nowMs: number): void {
     this.#forks.clear();
     this.#timeBallot = new Uint8Array();
+    this.#loggedAtMs = toStampMs(nowMs);
     this.#sessions.restart((next) => continueAfter(next, nowMs));
   }
 
@@ -180,6 +183,9 @@ export abstract class ReplicatedState<R extends Result = Result> {
         return this.#upgradeVersion(command.version);
       case "setForkAlarm":
         return this.#forks.set(command.fork, command.raised) ?? this.machine.results.refusal("SYNOD_ERR_BUSY");
+      case "stamp":
+        this.#loggedAtMs = command.wallMs;
+        return STAMPED;
     }
   }
 
@@ -198,6 +204,14 @@ export abstract class ReplicatedState<R extends Result = Result> {
   /** The latest time in the log, in milliseconds. It begins at 0 and never goes back. See `LogClock`. */
   get logTimeMs(): number {
     return this.#logTimeMs;
+  }
+
+  /**
+   * The wall clock of the leader that proposed the last applied entry, in milliseconds since 1970; 0 before the first.
+   * It lets a person name a moment. It may go back, so nothing may expire or be ordered by it.
+   */
+  get loggedAtMs(): number {
+    return this.#loggedAtMs;
   }
 
   /** Positive if `ballot` is above that of the leader that last set log time, and negative if it is below. */
@@ -271,8 +285,8 @@ export abstract class ReplicatedState<R extends Result = Result> {
   }
 
   get position(): StatePosition {
-    const { slot, version, logTimeMs, checksum } = this;
-    return { slot, version, logTimeMs, timeBallot: this.#timeBallot, checksum };
+    const { slot, version, logTimeMs, loggedAtMs, checksum } = this;
+    return { slot, version, logTimeMs, timeBallot: this.#timeBallot, loggedAtMs, checksum };
   }
 
   /** Makes a new state continue from the position of another. */
@@ -281,6 +295,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     this.#version = position.version;
     this.#logTimeMs = position.logTimeMs;
     this.#timeBallot = position.timeBallot;
+    this.#loggedAtMs = position.loggedAtMs;
     this.#checksum = position.checksum;
     return this;
   }

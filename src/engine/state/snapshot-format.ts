@@ -1,6 +1,7 @@
 import { DecodeError, type ByteReader } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import type { MachineIdentity } from "../state-machine.ts";
+import { toStampMs } from "./commands.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";
 
 /**
@@ -8,7 +9,7 @@ import type { FrozenTable, StateTable } from "./state-table.ts";
  * The stream has one header, the records of each table, and one end record. Chunk boundaries can fall anywhere.
  *
  *     header   kind u8, magic u32, version u32, slot u53, log time u53, checksum u32, the ballot
- *              of log time, then the counters of the tables
+ *              of log time, the last stamp u53, then the counters of the tables
  *     end      kind u8, the number of records of each table u53
  */
 export const HEADER = 1;
@@ -29,6 +30,7 @@ export interface StatePosition {
   readonly logTimeMs: number;
   /** The ballot of the leader that last set log time; empty if no leader has yet. */
   readonly timeBallot: Uint8Array;
+  readonly loggedAtMs: number;
   readonly checksum: number;
 }
 
@@ -36,11 +38,11 @@ export interface StatePosition {
 export function writeHeader(
   writer: ByteWriter,
   scratch: ByteWriter,
-  { slot, version, logTimeMs, timeBallot, checksum }: StatePosition,
+  { slot, version, logTimeMs, timeBallot, loggedAtMs, checksum }: StatePosition,
   tables: readonly FrozenTable[],
 ): void {
   scratch.reset().u8(HEADER).u32(MAGIC).u32(version).u53(slot).u53(logTimeMs).u32(checksum);
-  scratch.bytes(timeBallot);
+  scratch.bytes(timeBallot).u53(loggedAtMs);
   for (const table of tables) table.writeCounters?.(scratch);
   writer.bytes(scratch.view());
 }
@@ -52,7 +54,7 @@ export function readPosition(reader: ByteReader, { versions }: MachineIdentity):
   if (version < versions.first || version > versions.newest)
     throw new DecodeError(`the state has version ${version}, which this release does not know`);
   const numbers = { slot: reader.u53(), logTimeMs: reader.u53(), checksum: reader.u32() };
-  return { version, ...numbers, timeBallot: reader.bytes().slice() };
+  return { version, ...numbers, timeBallot: reader.bytes().slice(), loggedAtMs: toStampMs(reader.u53()) };
 }
 
 export function writeEnd(writer: ByteWriter, tables: readonly FrozenTable[]): void {

@@ -35,7 +35,7 @@ export type StoreSample = Readonly<Record<keyof typeof GAUGES, number>>;
 
 /** The `kind` label of an applied command, by the type of its result. */
 const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[] = [
-  ...Object.values(COMMANDS).map(({ result, metric }) => [result, metric] as const),
+  ...Object.values(COMMANDS).flatMap(({ result, metric }) => (metric === null ? [] : [[result, metric] as const])),
   ["refused", "refused"],
   ["denied", "denied"],
 ];
@@ -57,7 +57,7 @@ export function sampleStore(member: StoreMember | null, archive?: ArchiveStatus)
 
 /** Adds the metrics about keys, leases and watches to those of a member. */
 export class StoreMetrics {
-  readonly #commands: Readonly<Record<Result["type"], TallySeries>>;
+  readonly #commands: Partial<Record<Result["type"], TallySeries>>;
   readonly #watchesEnded: Tally<"code">;
   readonly #earlyCompactions: TallySeries;
 
@@ -85,12 +85,12 @@ export class StoreMetrics {
       ["kind"],
     );
     const series = COMMAND_KINDS.map(([result, kind]) => [result, tally.series(kind)] as const);
-    this.#commands = Object.fromEntries(series) as Record<Result["type"], TallySeries>;
+    this.#commands = Object.fromEntries(series);
   }
 
   /** Commands that this member proposed were applied, with these results. */
   commandsApplied(results: readonly Pick<Result, "type">[]): void {
-    for (const { type } of results) this.#commands[type].add();
+    for (const { type } of results) this.#commands[type]?.add();
   }
 
   compactedEarly(): void {

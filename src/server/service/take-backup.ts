@@ -27,8 +27,9 @@ export async function takeBackup(
   const { state } = member;
   const wasFull = member.memory.full;
   const snapshot = state.snapshot();
-  const { slot, revision, checksum, counts } = state;
-  const facts = { ...about, slot, revision, checksum, keys: counts.keys, takenAt: new Date().toISOString() };
+  const { slot, revision, checksum, loggedAtMs, counts } = state;
+  const takenAt = new Date().toISOString();
+  const facts = { ...about, slot, revision, checksum, keys: counts.keys, loggedAtMs, takenAt };
   const keyspace = state.freezeKeyspace();
   // A backup keeps its state in memory. It fails if that fills the memory of the members, or if a snapshot replaces the
   // state, because two states may not fit in memory.

@@ -35,6 +35,10 @@ export class ProcessClock implements MemberClock {
     return this.#deps.clock.nowMs;
   }
 
+  wallMs(): number {
+    return this.#deps.clock.wallMs;
+  }
+
   random(): number {
     return this.#deps.random.next();
   }

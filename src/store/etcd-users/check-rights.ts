@@ -52,6 +52,7 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
     case "openSession":
     case "closeSession":
     case "advanceTime":
+    case "stamp":
     case "renewLeases":
     case "upgradeStateVersion":
       return false;

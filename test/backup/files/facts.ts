@@ -4,6 +4,6 @@ import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
 
 export const ABOUT = { cluster: "c".repeat(32), origin: foundedAt(0), member: "m1", release: "0.0.1" };
 
-export function factsOf({ slot, revision, checksum, counts }: StoreState): BackupFacts {
-  return { ...ABOUT, slot, revision, checksum, keys: counts.keys, takenAt: "2026-01-01T00:00:00.000Z" };
+export function factsOf({ slot, revision, checksum, loggedAtMs, counts }: StoreState): BackupFacts {
+  return { ...ABOUT, slot, revision, checksum, keys: counts.keys, loggedAtMs, takenAt: "2026-01-01T00:00:00.000Z" };
 }

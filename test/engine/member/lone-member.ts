@@ -99,6 +99,7 @@ export class LoneMember {
       },
       clock: {
         nowMs: () => this.nowMs,
+        wallMs: () => Date.UTC(2030),
         random: () => 0.5,
         defer: (task) => this.defer(task),
         schedule: (_, task) => {

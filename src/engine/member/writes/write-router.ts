@@ -7,7 +7,7 @@ import type { ErrorCode } from "../../../base/errors/table.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { ProposalFailure } from "../../../paxos/interface.ts";
 import type { Result } from "../../state-machine.ts";
-import { encodeEngineCommand } from "../../state/commands.ts";
+import { encodeEngineCommand, stampCommand } from "../../state/commands.ts";
 import { isForgotten } from "../../state/results.ts";
 import { weightOfSize } from "../../state/weight.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
@@ -33,7 +33,7 @@ const PACED_SHARE = 3 / 4;
 const URGENT_RESERVE = bound("renewalReserve", 4_096);
 /** An upper bound for the commands that advance log time in one proposal. A new leader needs two. */
 const LOG_TIME_BYTES = 2 * 36;
-/** An upper bound for the bytes that a proposal adds to each command, even when it holds only one. */
+/** An upper bound for the bytes that a proposal and its stamp add to each command, even when it holds only one. */
 const PROPOSAL_OVERHEAD_BYTES = 64;
 
 /**
@@ -253,7 +253,7 @@ export class WriteRouter {
   #proposeAll(all: readonly Write[], shrinking: boolean): void {
     for (const batch of this.#split(all)) {
       const { writes, commands } = this.#context.commands.join(batch);
-      const prefix = this.#logTimeCommands(writes.some(({ command }) => this.#context.commands.needsLogTime(command)));
+      const prefix = this.#timeCommands(writes.some(({ command }) => this.#context.commands.needsLogTime(command)));
       commands.unshift(...prefix);
       const proposalId = this.#open(writes, null, prefix.length);
       this.#context.core.step({ type: "propose", proposalId, commands, grows: !shrinking });
@@ -309,19 +309,20 @@ export class WriteRouter {
   proposeTime(): void {
     if (this.#batches.has(this.#timeBatch)) return;
     if (this.#context.core.roomBytes < LOG_TIME_BYTES + PROPOSAL_OVERHEAD_BYTES) return;
-    const commands = this.#logTimeCommands(true);
+    const commands = this.#timeCommands(true);
     this.#timeBatch = this.#open([], null, commands.length);
     this.#context.core.step({ type: "propose", proposalId: this.#timeBatch, commands, grows: false });
   }
 
-  /** Log time is part of the log, so that everything expires at the same slot on all members. */
-  #logTimeCommands(exact: boolean): Uint8Array[] {
+  /** Every entry begins with these. Log time is in the log so that things expire at the same slot on all members. */
+  #timeCommands(exact: boolean): Uint8Array[] {
     const { clock, logClock, core, state } = this.#context;
-    return logClock.readingsToLog(core.ballot, state, clock.nowMs(), exact).map((reading) => {
+    const advances = logClock.readingsToLog(core.ballot, state, clock.nowMs(), exact).map((reading) => {
       const command = encodeEngineCommand({ type: "advanceTime", ...reading });
       assert(2 * command.length <= LOG_TIME_BYTES, "log time commands fit the space reserved for them");
       return command;
     });
+    return [stampCommand(clock.wallMs()), ...advances];
   }
 
   /** Returns true if more writes can be sent in the next turn. If the link is full, the next tick tries again. */

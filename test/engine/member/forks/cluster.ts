@@ -112,7 +112,14 @@ export class Host implements Endpoint {
       return () => void (cancelled = true);
     };
     const defer = (task: () => void): void => void timer(false)(0, task);
-    return { nowMs: () => world.nowMs, random: () => random.next(), schedule: timer(false), every: timer(true), defer };
+    return {
+      nowMs: () => world.nowMs,
+      wallMs: () => Date.UTC(2030),
+      random: () => random.next(),
+      schedule: timer(false),
+      every: timer(true),
+      defer,
+    };
   }
 
   kill(): void {

@@ -32,6 +32,7 @@ export interface SentBatch {
 export class WriteWorld {
   readonly router: WriteRouter;
   nowMs = 0;
+  wallMs = 0;
   /** The fake clock logs the time in the first proposal, and then once a second. */
   #loggedAtMs = -Infinity;
   leads = false;
@@ -59,7 +60,7 @@ export class WriteWorld {
   constructor({ timeoutMs = 5_000, ...limits }: Partial<WriteLimits & { timeoutMs: number }> = {}, firstId = 1) {
     this.router = new WriteRouter(
       fake(() => ({
-        clock: { nowMs: () => this.nowMs },
+        clock: { nowMs: () => this.nowMs, wallMs: () => this.wallMs },
         waitMs: () => timeoutMs,
         logClock: {
           readingsToLog: (_ballot, _state, nowMs, exact) =>
@@ -144,7 +145,7 @@ export class WriteWorld {
   }
 }
 
-/** The commands without log time, which the router adds itself. */
+/** The commands without the stamp and log time, which the router adds itself. */
 export function writesIn(commands: readonly Uint8Array[]): Uint8Array[] {
   return commands.filter((command) => keyOf(command) !== null);
 }
