@@ -1,4 +1,6 @@
 import { Command } from "commander";
+import { chooseAdvice } from "../api/archiving.ts";
+import type { ArchiveStatus } from "../api/cluster/types.ts";
 import type { PeerStatus, Status } from "../api/service.ts";
 import type { Members } from "../api/types.ts";
 import { ballotText } from "../paxos/ballot.ts";

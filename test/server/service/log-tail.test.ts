@@ -30,7 +30,7 @@ it("continues a position from before a restart of all members", async () => {
   await cluster.until(() => cluster.members.some(({ leads }) => leads));
   const read = new LogTail(cluster.leader).read(after);
   await cluster.pass(100);
-  expect(await read).toMatchObject({ outcome: "complete", to, entries: [{ slot: to.slot }] });
+  expect(await read).toMatchObject({ outcome: "complete", to, entries: [to] });
 });
 
 it("reports a gap, not a fork, for the slots that a received snapshot has skipped", async () => {
