@@ -33,7 +33,7 @@ it("bounds the marks, and ignores late commands also after a snapshot", () => {
   const kept = { ...NO_MARK, name: "a0", version: 3, branch: 2, error: "e", choose: "c", warning: "w" };
   table.swap(kept);
   table.swap({ ...NO_MARK, version: 2 });
-  table.freeze().writeCounters(writer);
+  table.freeze().writeCounters?.(writer);
   loaded.readCounters(new ByteReader(writer.view()));
   for (const name of ["", "a0", "a1"]) loaded.swap({ ...NO_MARK, name, version: 2 });
   expect(loaded.marks).toEqual([kept]);

@@ -35,7 +35,7 @@ const SECTIONS = [
   { title: "Is the disk healthy?", names: /^(sync|unsynced|disk|log|snapshot)/ },
   {
     title: "What is stored?",
-    names: /^(keys|revision|state|sessions|lease|idempotency|client|current|history|compact|unarchived|archiver)/,
+    names: /^(keys|revision|state|sessions|lease|idempotency|client|current|history|compact|unarchived|archive)/,
     note: "[Memory](../explanation/memory.md) explains the quota.",
   },
   { title: "Are clients secure?", names: /^(plain|access|certificate|security)/ },

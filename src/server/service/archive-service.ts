@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import type { ArchiveReport, Archiving, LogPage } from "../../api/archiving.ts";
 import type { ArchiveStatus, Status } from "../../api/cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Clock } from "../../base/time/clock.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type ArchiveMark, MAX_ARCHIVES, NO_MARK } from "../../store/archive-table.ts";
 import { digestOfRules } from "../../api/backup-format.ts";
@@ -18,7 +17,7 @@ const KEPT_MARKS = 3;
 /** A disk needs this much free space, and room for a snapshot, to keep any log for an archiver. */
 const SPARE_BYTES = 128 * 1024 * 1024;
 
-type WallClock = Pick<Clock, "wallMs">;
+type WallClock = { wallMs(): number };
 
 /** A member's side of archiving. It serves the log, keeps it for a while, and knows what is not archived yet. */
 export class ArchiveService implements Archiving {
@@ -63,13 +62,14 @@ export class ArchiveService implements Archiving {
     return { leaderMs: this.#member.state.loggedAtMs };
   }
 
-  #markFor({ archived, askTime: _, ...report }: ArchiveReport, old = NO_MARK): ArchiveMark {
+  #markFor(report: ArchiveReport, old = NO_MARK): ArchiveMark {
     if (old === NO_MARK && this.#table.marks.length >= MAX_ARCHIVES)
       throw new SynodError(
         "SYNOD_ERR_BAD_REQUEST",
         `The cluster already knows ${MAX_ARCHIVES} archives. Run "synod backup forget" to drop those that have ended.`,
       );
-    const mark = { ...old, ...report, ...archived };
+    const { archived, askTime: _askTime, ...fields } = report;
+    const mark = { ...old, ...fields, ...archived };
     if (mark.slot > this.#member.appliedSlot || mark.revision > this.#member.state.revision)
       throw new SynodError("SYNOD_ERR_FUTURE_REVISION", "The report is ahead of this cluster. Nothing was changed.");
     return mark;
