@@ -1,6 +1,6 @@
 import { type ArchiveReport, type LogPage, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { count } from "../../base/text/printable.ts";
+import { count, shellWord } from "../../base/text/printable.ts";
 import { orAborted, untilAborted } from "../../base/time/abort-signals.ts";
 import { type BackOffBounds, backOffMs } from "../../base/time/back-off.ts";
 import { atMost, pause } from "../../base/time/clock.ts";
@@ -266,8 +266,7 @@ export class Archiver {
 }
 
 function judge(catalog: Catalog, own: History, { archive, retentionMs, clock }: ArchiveOptions): Verdict {
-  const place = /^[\w/:.-]+$/.test(archive) ? archive : `'${archive.replaceAll("'", `'\\''`)}'`;
-  const choose = `synod backup choose ${place} --cluster ${own.id}`;
+  const choose = `synod backup choose ${shellWord(archive)} --cluster ${own.id}`;
   const isChosen = isRestoredByDefault(catalog, own);
   const pruned = [own, ...replacedBy(catalog, own)];
   const hasExpired = (each: History): boolean => oldBackups(each, { retentionMs, nowMs: clock.wallMs() }).length > 0;

@@ -1,6 +1,6 @@
 import { buffer } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
-import { type ArchiveReport, decodePage, type LogPage } from "../../api/archiving.ts";
+import { type ArchiveReport, type Archiving, decodePage, type LogPage } from "../../api/archiving.ts";
 import { send } from "../../api/calls/http-call.ts";
 import { CLUSTER_HEADER } from "../../api/other-cluster.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -71,8 +71,8 @@ export class Members {
     return this.#download(new URL("/v1/backup", this.#inOrder()[0]), SILENCE_MS.backup, signal);
   }
 
-  async report(cluster: string, report: ArchiveReport): Promise<void> {
-    await send({
+  async report(cluster: string, report: ArchiveReport): ReturnType<Archiving["report"]> {
+    const { body } = await send({
       method: "POST",
       url: new URL("/v1/archive", this.#inOrder()[0]),
       headers: { "content-type": "application/json", [CLUSTER_HEADER]: cluster },
@@ -80,6 +80,7 @@ export class Members {
       timeoutMs: SILENCE_MS.log,
       fetch: defaultFetch(await this.#access.keys()),
     });
+    return body as { leaderMs: number };
   }
 
   async *#download(url: URL, timeoutMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {

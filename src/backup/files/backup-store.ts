@@ -5,7 +5,7 @@ export type Listing = ReadonlyMap<string, number>;
 
 /** Whether the store has answered that a file does not exist. */
 export function isMissing(error: unknown): boolean {
-  return error instanceof SynodError && error.details["missing"] === true;
+  return error instanceof SynodError && error.details?.["missing"] === true;
 }
 
 /** A folder with backups, on a disk or in a bucket. Every method throws `SynodError`. */

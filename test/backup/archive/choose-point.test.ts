@@ -1,9 +1,8 @@
 import { mkdirSync } from "node:fs";
-import { Readable } from "node:stream";
 import { describe, expect, it, vi } from "vitest";
 import { isEmptyArchive, readBackup } from "../../../src/backup/archive/backup-location.ts";
-import { chainEnd, problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { ArchivedCluster, hour, HOUR_MS, TestFolder, namesIn } from "./archived-cluster.ts";
+import { problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
+import { ArchivedCluster, hour, HOUR_MS, START_MS, TestFolder } from "./archived-cluster.ts";
 
 const refusal = (message: RegExp | string, code = "SYNOD_ERR_NO_RESTORE_POINT") => ({
   code,
@@ -22,15 +21,16 @@ describe("the points of one cluster", () => {
     [hour(0.5), /restore: revision 3 \S+ Nothing/],
     [{ revision: 6 }, /revision 5 .* and revision 7 /],
     [hour(2.5), /revision 5 .* and revision 7 /],
+    [hour(99), /restore: revision 9 /],
     [{ revision: 10 }, /restore: revision 9 /],
   ])("refuses %j outside the chains, and names the nearest", async (point, nearest) => {
     await expect((await archived("-Bs-Bs")).read(point)).rejects.toMatchObject(refusal(nearest));
   });
 
-  it("chooses the last state that was archived by a time", async () => {
+  it("chooses the last state that was logged by a time", async () => {
     const a = await archived("-Bs-Bs");
-    const found = await Promise.all([1, 1.9, 2, 3, 4, 99].map((hours) => a.read(hour(hours))));
-    expect(found.map(({ revision }) => revision)).toEqual([3, 3, 5, 7, 9, 9]);
+    const found = await Promise.all([1, 1.9, 2, 3, 4].map((hours) => a.read(hour(hours))));
+    expect(found.map(({ revision }) => revision)).toEqual([3, 3, 5, 7, 9]);
   });
 
   it("finds the time of a first full backup that came after the first segment", async () => {
@@ -48,11 +48,12 @@ describe("the points of one cluster", () => {
     await expect(a.read(hour(2.5))).rejects.toMatchObject(refusal("may mean revision 3 or 9"));
   });
 
-  it("chooses the earlier state when two clocks differ by seconds", async () => {
-    const a = await archived("Bss");
-    a.nowMs -= HOUR_MS + 5_000;
-    await a.archive("s");
-    expect((await a.read({ timeMs: a.nowMs })).revision).toBe(3);
+  it("finds each millisecond inside one segment, however late that was stored", async () => {
+    const a = await archived("B");
+    for (let done = 0; done < 22; done++) a.write().nowMs += 2;
+    await a.segment();
+    for (let ms = 0; ms <= 42; ms++)
+      expect((await a.read({ timeMs: START_MS + 2 * HOUR_MS + ms })).revision).toBe(2 + Math.floor(ms / 2));
   });
 
   it.each([
@@ -71,22 +72,21 @@ describe("the points of one cluster", () => {
     await expect(a.read({ revision })).rejects.toMatchObject(refusal(missing, "SYNOD_ERR_BAD_BACKUP"));
   });
 
-  it("never ends early at a lost piece, and asks the archiver for a full backup", async () => {
+  it("never ends early at a lost piece", async () => {
     const a = new ArchivedCluster();
-    const [backup, , lost, end] = await a.archive("Bsss");
-    expect(chainEnd(await readCatalog(a.store), a.cluster)).toMatchObject({ backup, end, segments: 3 });
+    const [, , lost] = await a.archive("Bsss");
     await a.store.remove(lost?.name ?? "");
     await expect(a.read()).rejects.toMatchObject(refusal("can restore: revision 3 ", "SYNOD_ERR_BAD_BACKUP"));
-    expect(chainEnd(await readCatalog(a.store), a.cluster)).toMatchObject({ backup: null, end });
   });
 
-  it("reports no loss when every listing overlooks a piece that is being added", async () => {
-    const { store } = await archived("Bsssss");
-    const names = await namesIn(store);
-    vi.spyOn(store, "list")
-      .mockReturnValueOnce(Readable.from(names.slice(0, 4).toSpliced(2, 1)))
-      .mockReturnValueOnce(Readable.from(names.toSpliced(4, 1)));
-    expect((await readCatalog(store)).histories.flatMap(problemsOf)).toEqual([]);
+  it("reports no loss when one listing overlooks a piece", async () => {
+    const a = new ArchivedCluster();
+    const overlooked = new Set([(await a.archive("Bsss"))[2]?.name]);
+    const list = a.store.list.bind(a.store);
+    vi.spyOn(a.store, "list").mockImplementation(
+      async (folder) => new Map([...(await list(folder))].filter(([name]) => !overlooked.delete(name))),
+    );
+    expect(await a.problems()).toEqual([]);
   });
 
   it("gives an early point the newest access rules", async () => {
@@ -116,23 +116,47 @@ describe("the points of one cluster", () => {
 });
 
 describe("several clusters in one archive", () => {
-  it("prefers a successor to an old cluster with more slots and later stamps, and says so", async () => {
+  it("takes a drill for a successor only until production changes a key", async () => {
     const a = await archived("Bss");
-    const b = await a.successor("b", 2);
-    await b.archive("Bs");
-    await a.archive("ssss");
-    const { revision } = b.state;
-    expect(await a.read()).toMatchObject({ revision, warnings: expect.stringContaining("went on to revision 13") });
-    expect((await a.read({ cluster: a.cluster })).revision).toBe(13);
-    expect((await a.read(hour(2))).revision).toBe(3);
-    expect(await a.read({ revision: 4, cluster: b.cluster })).toMatchObject({ revision: 4, highestRevision: revision });
+    const drill = await a.successor("b");
+    await drill.backup();
+    await a.apply().segment();
+    expect((await a.read()).history).toBe(drill.cluster);
+    await a.archive("s");
+    await a.apply().segment();
+    await a.backup();
+    await a.merge();
+    await expect(a.read()).rejects.toMatchObject(
+      refusal(`${a.cluster} .last write: revision 7 at 2026-01-01T05:00.* ${drill.cluster}`),
+    );
+    for (const { cluster, state } of [a, drill]) expect((await a.read({ cluster })).revision).toBe(state.revision);
+    const highestRevision = drill.state.revision;
+    expect(await a.read({ revision: 4, cluster: drill.cluster })).toMatchObject({ revision: 4, highestRevision });
+    await expect(a.read({ revision: 6, cluster: drill.cluster })).rejects.toThrow(`has it: --cluster ${a.cluster}`);
+  });
+
+  it("takes the second try at a point", async () => {
+    const a = await archived("Bss");
+    await (await a.successor("b", { revision: 3 })).archive("Bs");
+    await (await a.successor("c", { revision: 4 })).archive("B");
+    expect((await a.read()).history).toBe("c".repeat(32));
+  });
+
+  it("follows the last choice between idle clusters", async () => {
+    const a = await archived("Bs");
+    const b = await a.successor("b");
+    await b.backup();
+    for (const each of [a, b, a, a, b]) {
+      await each.choose();
+      expect((await a.read()).history).toBe(each.cluster);
+    }
   });
 
   it.each<[string, (a: ArchivedCluster) => Promise<ArchivedCluster>]>([
     ["unrelated clusters", async (a) => new ArchivedCluster(a.store, "b")],
     ["branches of one cluster", async (a) => Object.assign(new ArchivedCluster(a.store), { branch: 2 })],
-    ["siblings", async (a) => (await a.successor("c", 3)).backup().then(() => a.successor("b", 2))],
-  ])("asks for the id between %s", async (_, begin) => {
+    ["siblings", async (a) => a.successor("b", 2).finally(async () => (await a.successor("c", 3)).backup())],
+  ])("asks for the id between %s, and only once", async (_, begin) => {
     const a = await archived("Bss");
     const b = await begin(a);
     await b.archive("Bs");
@@ -140,22 +164,25 @@ describe("several clusters in one archive", () => {
     await expect(a.read()).rejects.toMatchObject(refusal(`--cluster.*${cluster}`));
     expect((await a.read({ cluster })).revision).toBe(b.state.revision);
     await expect(a.read({ cluster: "f".repeat(32) })).rejects.toMatchObject(refusal("nothing of cluster f"));
+    const next = await b.successor("d", { cluster });
+    await next.archive("Bs");
+    expect((await a.read()).history).toBe(next.cluster);
+    await a.archive("s");
+    await expect(a.read()).rejects.toMatchObject(refusal("several histories"));
   });
 
-  it("refuses a time after a predecessor's last piece, if its last writes were never archived", async () => {
+  it("refuses a time after a predecessor's last entry", async () => {
     const a = await archived("Bs");
     a.nowMs += HOUR_MS;
     const b = await a.successor("b", 3);
     await b.archive("Bs");
-    expect((await a.read(hour(2.5))).revision).toBe(3);
-    await b.backup({ origin: { ...b.origin, ancestors: [{ cluster: a.cluster, slot: 8, revision: 9 }] } });
+    expect((await a.read(hour(2))).revision).toBe(3);
     await expect(a.read(hour(2.5))).rejects.toMatchObject(refusal("does not cover the time .* revision 3 "));
   });
 
   it("lets no empty cluster hide a full one", async () => {
     const a = await archived("Bs");
     await new ArchivedCluster(a.store, "b").backup();
-    await (await a.successor("c", 1)).backup();
     expect((await a.read()).facts).toMatchObject({ cluster: a.cluster, keys: 1 });
   });
 

@@ -12,10 +12,18 @@ it.each([{ revision: 3 }, hour(2), { cluster: "a".repeat(32) }])("restores %j on
   const archive = first.store.locate("");
   await first.archive("Bss");
   await refuseStaleRestore(archive, point);
-  const second = await first.successor("b", 3);
+  const second = await first.successor("b", point);
   await second.archive("Bss");
   await expect(refuseStaleRestore(archive, point)).rejects.toMatchObject(refusal(second));
   await refuseStaleRestore(archive, { revision: second.state.revision - 1 });
+});
+
+it.each(["", "s"])("takes production's id after a drill, and the writes '%s'", async (script) => {
+  const production = new ArchivedCluster();
+  await production.archive("Bs");
+  await (await production.successor("b")).backup();
+  await production.archive(script);
+  await refuseStaleRestore(production.store.locate(""), { cluster: production.cluster });
 });
 
 it("restores another source only while the cluster's own archive is empty", async () => {

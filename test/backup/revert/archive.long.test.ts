@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { startCluster } from "../../../src/testing/index.ts";
-import { end, withArchiving } from "../archiver/archiving.ts";
+import { end, startArchiver, withArchiving } from "../archiver/archiving.ts";
 import { Person } from "./person.ts";
 
 it("reverts to a time in the archive, and refuses the archive of another cluster", () =>
@@ -30,18 +30,20 @@ it("reverts to a time in the archive, and refuses the archive of another cluster
     expect(await other.client.get("p/a")).toBeNull();
   }));
 
-it("refuses a time at which the archiver was behind, also after it has caught up", () =>
+it("finds a time at which the archiver was down, although another archive worked", () =>
   withArchiving({}, async (site) => {
     const person = new Person({ SYNOD_ENDPOINT: site.cluster.urls.join() });
     const archiver = site.start();
     await site.roundTrip();
     await end(archiver);
+    await startArchiver(`${site.archive}-2`, site.cluster.urls).says(/Saved/);
     await site.client.put("p/good", "");
     await site.until(({ unarchivedMs }) => unarchivedMs > 7_000);
     const line = `synod kv revert p/ --yes --time ${new Date().toISOString()} --archive ${site.archive}`;
     expect(await person.run(line, 1)).toMatch(/does not cover the time .* revision 2 /);
+    await site.client.put("p/bad", "");
     site.start();
     await site.until(({ unarchivedMs }) => unarchivedMs === 0);
-    expect(await person.run(line, 1)).toMatch(/was behind.* from 2 to 3/);
-    expect(await site.client.get("p/good")).not.toBeNull();
+    expect(await person.run(line)).toContain("Chose revision 3 ");
+    expect((await site.client.range("p/")).items).toMatchObject([{ key: "p/good" }]);
   }));

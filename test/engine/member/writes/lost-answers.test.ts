@@ -67,13 +67,14 @@ const CASES: Record<CommandType, Case> = {
     command: () => ({ type: "closeSession", session: 1 }),
     meanwhile: (machine) => machine.openSession(),
   },
+  stamp: { command: () => ({ type: "stamp", wallMs: 100 }), meanwhile: () => {} },
   advanceTime: {
     command: () => ({ type: "advanceTime", timeMs: 100, ballot: TIME_BALLOT }),
     meanwhile: (machine) => machine.advanceTo(200),
   },
   upgradeStateVersion: { command: () => ({ type: "upgradeStateVersion", version: 1 }), meanwhile: () => {} },
   markArchive: {
-    command: () => ({ type: "markArchive", mark: { ...NO_MARK, version: 1 } }),
+    command: () => ({ type: "markArchive", mark: { ...NO_MARK, name: "a", version: 1 } }),
     meanwhile: (machine) => machine.apply(encodeCommand({ type: "markArchive", mark: { ...NO_MARK, version: 2 } })),
   },
   swapRoster: {
@@ -106,6 +107,7 @@ function observable({ state }: Machine): unknown {
     logTimeMs,
     users: users.revision,
     roster: state.roster.version,
+    marks: state.archive.marks,
     counts,
   };
 }
