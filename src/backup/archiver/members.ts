@@ -80,7 +80,7 @@ export class Members {
       timeoutMs: SILENCE_MS.log,
       fetch: defaultFetch(await this.#access.keys()),
     });
-    return body as { leaderMs: number };
+    return JSON.parse(body.toString()) as { leaderMs: number };
   }
 
   async *#download(url: URL, timeoutMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
-import { backupPiece } from "../../../src/backup/archive/piece.ts";
+import { backupName } from "../../../src/backup/archive/piece.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { checkBackup } from "../../../src/backup/restore/checked-backup.ts";
 import { Program, Scratch } from "../../../tools/harness/program.ts";
@@ -13,10 +13,10 @@ import { sampleBackup, serveBackup } from "./backup-source.ts";
 import { factsOf } from "./facts.ts";
 
 const BACKUP = sampleBackup();
-const OLD = backupPiece(
+const OLD = backupName(
   { facts: factsOf(STORE.create()), digest: "0".repeat(64) },
-  { branch: 1, atMs: 0, archivedSlot: 0 },
-).name;
+  { branch: 1, savedMs: 0, afterSlot: 0, bytes: 0 },
+);
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
