@@ -69,7 +69,7 @@ function wasRemoved(situation: Situation): boolean {
   return spec.backup === undefined && had && archive !== null && archive?.expected !== false;
 }
 
-/** What the member with the newest state says about `spec.backup`. Null if it knows only other archives. */
+/** The newest report about `spec.backup`. Null if the members know only other archives. */
 function archiveOf({ members, clusterId }: Situation) {
   const own = [...members.values()].filter(({ cluster, fence }) => cluster !== null && cluster === clusterId && !fence);
   const newest = own.find(({ role }) => role === "leader") ?? own.toSorted((a, b) => b.chosen - a.chosen)[0];
