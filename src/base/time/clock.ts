@@ -11,7 +11,7 @@ export interface Timers {
 
 /** Monotonic time, wall-clock time and randomness. */
 export interface Clock extends Timers {
-  /** Wall-clock time in milliseconds since 1970. For display only, never to measure durations. */
+  /** Wall-clock time in milliseconds since 1970. Only to name a moment, never to measure durations. */
   wallMs(): number;
   /** A uniform random number from [0, 1). */
   random(): number;

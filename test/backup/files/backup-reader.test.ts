@@ -61,6 +61,7 @@ describe("a backup", () => {
 
   it("is refused if its state does not match its header", () => {
     expect(() => read(bytesOf({ ...FACTS, revision: 5 }))).toThrow("another state");
+    expect(() => read(bytesOf({ ...FACTS, loggedAtMs: 5 }))).toThrow("another state");
     expect(() => read(bytesOf({ ...FACTS, keys: 2 }))).toThrow("another state");
   });
 

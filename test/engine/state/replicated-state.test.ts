@@ -1,5 +1,11 @@
 import { expect, it } from "vitest";
-import { encodeEngineCommand, ENGINE_COMMANDS, withEngineCommands } from "../../../src/engine/state/commands.ts";
+import {
+  encodeEngineCommand,
+  ENGINE_COMMANDS,
+  loggedAtOf,
+  stampCommand,
+  withEngineCommands,
+} from "../../../src/engine/state/commands.ts";
 import { StateRestorer } from "../../../src/engine/state/restorer.ts";
 import { add, Counter, counterMachine } from "../counter.ts";
 
@@ -17,12 +23,33 @@ it("ignores the time of a deposed leader, also after a snapshot", () => {
   }
 });
 
+it.each([
+  [5_000.9, 5_000],
+  [999, 999],
+  [-1, 0],
+  [NaN, 0],
+  [2 ** 60, Date.UTC(9999)],
+])("records a wall clock of %d as %d, also in a snapshot and a new cluster, and keeps log time", (wallMs, stampMs) => {
+  const [state, founded, restorer] = [machine.create(), machine.create(), new StateRestorer(machine)];
+  state.apply(1, stampCommand(1_000));
+  state.apply(2, stampCommand(wallMs));
+  for (const chunk of state.snapshot().chunks()) restorer.push(chunk);
+  founded.beginNewCluster(wallMs);
+  for (const each of [state, restorer.finish(), founded])
+    expect([each.loggedAtMs, each.logTimeMs]).toEqual([stampMs, 0]);
+  expect(loggedAtOf([stampCommand(wallMs)])).toBe(stampMs);
+});
+
+it("finds no stamp in an entry without one", () => {
+  expect([[], [encodeEngineCommand({ type: "openSession" })]].map(loggedAtOf)).toEqual([null, null]);
+});
+
 it.each([0, 3])("knows the commands that only a leader makes, after a prefix of %i bytes", (length) => {
   const { isLeaderOnly } = withEngineCommands({ ...machine.commands, senderBytes: () => length });
   const found = Object.entries(ENGINE_COMMANDS).filter(([, { code }]) =>
     isLeaderOnly(Uint8Array.of(...new Uint8Array(length), code)),
   );
-  expect(found.map(([type]) => type)).toEqual(["advanceTime", "upgradeStateVersion"]);
+  expect(found.map(([type]) => type)).toEqual(["advanceTime", "upgradeStateVersion", "stamp"]);
 });
 
 it("lets no confined sender close the session of another", () => {

@@ -105,7 +105,7 @@ describe("a member's metrics", () => {
 
   it("count commands by kind, and records and bytes of the log", async () => {
     const { metrics, store, lines } = metricsOf();
-    store.commandsApplied([{ type: "written" }, { type: "written" }, { type: "sessionOpened" }]);
+    store.commandsApplied([{ type: "stamped" }, { type: "written" }, { type: "written" }, { type: "sessionOpened" }]);
     metrics.synced({ seconds: 0.001, records: 3, bytes: 512 });
     metrics.synced({ seconds: 0.001, records: 1, bytes: 100 });
     expect(await lines()).toEqual(
@@ -113,6 +113,7 @@ describe("a member's metrics", () => {
         'synod_commands_total{kind="put"} 2',
         'synod_commands_total{kind="session"} 1',
         'synod_commands_total{kind="delete"} 0',
+        'synod_commands_total{kind="time"} 0',
         "synod_log_records_total 4",
         "synod_log_written_bytes_total 612",
       ]),

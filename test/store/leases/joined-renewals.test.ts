@@ -14,9 +14,11 @@ function leading(batchCommands = 100): WriteWorld {
   return world;
 }
 
-/** The commands of each proposal, without log time. */
+/** The commands of each proposal, without the stamp and log time. */
 const sent = ({ sent: batches }: WriteWorld): unknown[][] =>
-  batches.map(({ commands }) => commands.map(decodeCommand).filter(({ type }) => type !== "advanceTime"));
+  batches.map(({ commands }) =>
+    commands.map(decodeCommand).filter(({ type }) => type !== "stamp" && type !== "advanceTime"),
+  );
 
 describe("the renewals of one turn", () => {
   it("share one command, which comes after the other writes", () => {

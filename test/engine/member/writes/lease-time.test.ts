@@ -28,10 +28,10 @@ describe("a proposal that grants or renews a lease", () => {
     world.submit(command);
     world.router.route();
     expect(sentTypes(world)).toEqual([
-      ["advanceTime", "put"],
-      ["advanceTime", type],
+      ["stamp", "advanceTime", "put"],
+      ["stamp", "advanceTime", type],
     ]);
-    expect(decodeCommand(world.sent[1]?.commands[0] as Uint8Array)).toEqual({
+    expect(decodeCommand(world.sent[1]?.commands[1] as Uint8Array)).toEqual({
       type: "advanceTime",
       timeMs: 1,
       ballot: TIME_BALLOT,

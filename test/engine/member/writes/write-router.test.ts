@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { beforeAll, describe, expect, it } from "vitest";
+import { loggedAtOf } from "../../../../src/engine/state/commands.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
@@ -133,6 +134,18 @@ describe("a leader's writes", () => {
     world.roomBytes = Infinity;
     world.router.route();
     expect(world.sentKeys).toEqual([["a", "b"], ["c"]]);
+  });
+
+  it("carry the wall clock in every entry, as does an entry that only sets log time", () => {
+    const world = leading({ batchCommands: 1 });
+    for (const wallMs of [1_000, 1_005, 7]) {
+      world.wallMs = wallMs;
+      submitAll(world, "ab");
+      world.router.route();
+    }
+    world.wallMs = 8;
+    world.router.proposeTime();
+    expect(world.sent.map(({ commands }) => loggedAtOf(commands))).toEqual([1_000, 1_000, 1_005, 1_005, 7, 7, 8]);
   });
 
   it("get their own results, with or without a log time command in front", () => {

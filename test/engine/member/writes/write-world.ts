@@ -121,8 +121,9 @@ export class WriteWorld {
     return answers;
   }
 
+  /** `results` are those of the commands after the stamp. */
   applied(id: number, results: readonly Result[]): void {
-    this.router.applied(id, results);
+    this.router.applied(id, [{ type: "stamped" }, ...results]);
   }
 
   /** Answers the first writes of a forwarded batch. */
