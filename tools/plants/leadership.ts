@@ -194,7 +194,7 @@ export const LEADERSHIP: readonly Plant[] = [
       {
         file: "engine/member/apply/applier.ts",
         replace: "isOutdated(command, this.#handle.leaderBallot);",
-        by: "isOutdated(command, (this.#queue[this.#done] as never as { acceptedAt: Ballot }).acceptedAt);",
+        by: "isOutdated(command, (this.#queue[this.#done] as never as { acceptedAt?: Ballot }).acceptedAt ?? this.#handle.leaderBallot);",
       },
       {
         file: "engine/member/apply/applier.ts",
