@@ -1,7 +1,11 @@
+import { resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { toMs } from "../base/time/clock.ts";
 import { MemberClient } from "../api/calls/member-client.ts";
-import { Archiver } from "../backup/archiver/archiver.ts";
+import { Archiver, reportable } from "../backup/archiver/archiver.ts";
+import { checkInChild } from "../backup/archiver/check-in-child.ts";
+import { MAX_ARCHIVE_NAME_CHARS } from "../api/archiving.ts";
+import { systemClock } from "../base/system/system-clock.ts";
 import { Members } from "../backup/archiver/members.ts";
 import { DEFAULT_BACKUP_RETENTION, DEFAULT_CALL_TIMEOUT_MS } from "../base/defaults.ts";
 import { badRequest } from "../base/input/checks.ts";
@@ -34,7 +38,7 @@ export function runCommand(): Command {
 
 export function forgetCommand(): Command {
   return withKeyFolder(withEndpoint(new Command("forget")))
-    .description("tell the cluster that its archiver has stopped for good; deletes nothing")
+    .description("make the cluster forget its archives, until their archivers report again; deletes nothing")
     .action(forget);
 }
 
@@ -54,8 +58,12 @@ async function run(archive: string, { endpoint, retention, scratch, ...keyFlags 
   const say = (line: string): void => output.write(`${new Date().toISOString()} ${printable(line)}\n`);
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => stop.abort());
+  // The cluster shows these to people on other machines.
+  const place = archive.startsWith("s3:") ? archive.replace(/\/+$/, "") : resolve(archive);
+  const name = reportable((process.env["SYNOD_ARCHIVE_NAME"] || place).slice(-MAX_ARCHIVE_NAME_CHARS));
+  const options = { archive: place, name, store, members, retentionMs: retention, scratch, say };
   try {
-    await new Archiver({ archive, store, members, retentionMs: retention, scratch, say }, stop.signal).run();
+    await new Archiver({ ...options, check: checkInChild, clock: systemClock }, stop.signal).run();
   } finally {
     await output.flush(EXIT_MS);
     setTimeout(() => process.exit(), EXIT_MS).unref();

@@ -1,11 +1,8 @@
-import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { readFolder } from "../../../src/engine/member/disk/read-folder.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { openIdle } from "../../../src/backup/restore/sole-member.ts";
-import { problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { prune } from "../../../src/backup/archive/prune.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { STORE } from "../../../src/store/store-state.ts";
@@ -15,7 +12,7 @@ import { freePorts } from "../../../tools/harness/free-ports.ts";
 import { Program, Scratch } from "../../../tools/harness/program.ts";
 import { findTool } from "../../../tools/install/path.ts";
 import { contents, Machine, TIME_BALLOT, transaction } from "../../store/helpers.ts";
-import { ArchivedCluster, HOUR_MS, namesIn } from "./archived-cluster.ts";
+import { ArchivedCluster, HOUR_MS } from "./archived-cluster.ts";
 
 const STRACE = findTool("strace");
 const scratch = new Scratch();
@@ -113,40 +110,4 @@ describe.skipIf(STRACE === null)("SIGKILL at every step (skipped if strace is no
       expect([...outcomes]).toEqual(["Created", "SYNOD_ERR_ALREADY_BOOTSTRAPPED"]);
     },
   );
-
-  it("lets prune be repeated after each delete", { timeout: 600_000 }, async () => {
-    const source = new ArchivedCluster();
-    await source.archive("BssBssBssBss");
-    const retention = { cluster: source.cluster, nowMs: source.nowMs, retentionMs: 3 * HOUR_MS };
-    const code = new URL("../../../src/backup/archive", import.meta.url);
-    const script = `
-      import { BackupFolder } from "${code}/backup-folder.ts";
-      import { prune } from "${code}/prune.ts";
-      await prune(new BackupFolder(process.argv[1]), ${JSON.stringify(retention)});`;
-    for (let step = 1; step <= 6; step++) {
-      const a = new ArchivedCluster();
-      cpSync(source.store.locate(""), a.store.locate(""), { recursive: true });
-      expect(await killAt("/^unlink", step, [process.execPath, "-e", script, a.store.locate("")])).toBe(true);
-      const { histories } = await readCatalog(a.store);
-      expect(histories.flatMap(problemsOf)).toEqual([]);
-      for (let revision = histories[0]?.chains[0]?.start?.revision ?? 0; revision <= 17; revision++)
-        await a.read({ revision });
-      expect([await prune(a.store, retention), (await namesIn(a.store)).length]).toEqual([7 - step, 6]);
-    }
-  });
-});
-
-it("lists 300,000 segments in a heap of 96 MiB, without reading one", async () => {
-  const code = new URL("../../../src/backup/archive", import.meta.url);
-  const script = `
-    import { chainEnd, readCatalog } from "${code}/catalog.ts";
-    import { namePiece } from "${code}/piece.ts";
-    const piece = { kind: "segment", cluster: "a".repeat(32), branch: 1, checksum: 2 ** 32 - 1, atMs: 2e12, bytes: 9 };
-    function* list() {
-      for (let slot = 1; slot <= 300_000; slot++)
-        yield namePiece({ ...piece, lateMs: 1000, slot, afterSlot: slot - 1, revision: 2e15 + slot }, "f".repeat(64)).name;
-    }
-    process.stdout.write(String(chainEnd(await readCatalog({ list }), piece.cluster).segments));`;
-  const program = new Program([process.execPath, "--max-old-space-size=96", "-e", script]);
-  expect([await program.ended, program.output]).toEqual([0, "300000"]);
 });

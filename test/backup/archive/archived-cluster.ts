@@ -1,7 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
+import type { LogEntry } from "../../../src/api/archiving.ts";
+import { type History, historyOf, problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
+import { recordChoice } from "../../../src/backup/archive/choose-history.ts";
+import { mergeSegments } from "../../../src/backup/archive/merge.ts";
+import { prune } from "../../../src/backup/archive/prune.ts";
+import { stampCommand } from "../../../src/engine/state/commands.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { foundedAt, type Origin } from "../../../src/engine/storage/folder/origin.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
@@ -11,8 +17,8 @@ import { type BackupFacts, backupBytes } from "../../../src/api/backup-format.ts
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import type { BackupStore } from "../../../src/backup/files/backup-store.ts";
 import type { Point } from "../../../src/backup/archive/choose-point.ts";
-import { backupPiece, type Piece } from "../../../src/backup/archive/piece.ts";
-import { addSegment, type SegmentEntry } from "../../../src/backup/archive/segment.ts";
+import { backupName, parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
+import { addSegment } from "../../../src/backup/archive/segment.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import { put } from "../../store/helpers.ts";
 import { factsOf } from "../files/facts.ts";
@@ -28,6 +34,7 @@ export class TestFolder extends BackupFolder {
   }
 
   override async put(name: string, bytes: Uint8Array): Promise<void> {
+    mkdirSync(dirname(this.locate(name)), { recursive: true });
     writeFileSync(this.locate(name), bytes);
   }
 }
@@ -40,19 +47,29 @@ export class ArchivedCluster {
   origin: Origin = foundedAt(START_MS);
   branch = 1;
   nowMs = START_MS;
-  log: SegmentEntry[] = [];
+  log: LogEntry[] = [];
+  /** How far the archiver's clock is ahead of the leader's. */
+  skewMs = 0;
   #archivedSlot = 0;
+  #backupSlot = 0;
 
   constructor(store: BackupStore = new TestFolder(), digit = "a") {
     this.store = store;
     this.cluster = digit.repeat(32);
   }
 
-  /** Applies the commands in one slot. */
-  apply(...commands: Uint8Array[]): this {
+  /** Applies the commands in one slot, at the time of the next piece. */
+  apply(...own: Uint8Array[]): this {
+    const commands = [stampCommand(this.nowMs + HOUR_MS), ...own];
     const slot = this.state.slot + 1;
     this.state.applySlot(slot, commands);
-    this.log.push({ slot, value: encodeValue({ kind: "commands", origin: ZERO_BALLOT, commands }) });
+    const { revision, checksum } = this.state;
+    this.log.push({
+      slot,
+      revision,
+      checksum,
+      value: encodeValue({ kind: "commands", origin: ZERO_BALLOT, commands }),
+    });
     return this;
   }
 
@@ -65,7 +82,9 @@ export class ArchivedCluster {
   segment(after = this.#archivedSlot): Promise<Piece> {
     const entries = this.log.filter(({ slot }) => slot > after);
     this.#archivedSlot = this.state.slot;
-    return addSegment(this.store, { ...this.#stamp(), from: { slot: after }, to: factsOf(this.state), entries });
+    this.nowMs += HOUR_MS;
+    const { cluster, branch } = this;
+    return addSegment(this.store, { cluster, branch, afterSlot: after, backupSlot: this.#backupSlot, entries });
   }
 
   /** The log goes on from this backup. So writes that are in no segment yet become a gap. */
@@ -75,10 +94,14 @@ export class ArchivedCluster {
     const bytes = Buffer.concat(Array.from(backupBytes(facts, snapshot.chunks()), (part) => Buffer.from(part)));
     snapshot.release();
     const digest = bytes.subarray(-32).toString("hex");
-    const piece = backupPiece({ facts, digest }, { ...this.#stamp(), archivedSlot: this.#archivedSlot });
-    this.#archivedSlot = this.state.slot;
-    await this.store.put(piece.name, bytes);
-    return piece;
+    const savedMs = (this.nowMs += HOUR_MS) + this.skewMs;
+    const name = backupName(
+      { facts, digest },
+      { branch: this.branch, afterSlot: this.#archivedSlot, savedMs, bytes: bytes.length },
+    );
+    this.#archivedSlot = this.#backupSlot = this.state.slot;
+    await this.store.put(name, bytes);
+    return parsePiece(name) as Piece;
   }
 
   /** `B` is a full backup, `s` is a segment of two writes, and `-` is two writes that no segment gets. */
@@ -91,11 +114,15 @@ export class ArchivedCluster {
     return pieces;
   }
 
-  async successor(digit: string, revision: number): Promise<ArchivedCluster> {
-    const { cluster, nowMs } = this;
-    const { state } = await this.read({ cluster, revision });
-    const ancestors = [{ cluster, slot: state.slot, revision }, ...this.origin.ancestors];
-    const origin: Origin = { ...foundedAt(nowMs), how: "restored", revision, ancestors };
+  /** Restores a point, or a revision of this cluster. */
+  async successor(digit: string, point: Point | number = {}): Promise<ArchivedCluster> {
+    const { nowMs } = this;
+    const { state, facts, archive } = await this.read(
+      typeof point === "number" ? { cluster: this.cluster, revision: point } : point,
+    );
+    const { cluster, slot, revision } = facts;
+    const ancestors = [{ cluster, slot, revision }, ...facts.origin.ancestors];
+    const origin: Origin = { ...foundedAt(nowMs), how: "restored", revision, ancestors, ...(archive && { archive }) };
     state.beginNewCluster(nowMs);
     return Object.assign(new ArchivedCluster(this.store, digit), { state, origin, nowMs });
   }
@@ -114,8 +141,27 @@ export class ArchivedCluster {
     return path;
   }
 
-  #stamp() {
-    return { cluster: this.cluster, branch: this.branch, atMs: (this.nowMs += HOUR_MS), lateMs: 0 };
+  async listed() {
+    const catalog = await readCatalog(this.store);
+    return [catalog, historyOf(catalog, this) as History] as const;
+  }
+
+  async problems(): Promise<string[]> {
+    return (await readCatalog(this.store)).histories.flatMap(problemsOf);
+  }
+
+  async choose(): Promise<void> {
+    await recordChoice(...(await this.listed()));
+  }
+
+  async merge(): Promise<void> {
+    await mergeSegments(this.store, (await this.listed())[1]);
+  }
+
+  /** Prunes, and returns the number of deleted pieces. */
+  async keep(hours: number): Promise<number> {
+    const clocks = { nowMs: this.nowMs + this.skewMs, leaderMs: async () => this.nowMs };
+    return prune(...(await this.listed()), { ...clocks, retentionMs: hours * HOUR_MS });
   }
 }
 
@@ -125,6 +171,7 @@ export function hour(hours: number): Point {
 
 export async function namesIn(store: BackupStore): Promise<string[]> {
   const names: string[] = [];
-  for await (const name of store.list()) names.push(name);
+  for (const name of (await store.list()).keys())
+    names.push(...(name.endsWith("/") ? (await store.list(name)).keys() : [name]));
   return names.sort();
 }

@@ -3,7 +3,7 @@ import { expect, it, vi } from "vitest";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { readCatalog } from "../../../src/backup/archive/catalog.ts";
 import { choosePoint } from "../../../src/backup/archive/choose-point.ts";
-import { planReplay, replay } from "../../../src/backup/archive/replay.ts";
+import { replay } from "../../../src/backup/archive/replay.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { addNextVersion, NEXT_VERSION } from "../../support/next-release/next-version.ts";
@@ -74,7 +74,7 @@ it("refuses a segment that was renamed into another cluster", async () => {
   await a.backup();
   const b = new ArchivedCluster(a.store, "b");
   const { name } = await b.write().segment();
-  renameSync(a.store.locate(name), a.store.locate(name.replace(b.cluster, a.cluster)));
+  renameSync(a.store.locate(name), a.store.locate(name.replace(`/${b.cluster}`, `/${a.cluster}`)));
   await expect(a.read()).rejects.toThrow("its bytes or its name were changed");
 });
 
@@ -96,11 +96,12 @@ it.each([
   await a.backup();
   for (let done = 0; done < segments; done++) await a.apply(put("n", "x".repeat(bytes))).segment();
   const { mock } = vi.spyOn(a.store, "read");
-  const plan = planReplay(choosePoint(await readCatalog(a.store), {}));
+  const catalog = await readCatalog(a.store);
+  const goal = await choosePoint(catalog, {});
   expect(mock.calls).toHaveLength(1);
   const ahead: number[] = [];
   const note = (state: string | null) =>
     state?.endsWith("revisions") && ahead.push(mock.calls.length - 2 - ahead.length);
-  await replay(a.store, plan, { ...SILENT, progress: async (_, work) => work(note) });
+  await replay(catalog, goal, { ...SILENT, progress: async (_, work) => work(note) });
   expect([Math.max(...ahead), mock.calls.length]).toEqual([atOnce, segments + 2]);
 });

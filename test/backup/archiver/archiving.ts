@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import type { ArchiveStatus } from "../../../src/api/cluster/types.ts";
@@ -87,7 +87,7 @@ export class Archiving {
   }
 
   pieces(kind?: Piece["kind"]): Piece[] {
-    const all = readdirSync(this.archive).flatMap((name) => parsePiece(name) ?? []);
+    const all = globSync("**", { cwd: this.archive }).flatMap((name) => parsePiece(name) ?? []);
     return all.filter((piece) => piece.kind === (kind ?? piece.kind));
   }
 }

@@ -5,7 +5,6 @@ import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BackupBucket } from "../../../src/backup/files/backup-bucket.ts";
 import { isEmptyArchive } from "../../../src/backup/archive/backup-location.ts";
-import { prune } from "../../../src/backup/archive/prune.ts";
 import { serve } from "../../support/serve.ts";
 import { readParts } from "../../../src/backup/files/backup-reader.ts";
 import { Scratch } from "../../../tools/harness/program.ts";
@@ -76,7 +75,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     await a.archive(`B${"s".repeat(1_010)}Bss`);
     server.faults = { GET: [500, "cut response"], DELETE: ["lose response"] };
     expect((await a.read({ revision: 2_020 })).revision).toBe(2_020);
-    expect(await prune(a.store, { cluster: a.cluster, nowMs: a.nowMs, retentionMs: 1 })).toBe(1_011);
+    expect(await a.keep(0)).toBe(1_011);
     expect((await a.read()).state.checksum).toBe(a.state.checksum);
   });
 

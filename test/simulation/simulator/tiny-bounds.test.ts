@@ -22,9 +22,7 @@ const FIXED = {
 };
 
 it("every constant of the simulated code that is named like a bound is one, or has a reason not to be", () => {
-  const files = globSync(`${ROOT}/src/{paxos,engine/storage,engine/member,engine/state,store}/**/*.ts`).filter(
-    (file) => !file.includes("/store/backup/"),
-  );
+  const files = globSync(`${ROOT}/src/{paxos,engine/storage,engine/member,engine/state,store}/**/*.ts`);
   const names = files
     .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/^(?:export )?const ([A-Z_]+) = \d/gm)])
     .map(([, name = ""]) => name)
