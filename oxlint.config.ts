@@ -71,8 +71,14 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
   "backup/archiver": `base/errors base/time base/text store backup/files backup/archive ${KEYS} api api/calls server/process
     backup/restore client`,
+  "backup/export": `base/input base/text backup/files backup/archive ${API} server/http client`,
+  "backup/revert": `${BASICS} base/input base/text engine/storage store backup/files backup/archive ${API} backup/restore client backup/export`,
+  "etcd/import": `${BASICS} base/input base/system base/text store engine/storage backup/files backup/archive net/grpc etcd
+    etcd/snapshot backup/restore`,
+  "backup/jobs": `base/errors base/system base/text store engine/storage engine/member api backup/files backup/archive
+    backup/restore backup/revert etcd/import`,
   local: `base/errors base/time paxos base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
-  controller: `base/errors base/input ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net`,
+  controller: `base/errors base/input ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net backup/jobs`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
   "simulation/simulator": `${BASICS} base/time paxos engine store/member store engine/storage backup/files backup/archive ${API} engine/member engine/transport
@@ -82,15 +88,12 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "console/server": `base/errors paxos base/time base/input store ${API} api/calls server/http client console`,
   dev: `base/errors paxos base/time net/ledger security/credentials ${API} api/calls server/http client local page console
     console/server`,
-  pods: `base/errors ${TIME} security/credentials local controller`,
-  "pods/recovery": `base/errors base/input base/text ${TIME} paxos ${API} backup/restore controller pods`,
+  pods: `base/errors base/input base/text ${TIME} security/credentials backup/restore backup/revert backup/jobs local
+    controller`,
+  "pods/recovery": `base/errors base/input base/text ${TIME} paxos ${API} backup/jobs controller pods`,
   chaos: `base/errors paxos ${TIME} base/input base/text ${API} api/calls client local controller simulation/linearizability
     dev pods`,
   "child-command": "base/time net net/ledger security/credentials client",
-  "backup/export": `base/input base/text backup/files backup/archive ${API} server/http client`,
-  "backup/revert": `base/errors base/input base/text engine/storage store backup/files backup/archive ${API} backup/restore client backup/export`,
-  "etcd/import": `${BASICS} base/input base/system base/text store engine/storage backup/files backup/archive net/grpc etcd
-    etcd/snapshot backup/restore`,
   "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
     api/calls net/grpc server/process backup/restore etcd/import etcd/process node api/cluster net`,
   embedded: `base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client
@@ -104,7 +107,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage backup/files backup/archive ${KEYS} security/access ${API} api/calls
     server/http etcd/snapshot engine/founding server/process backup/restore client controller replica
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
-    pods/recovery backup/export backup/revert backup/archiver node etcd/process net etcd`,
+    pods/recovery backup/export backup/revert backup/archiver backup/jobs node etcd/process net etcd`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

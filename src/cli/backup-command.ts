@@ -2,27 +2,24 @@ import { existsSync } from "node:fs";
 import { Command, Option } from "commander";
 import type { BackupFacts } from "../api/backup-format.ts";
 import { nameTaken } from "../backup/files/backup-folder.ts";
-import { isEmptyArchive, locateBackup } from "../backup/archive/backup-location.ts";
+import { locateBackup } from "../backup/archive/backup-location.ts";
 import { download } from "../client/admin/download.ts";
-import { SynodError } from "../base/errors/synod-error.ts";
 import { checkBackup, saveChecked, type ScratchFlags } from "../backup/restore/checked-backup.ts";
 import { collectUnderPressure } from "../server/process/collect-under-pressure.ts";
 import { availableBytes } from "../server/process/process-memory.ts";
-import { writeRules } from "../backup/restore/restored-rules.ts";
-import { refuseStaleRestore } from "../backup/restore/stale-restore.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
-import { requireNoTerminal, writeOutput } from "./output.ts";
-import { requireDurableFolders } from "../base/system/platform.ts";
+import { requireNoTerminal, writeOrFail } from "./output.ts";
 import { count } from "../base/text/printable.ts";
 import { countBytes } from "../base/text/progress.ts";
-import { foundMember, restoreMember, type RestoreOptions } from "../backup/restore/restore-member.ts";
+import { installRules, type NewMember, restoreMember } from "../backup/restore/restore-member.ts";
 import { listArchive } from "./backup-list.ts";
-import { type PointFlags, pointOf, withPoint } from "./restore-point.ts";
+import { type PointFlags, pointOf } from "../backup/restore/point-flags.ts";
+import { withPoint } from "./restore-point.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
 import { forgetCommand, runCommand } from "./backup-run-command.ts";
-import { jobCommand, orOnKubernetes, type RecoveryFlags, replaceOnKubernetes } from "./kubernetes-recovery.ts";
+import { orOnKubernetes, type RecoveryFlags, replaceOnKubernetes } from "./kubernetes-recovery.ts";
 import { yesOption } from "./question.ts";
 
 /** How long to wait for the next part of a backup. */
@@ -36,8 +33,8 @@ Buckets:
 
 interface SaveFlags extends EndpointFlags, KeyFlags, ScratchFlags {}
 
-interface RestoreFlags extends RestoreOptions, PointFlags {
-  readonly fromEtcd?: boolean;
+interface RestoreFlags extends NewMember, PointFlags {
+  readonly keyFolder?: string;
   readonly allowEmpty?: boolean;
 }
 
@@ -66,22 +63,14 @@ export function backupCommand(): Command {
       .argument("<file>", SOURCE)
       .action(check),
   );
-  backup.addCommand(
-    withPoint(new Command("refuse-stale"))
-      .description("fail if spec.restoreFrom would leave out a later cluster; for the controller")
-      .argument("<archive>", "the archive of spec.backup")
-      .action((archive: string, flags: PointFlags) => refuseStaleRestore(archive, pointOf(flags))),
-    { hidden: true },
-  );
-  backup.addCommand(
-    withPoint(new Command("keys"))
-      .description("print the keys of a prefix; for `synod kv revert --kubernetes`")
-      .argument("<archive>", SOURCE)
-      .argument("<prefix>", "print only keys with this prefix")
-      .action(async (archive, prefix, flags) => (await import("./kv/save-past.ts")).printPast(archive, prefix, flags)),
-    { hidden: true },
-  );
-  return backup.addCommand(restoreCommand()).addCommand(jobCommand(), { hidden: true });
+  backup
+    .addCommand(restoreCommand())
+    .command("job", { hidden: true })
+    .description("do the task of a job on Kubernetes")
+    .argument("<task>", "the task, as JSON")
+    .argument("<file>", "file for the outcome")
+    .action(async (task, file) => (await import("../backup/jobs/tasks.ts")).runInPod(JSON.parse(task), file, narrator));
+  return backup;
 }
 
 function restoreCommand(): Command {
@@ -94,9 +83,7 @@ function restoreCommand(): Command {
         "key folder of the member; gets the backup's access rules unless it has its own",
       ).env("SYNOD_KEY_FOLDER"),
     )
-    .option("--allow-empty", "create an empty cluster if the archive has no file at all, and no point was chosen")
-    .addOption(new Option("--rules-to <file>", "pass the backup's access rules to the controller").hideHelp())
-    .addOption(new Option("--from-etcd", "import an etcd snapshot for the controller").hideHelp());
+    .option("--allow-empty", "create an empty cluster if the archive has no file at all, and no point was chosen");
   const source = new Option(
     "--source <field>",
     "field of the spec that names the archive (default: the first that is set)",
@@ -155,8 +142,7 @@ async function saveToOutput(parts: AsyncIterable<Uint8Array>): Promise<void> {
   let size = 0;
   await withProgress("downloading the backup", async (report) => {
     for await (const part of countBytes(parts, report)) {
-      if (!(await writeOutput(part)))
-        throw new SynodError("SYNOD_ERR_DISK", "The output was closed before the backup was complete.");
+      await writeOrFail("the backup", part);
       size += part.length;
     }
   });
@@ -168,22 +154,11 @@ async function check(file: string, flags: ScratchFlags & PointFlags): Promise<vo
   process.stdout.write(`${file} is complete. It has ${describe(facts)}.\n`);
 }
 
-async function restore(file: string, { fromEtcd, allowEmpty, ...member }: RestoreFlags): Promise<void> {
-  requireDurableFolders();
-  if (fromEtcd === true) {
-    if (member.rulesTo !== undefined) await writeRules(member.rulesTo, {});
-    return (await import("./import-etcd.ts")).restoreEtcdSnapshot(file, member);
-  }
-  const wantsEnd = (member.revision ?? member.time ?? member.cluster) === undefined;
-  if (allowEmpty === true && wantsEnd && (await isEmptyArchive(file))) {
-    await foundMember(member, narrator);
-    return void process.stdout.write(`${file} is empty, so the new cluster has no keys.\n${nextSteps(member)}`);
-  }
-  const { facts, state, made, highestRevision } = await restoreMember(
-    file,
-    { ...member, point: pointOf(member) },
-    narrator,
-  );
+async function restore(file: string, member: RestoreFlags): Promise<void> {
+  const keepRules = (rules: readonly unknown[]) => installRules(member.keyFolder, rules).then(narrator.say);
+  const restored = await restoreMember(file, { ...member, point: member, keepRules }, narrator);
+  if (restored === null) return void process.stdout.write(nextSteps(member));
+  const { facts, state, made, highestRevision } = restored;
   if (highestRevision !== undefined && member.peers !== undefined && member.revision === undefined)
     narrator.say(`The archive may still grow, so restore the other members with --revision ${facts.revision}.`);
   const steps = nextSteps(member, facts.rules === undefined ? "" : " --secure");

@@ -1,6 +1,5 @@
 import type { Follower } from "../etcd/import/follower.ts";
-import { type ImportFlags, importSnapshot, withSnapshotFile } from "../etcd/import/import-snapshot.ts";
-import type { NewMember } from "../backup/restore/restore-member.ts";
+import { type ImportFlags, importSnapshot } from "../etcd/import/import-snapshot.ts";
 import { narrator } from "./progress.ts";
 import { nextSteps } from "./new-member.ts";
 
@@ -16,13 +15,6 @@ export async function importEtcd(flags: ImportFlags): Promise<void> {
   process.stdout.write(nextSteps(flags, " --etcd-listen HOST:PORT"));
   if (hasLogins)
     say("`synod node` also serves the keys on its own port, which ignores etcd's users. Protect it with access rules.");
-}
-
-/** Imports an etcd snapshot from a path or from a bucket. */
-export function restoreEtcdSnapshot(location: string, member: NewMember): Promise<void> {
-  return withSnapshotFile(location, member.data, (fromEtcd) =>
-    importEtcd({ ...member, fromEtcd, needsChecksum: true }),
-  );
 }
 
 async function untilSwitch(follower: Follower, store: { readonly revision: number }): Promise<void> {

@@ -1,12 +1,9 @@
 // What `synod recover --kubernetes` and `synod backup restore --kubernetes` share.
-import { writeFile } from "node:fs/promises";
-import { packMessage } from "../base/system/termination-message.ts";
-import { Command, Option } from "commander";
+import { type Command, Option } from "commander";
 import { badRequest } from "../base/input/checks.ts";
 import { printable } from "../base/text/printable.ts";
 import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
 import type { Request } from "../pods/recovery/decide.ts";
-import type { Task } from "../backup/restore/volume-jobs.ts";
 import { kubeconfigOptions } from "./kubernetes-option.ts";
 import { narrator } from "./progress.ts";
 import { agrees, confirm } from "./question.ts";
@@ -59,17 +56,4 @@ export async function replaceOnKubernetes(request: Request & RecoveryFlags): Pro
       throw badRequest(`Nothing was stopped. Make sure that these nodes are off, and add --nodes-off ${nodes.join()}.`);
     },
   });
-}
-
-/** The command in the pods of their jobs. */
-export function jobCommand(): Command {
-  return new Command("job")
-    .description("do one step of a recovery on Kubernetes")
-    .argument("<task>", "the step, as JSON")
-    .argument("<file>", "file for the report")
-    .action(async (task: string, file: string) => {
-      const { runTask } = await import("../backup/restore/volume-jobs.ts");
-      const report = await runTask(JSON.parse(task) as Task, narrator);
-      await writeFile(file, packMessage(report));
-    });
 }

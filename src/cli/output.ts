@@ -22,6 +22,12 @@ export function writeOutput(part: string | Uint8Array): Promise<boolean> {
   });
 }
 
+/** The same for output that is useless unless it is complete. */
+export async function writeOrFail(what: string, part: string | Uint8Array): Promise<void> {
+  if (!(await writeOutput(part)))
+    throw new SynodError("SYNOD_ERR_DISK", `The output was closed before ${what} was complete.`);
+}
+
 /**
  * Throws `SYNOD_ERR_BAD_REQUEST` if binary data would go to a terminal, which could interpret it as control sequences.
  */

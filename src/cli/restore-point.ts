@@ -1,13 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { Point } from "../backup/archive/choose-point.ts";
 import { parsePositive } from "./value-parsers.ts";
-
-export interface PointFlags {
-  readonly revision?: number | undefined;
-  /** In RFC 3339. */
-  readonly time?: string | undefined;
-  readonly cluster?: string | undefined;
-}
 
 /** Adds the options that choose a point in an archive. */
 export function withPoint(command: Command, hint = "default: the end of the archive"): Command {
@@ -19,10 +11,6 @@ export function withPoint(command: Command, hint = "default: the end of the arch
         .conflicts("revision"),
     )
     .option("--cluster <id>", "use this cluster of the archive; `synod backup list` shows the ids", parseHistoryId);
-}
-
-export function pointOf({ revision, time, cluster }: PointFlags): Point {
-  return { revision, cluster, timeMs: time === undefined ? undefined : Date.parse(time) };
 }
 
 function parseTime(text: string): string {

@@ -53,13 +53,13 @@ it("every list that comes from a cluster is also available as JSON", () => {
 it("the help, the completion and the reference leave out what only synod itself calls", async () => {
   const hidden = leaves.filter((command) => !publicCommands(command.parent as Command).includes(command));
   const commands = hidden.map((command) => pathOf(command).join(" "));
-  expect(commands).toEqual(["backup refuse-stale", "backup keys", "backup job", "await-cluster", "upgrade-crd"]);
+  expect(commands).toEqual(["backup job", "await-cluster", "upgrade-crd"]);
 
   const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   onTestFinished(() => stdout.mockRestore());
   await buildProgram().parseAsync(["completion", "bash"], { from: "user" });
   const help = [program, ...commandsBelow(program)].filter((command) => !hidden.includes(command));
-  const internal = [...commands, "--peers-file", "--wait-for-folder", "--stop-with-parent", "--rules-to"];
+  const internal = [...commands, "--peers-file", "--wait-for-folder", "--stop-with-parent"];
   for (const text of [
     help.map((command) => command.helpInformation()).join(),
     stdout.mock.calls.join(),

@@ -122,7 +122,7 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
 
     // This pod never ends, like an archiver on a dead node.
     const { metadata, spec } = backupPod(cluster.resource, {
-      command: "run",
+      restartPolicy: "Never",
       args: [],
       place: undefined,
       volumes: [],

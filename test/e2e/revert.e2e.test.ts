@@ -3,7 +3,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { runAtArchive } from "../../src/pods/archive-job.ts";
+import { encodeKeys } from "../../src/backup/revert/key-file.ts";
+import { archivedKeys } from "../../src/pods/archived-keys.ts";
 import { Release } from "../../tools/harness/kubernetes/release.ts";
 import { Person, undoLines } from "../backup/revert/person.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
@@ -18,10 +19,11 @@ const LINES = Array.from(
 
 const SLOW_LINK_BYTES_PER_MS = 500;
 
-/** Reads the archive's keys as slowly as a poor connection would. The job has printed them long before they arrive. */
+/** Reads the archive's keys as slowly as a poor connection would. The job has sent them long before they arrive. */
 async function readSlowly(kubernetes: string, namespace: string): Promise<string> {
   const parts: Buffer[] = [];
-  for await (const part of runAtArchive({ kubernetes, namespace }, "keys", ["p/"], () => {})) {
+  const keys = archivedKeys({ kubernetes, namespace, prefix: "p/", say: () => {} }, {}, () => {});
+  for await (const part of encodeKeys(keys)) {
     parts.push(part);
     await sleep(part.length / SLOW_LINK_BYTES_PER_MS);
   }

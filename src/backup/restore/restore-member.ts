@@ -1,16 +1,19 @@
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import type { Peer } from "../../engine/founding/peer-list.ts";
 import { writing } from "../files/local-files.ts";
 import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { Narrator, Progress } from "../../base/text/progress.ts";
-import { readBackup } from "../archive/backup-location.ts";
-import type { Point } from "../archive/choose-point.ts";
+import { isEmptyArchive, readBackup } from "../archive/backup-location.ts";
+import type { BackupFacts } from "../../api/backup-format.ts";
+import { requireDurableFolders } from "../../base/system/platform.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
+import { ACCESS_FILE } from "../../security/access/access-file.ts";
 import { STORE } from "../../store/store-state.ts";
 import { requireFreeFolder } from "./empty-folder.ts";
-import { installRules, writeRules } from "./restored-rules.ts";
 import { restoreBackup } from "./restore-backup.ts";
+import { type PointFlags, pointOf } from "./point-flags.ts";
 
 /** The member whose folder a restore or an import writes. */
 export interface NewMember {
@@ -21,30 +24,41 @@ export interface NewMember {
 }
 
 export interface RestoreOptions extends NewMember {
-  readonly point?: Point;
-  /** Gets the backup's access rules, unless it has its own. */
-  readonly keyFolder?: string;
-  /** In place of `keyFolder`: the file from which the controller reads the rules. */
-  readonly rulesTo?: string;
+  readonly point: PointFlags;
+  readonly allowEmpty?: boolean | undefined;
+  /** Takes the backup's access rules, if it has any. */
+  readonly keepRules: (rules: NonNullable<BackupFacts["rules"]>) => unknown;
 }
 
-/** Writes a member's access rules and data folder from the backup at `location`. */
+/** Writes a member's data folder from the backup at `location`. Null if an empty archive gave an empty cluster. */
 export async function restoreMember(location: string, options: RestoreOptions, narrator: Narrator) {
-  const { progress, say } = narrator;
-  const { data, keyFolder, rulesTo } = options;
+  const { data, point, allowEmpty, keepRules } = options;
+  requireDurableFolders();
   // A restore that will be refused must neither replay for minutes, nor change the rules of a running member.
   if (existsSync(data)) await writing(data, () => requireFreeFolder(new NodeFileSystem(), resolve(data)));
-  const backup = await readBackup(location, options.point, narrator);
+  const wantsEnd = (point.revision ?? point.time ?? point.cluster) === undefined;
+  if (allowEmpty === true && wantsEnd && (await isEmptyArchive(location))) {
+    await writeDataFolder(options, { state: STORE.create(), isNew: true }, narrator.progress);
+    narrator.say(`${location} is empty, so the new cluster has no keys.`);
+    return null;
+  }
+  const backup = await readBackup(location, pointOf(point), narrator);
   // The rules come first. Otherwise a failure in between would leave a member that is open to everybody.
-  if (rulesTo !== undefined) await writeRules(rulesTo, backup.facts);
-  else if (backup.facts.rules !== undefined) say(await installRules(keyFolder, backup.facts.rules));
-  return { ...backup, made: await writeDataFolder(options, backup, progress) };
+  if (backup.facts.rules !== undefined) await keepRules(backup.facts.rules);
+  return { ...backup, made: await writeDataFolder(options, backup, narrator.progress) };
 }
 
-/** Writes the folder of an empty cluster, which then starts like a restored one. */
-export async function foundMember(options: RestoreOptions, { progress }: Narrator): Promise<void> {
-  if (options.rulesTo !== undefined) await writeRules(options.rulesTo, {});
-  await writeDataFolder(options, { state: STORE.create(), isNew: true }, progress);
+/**
+ * Installs a backup's access rules in a key folder, unless the folder already has rules. Returns a sentence that says
+ * what happened. Backups have no tokens, so a restore never brings back a revoked one.
+ */
+export async function installRules(keyFolder: string | undefined, rules: readonly unknown[]): Promise<string> {
+  if (keyFolder === undefined) return "The backup has access rules. They are not restored without --key-folder.";
+  const file = join(keyFolder, ACCESS_FILE);
+  if (existsSync(file)) return `The rules in ${file} replace those of the backup.`;
+  const bytes = Buffer.from(`${JSON.stringify({ clients: "Require", rules }, null, 2)}\n`);
+  await writing(file, () => replaceFile(new NodeFileSystem(), file, (handle) => handle.write(bytes, 0)));
+  return `Wrote the backup's access rules to ${file}. Add your tokens, and give every member this file.`;
 }
 
 /** `restoreBackup` on the real disk. */

@@ -1,11 +1,15 @@
+import { assert } from "../../base/codec/assert.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Narrator, Report } from "../../base/text/progress.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { pagesOf } from "../../client/values/pages.ts";
-import { allKeys } from "../restore/all-keys.ts";
 import { readBackup } from "../archive/backup-location.ts";
-import type { Point } from "../archive/choose-point.ts";
-import type { KeyRange } from "../../store/key-range.ts";
-import { type Keys, stateOf } from "./key-file.ts";
+import { type PointFlags, pointOf } from "../restore/point-flags.ts";
+import type { StoreState } from "../../store/store-state.ts";
+import { ALL_KEYS, type KeyRange, rangeAfter } from "../../store/key-range.ts";
+import { type Keys, saveKeys, stateOf } from "./key-file.ts";
+
+const PAGE_KEYS = 1_000;
 
 /** With revision 0, each page shows its own moment, so no compaction can end the read. */
 export async function* keysInCluster(client: RawClient, range: KeyRange, revision: number, report: Report): Keys {
@@ -20,8 +24,51 @@ export async function* keysInCluster(client: RawClient, range: KeyRange, revisio
 }
 
 /** Holds the whole state in memory. Throws as `readBackup` does. */
-export async function* keysInArchive(archive: string, range: KeyRange, point: Point, narrator: Narrator): Keys {
-  const { state } = await readBackup(archive, { ...point, wentOn: true }, narrator);
-  for (const item of allKeys(state, true, range)) yield stateOf(item);
+export async function readPast(archive: string, point: PointFlags, narrator: Narrator): Promise<StoreState> {
+  return (await readBackup(archive, { ...pointOf(point), wentOn: true }, narrator)).state;
+}
+
+export async function* keysInState(state: StoreState, range = ALL_KEYS): Keys {
+  let after: Uint8Array | undefined;
+  do {
+    const page = state.answer({ type: "range", ...rangeAfter(range, after), revision: 0, limit: PAGE_KEYS });
+    assert(page.type === "range", "a range answers a query for a range");
+    yield* page.items.map(stateOf);
+    after = page.items.at(-1)?.key;
+  } while (after !== undefined);
   return state.revision;
+}
+
+interface Sources {
+  readonly client: RawClient;
+  /** The id of the running cluster. */
+  readonly cluster: string;
+  readonly range: KeyRange;
+  readonly archive: string | undefined;
+  /** Reads the archive of a cluster on Kubernetes. */
+  readonly inJob: ((point: PointFlags, report: Report) => Keys) | undefined;
+}
+
+/** Copies the old keys to a file: from the history if it has them, and else from an archive. */
+export async function savePast(path: string, sources: Sources, asked: PointFlags, narrator: Narrator): Promise<void> {
+  const { client, cluster, range, archive, inJob } = sources;
+  const { revision, time } = asked;
+  const point = { revision, time, cluster: asked.cluster ?? cluster };
+  if (archive !== undefined) return saveKeys(path, keysInState(await readPast(archive, point, narrator), range));
+  if (revision !== undefined && point.cluster === cluster) {
+    try {
+      return await narrator.progress("reading the history", (report) =>
+        saveKeys(path, keysInCluster(client, range, revision, report)),
+      );
+    } catch (error) {
+      if (!(error instanceof SynodError && error.code === "SYNOD_ERR_COMPACTED")) throw error;
+      const gone = `The cluster's history no longer has revision ${revision}.`;
+      if (inJob === undefined)
+        throw new SynodError(error.code, `${gone} Name an archive with --archive. Nothing was changed.`);
+      narrator.say(gone);
+    }
+  }
+  if (inJob === undefined)
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--time and --cluster need --archive or --kubernetes.");
+  await narrator.progress("reading the archive", (report) => saveKeys(path, inJob(point, report)));
 }

@@ -1,12 +1,19 @@
 // A job on Kubernetes reports through its termination message: JSON, gzip, base64.
 import { gunzipSync, gzipSync } from "node:zlib";
+import { SynodError } from "../errors/synod-error.ts";
 
 /** Kubernetes truncates a longer message. */
 export const MAX_MESSAGE_BYTES = 4_096;
 const MAX_JSON_BYTES = 256 * 1024;
 
-export function packMessage(value: unknown): string {
-  return gzipSync(JSON.stringify(value), { level: 9 }).toString("base64");
+/** Throws `SYNOD_ERR_BAD_REQUEST` if the report does not fit. Access rules are its only part without a bound. */
+export function packMessage(report: object): string {
+  const message = gzipSync(JSON.stringify(report), { level: 9 }).toString("base64");
+  if (message.length <= MAX_MESSAGE_BYTES) return message;
+  throw new SynodError(
+    "SYNOD_ERR_BAD_REQUEST",
+    "The backup has too many access rules for a job's report. Nothing was changed. Set spec.security.access.",
+  );
 }
 
 /** Throws if the message is truncated, or unpacks to more than 256 KiB. */

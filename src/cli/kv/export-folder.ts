@@ -3,9 +3,10 @@ import { loadMachine } from "../load-machine.ts";
 import { readFolder } from "../../engine/member/disk/read-folder.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
-import { finishExport, writeExport } from "./export.ts";
+import { finishExport } from "./export.ts";
 import { pairLine } from "../../backup/export/format.ts";
-import { allKeys } from "../../backup/restore/all-keys.ts";
+import { keysInState } from "../../backup/revert/sources.ts";
+import { writeOrFail } from "../output.ts";
 import { count } from "../../base/text/printable.ts";
 
 const whole = (state: unknown): unknown => state;
@@ -18,16 +19,17 @@ export async function exportFolder(flags: { data: string; machine?: string; leas
       ? await readFolder(new NodeFileSystem(), flags.data, STORE)
       : await readFolder(new NodeFileSystem(), flags.data, await loadMachine(flags.machine));
   if (state instanceof StoreState) await exportKeys(state, flags.leased === true);
-  else await writeExport(`${inspect(state.read(whole), UNCUT)}\n`);
+  else await writeOrFail("the export", `${inspect(state.read(whole), UNCUT)}\n`);
   for (const found of damage) process.stderr.write(`Writes may be missing: ${found}\n`);
   if (missing.length > 0)
     process.stderr.write(`Writes may be missing: the log lacks ${count(missing.length, "slot")}.\n`);
 }
 
-async function exportKeys(state: StoreState, leased: boolean): Promise<void> {
+async function exportKeys(state: StoreState, withLeased: boolean): Promise<void> {
   let exportedKeys = 0;
-  for (const { key, value } of allKeys(state, leased)) {
-    await writeExport(pairLine({ key, value }));
+  for await (const { key, value, leased } of keysInState(state)) {
+    if (leased && !withLeased) continue;
+    await writeOrFail("the export", pairLine({ key, ...(value && { value }) }));
     exportedKeys += 1;
   }
   await finishExport(exportedKeys, state.counts.keys, state.revision);

@@ -1,9 +1,8 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyBytes } from "../../client/values/key-text.ts";
 import { connect } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import type { EndpointFlags } from "../shared-options.ts";
-import { writeOutput } from "../output.ts";
+import { writeOrFail } from "../output.ts";
 import { withProgress } from "../progress.ts";
 import { endLine, pairLine } from "../../backup/export/format.ts";
 import { count } from "../../base/text/printable.ts";
@@ -17,7 +16,7 @@ export async function exportKeys(prefix: string, flags: EndpointFlags & { readon
   await withProgress("exporting", async (report) => {
     for await (const { key, value, lease } of client.bytes().list(prefix, { revision, ownKeys: true })) {
       if (lease !== null) continue;
-      await writeExport(pairLine({ key: keyBytes(key, "key"), value }));
+      await writeOrFail("the export", pairLine({ key: keyBytes(key, "key"), value }));
       report(`${(exportedKeys += 1)} of ${all.count} keys`);
     }
   });
@@ -28,13 +27,8 @@ export async function exportKeys(prefix: string, flags: EndpointFlags & { readon
 }
 
 export async function finishExport(exportedKeys: number, allKeys: number, revision: number): Promise<void> {
-  await writeExport(endLine({ exportedKeys, revision }));
+  await writeOrFail("the export", endLine({ exportedKeys, revision }));
   const note =
     allKeys === exportedKeys ? "" : ` Left out ${count(allKeys - exportedKeys, "key")} with a lease or a TTL.`;
   process.stderr.write(`Exported ${count(exportedKeys, "key")} at revision ${revision}.${note}\n`);
-}
-
-export async function writeExport(line: string | Uint8Array): Promise<void> {
-  if (!(await writeOutput(line)))
-    throw new SynodError("SYNOD_ERR_DISK", "The output was closed before the export was complete.");
 }

@@ -11,8 +11,12 @@ import { keysToReplace } from "../../backup/revert/difference.ts";
 import { readKeys, saveKeys } from "../../backup/revert/key-file.ts";
 import { Preview } from "../../backup/revert/preview.ts";
 import { RevertFolder } from "../../backup/revert/revert-folder.ts";
-import { keysInCluster } from "../../backup/revert/sources.ts";
+import { keysInCluster, savePast } from "../../backup/revert/sources.ts";
 import { type RevertFiles, writeBack } from "../../backup/revert/write-back.ts";
+import type { PointFlags } from "../../backup/restore/point-flags.ts";
+import type { KubernetesFlags } from "../../pods/connect-to-pods.ts";
+import { collectUnderPressure } from "../../server/process/collect-under-pressure.ts";
+import { availableBytes } from "../../server/process/process-memory.ts";
 import { connectRaw } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
@@ -20,11 +24,11 @@ import { narrator, withProgress } from "../progress.ts";
 import { confirm } from "../question.ts";
 import { type GuardFlags, guardOf } from "./calls.ts";
 import { revertLine } from "./revert-line.ts";
-import { type PastFlags, savePast } from "./save-past.ts";
 
 const { say } = narrator;
 
-interface RevertFlags extends GuardFlags, PastFlags {
+interface RevertFlags extends GuardFlags, PointFlags, Partial<KubernetesFlags> {
+  readonly archive?: string;
   readonly undo?: string;
   readonly onlyDeleted?: true;
   readonly allKeys?: true;
@@ -35,7 +39,7 @@ interface RevertFlags extends GuardFlags, PastFlags {
 
 export async function revert(prefix: string, flags: RevertFlags, command: Command): Promise<void> {
   checkUsage(prefix, flags, command);
-  const { revision, time, archive, undo } = flags;
+  const { revision, time, archive, undo, kubernetes } = flags;
   const guard = guardOf(flags);
   const guards = guard === null ? [] : [guardCheck(bytesOf)(guard, "guard")];
   await using client = connectRaw(clientEndpoints(flags.endpoint));
@@ -46,8 +50,14 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   const request = [cluster, prefix, revision, time, archive, flags.cluster, undo];
   await using folder = await RevertFolder.open(flags.folder, request);
   // A time can mean a later revision once the archive has grown.
-  if (undo === undefined && (time !== undefined || !existsSync(folder.past)))
-    await savePast(folder.past, { client, cluster, prefix }, flags);
+  if (undo === undefined && (time !== undefined || !existsSync(folder.past))) {
+    if (archive !== undefined) collectUnderPressure(availableBytes());
+    const inJob =
+      kubernetes === undefined
+        ? undefined
+        : (await import("../../pods/archived-keys.ts")).archivedKeys.bind(null, { ...flags, kubernetes, prefix, say });
+    await savePast(folder.past, { client, cluster, range: rangeOf(prefix), archive, inJob }, flags, narrator);
+  }
   const past = undo ?? folder.past;
   const preview = await compare(client, prefix, { past, replaced: folder.preview }, flags);
   const keys = prefix === "" ? "all keys" : `the keys with the prefix ${printableJson(prefix)}`;

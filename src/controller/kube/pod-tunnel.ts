@@ -32,6 +32,9 @@ export class PodTunnel {
       abortable.applyToHTTPSOptions = (options) => config.applyToHTTPSOptions(Object.assign(options, { signal }));
       const forward = new PortForward(abortable);
       const upstream = (await forward.portForward(namespace, pod, [port], output, null, input)) as WebSocket;
+      // Otherwise a large answer would pile up here while its caller is slow.
+      upstream.on("message", () => output.writableNeedDrain && upstream.pause());
+      output.on("drain", () => upstream.resume());
       await once(upstream, "close", { signal }).finally(() => upstream.terminate());
     });
     await once(tunnel.#server.listen(0, "127.0.0.1"), "listening");

@@ -51,8 +51,8 @@ export function archiver(
       // A new pod may need the old one's volume or quota. Recreate would wait forever for a pod on a dead node.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
       template: backupPod(cluster, {
-        command: "run",
-        args: [locationIn(spec.backup, cluster), ...(retention === undefined ? [] : ["--retention", retention])],
+        archives: true,
+        args: ["backup", "run", locationIn(spec.backup, cluster), ...(retention ? ["--retention", retention] : [])],
         env: [{ name: "SYNOD_ENDPOINT", value: endpoints.join(",") }, CREDENTIALS_ENV],
         labels,
         resources: archiverResources(cluster),

@@ -22,12 +22,13 @@ export function locationIn({ s3 }: BackupPlace, { metadata }: PaxosCluster, path
   return `s3://${[s3.bucket, ...prefix, path ?? `${metadata.namespace}/${metadata.name}`].join("/")}`;
 }
 
-export function accessTo({ claimName = "", s3 }: BackupPlace): PodAccess {
+/** Only the mount is read-only. A read-only claim would not get the pod's group, and could clash with the archiver's. */
+export function accessTo({ claimName = "", s3 }: BackupPlace, readOnly: boolean): PodAccess {
   if (s3 !== undefined) return accessToBucket(s3);
   return {
     env: [],
     volumes: [{ name: "backups", persistentVolumeClaim: { claimName } }],
-    mounts: [{ name: "backups", mountPath: VOLUME_PATH }],
+    mounts: [{ name: "backups", mountPath: VOLUME_PATH, ...(readOnly && { readOnly }) }],
   };
 }
 

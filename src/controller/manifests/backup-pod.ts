@@ -7,12 +7,11 @@ import { OUTSIDE_MESHES } from "./outside-meshes.ts";
 import { containerSecurity, imageOf, podSecurity, whereImageRuns, resourcesOf } from "./pod-parts.ts";
 
 export interface BackupPod {
-  readonly command: "run" | "restore" | "job";
-  /** The arguments of that subcommand of `synod backup`. */
+  /** Only the archiver may write to the archive. */
+  readonly archives?: true;
   readonly args: readonly string[];
   readonly env?: V1Container["env"];
-  /** By default, a failed pod stays, so that its log can be read. */
-  readonly restartPolicy?: "Always" | "OnFailure";
+  readonly restartPolicy: "Always" | "OnFailure" | "Never";
   readonly resources?: V1Container["resources"];
   readonly labels?: Readonly<Record<string, string>>;
   readonly lifecycle?: V1Container["lifecycle"];
@@ -24,12 +23,13 @@ export interface BackupPod {
   readonly assignsUsers: boolean;
 }
 
-/** The template of a pod that archives or restores a cluster. */
+/** The template of a pod that archives a cluster, or runs a job. */
 export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateSpec {
   const { metadata, spec } = cluster;
-  const { command, args, env = [], lifecycle, volumes, mounts, assignsUsers } = pod;
+  const { args, env = [], lifecycle, volumes, mounts, assignsUsers } = pod;
   const { nodeAffinity } = spec.affinity ?? {};
-  const place = pod.place === undefined ? { env: [], volumes: [], mounts: [] } : accessTo(pod.place);
+  const place =
+    pod.place === undefined ? { env: [], volumes: [], mounts: [] } : accessTo(pod.place, pod.archives !== true);
   const sharing = sharingOf(pod.place ?? {});
   return {
     metadata: {
@@ -43,7 +43,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
       annotations: { ...OUTSIDE_MESHES.annotations, ...spec.commonAnnotations },
     },
     spec: {
-      restartPolicy: pod.restartPolicy ?? "Never",
+      restartPolicy: pod.restartPolicy,
       serviceAccountName: namesOf(metadata.name)[pod.place === undefined ? "serviceAccount" : "backupServiceAccount"],
       automountServiceAccountToken: false,
       enableServiceLinks: false,
@@ -52,7 +52,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
         {
           name: "backup",
           ...imageOf(cluster),
-          args: ["backup", command, ...args],
+          args: [...args],
           env: [...env, ...place.env],
           ...(lifecycle && { lifecycle }),
           // Like a member, this container holds the whole state in memory.

@@ -1,12 +1,11 @@
 import type { V1Job, V1PersistentVolumeClaim, V1PodTemplateSpec } from "@kubernetes/client-node";
-import { claimName, DATA_CLAIM, memberAddress, namesOf, podName } from "../resource/names.ts";
+import { claimName, memberAddress, namesOf, podName } from "../resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../resource/paxos-cluster.ts";
 import { accessTo, locationIn } from "./backup-place.ts";
-import { backupPod } from "./backup-pod.ts";
 import { withFingerprint } from "./fingerprint.ts";
-import { DATA_FOLDER, DATA_MOUNT } from "./member-container.ts";
-import { ownedMetadata } from "./owner.ts";
+import { DATA_FOLDER } from "./member-container.ts";
 import { dataClaim } from "./stateful-set.ts";
+import { argsOf, pointIn, taskJob } from "./task-job.ts";
 
 /** The controller deletes the job when the cluster has started. Otherwise Kubernetes does, after this time. */
 const KEEP_SECONDS = 86_400;
@@ -37,30 +36,15 @@ export function firstClaim(cluster: PaxosCluster, ordinal = 0): V1PersistentVolu
 /** The job that restores a backup to the first member's volume. */
 export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUsers: boolean): V1Job {
   const { name } = cluster.metadata;
-  const member = ["--data", DATA_FOLDER, "--name", podName(name, 0), "--address", memberAddress(cluster, 0)];
-  const rules = cluster.spec.security?.access === undefined ? ["--rules-to", "/dev/termination-log"] : [];
-  const format = source.path?.endsWith(".db") === true ? ["--from-etcd"] : [];
-  const point = [...pointFlags(source), ...(source.allowEmpty === true ? ["--allow-empty"] : [])];
-  const owned = ownedMetadata(cluster, namesOf(name).restoreJob);
-  const template = backupPod(cluster, {
-    command: "restore",
-    args: [locationIn(source, cluster, source.path), ...member, ...rules, ...format, ...point],
-    restartPolicy: "OnFailure",
-    place: source,
-    volumes: [{ name: DATA_CLAIM, persistentVolumeClaim: { claimName: claimName(name, 0) } }],
-    mounts: [DATA_MOUNT],
-    assignsUsers,
-  });
-  return withFingerprint({
-    apiVersion: "batch/v1",
-    kind: "Job",
-    metadata: { ...owned, annotations: { ...owned.annotations, [SOURCE_ANNOTATION]: sourceText(cluster, source) } },
-    spec: {
-      backoffLimit: ATTEMPTS,
-      ttlSecondsAfterFinished: KEEP_SECONDS,
-      template: withStaleCheck(template, cluster, source),
-    },
-  });
+  const member = { data: DATA_FOLDER, name: podName(name, 0), address: memberAddress(cluster, 0) };
+  const options = { withRules: cluster.spec.security?.access === undefined, allowEmpty: source.allowEmpty };
+  const task = { step: "restore", ...pointIn(cluster, source), ...member, ...options } as const;
+  const limits = { backoffLimit: ATTEMPTS, ttlSecondsAfterFinished: KEEP_SECONDS };
+  const work = { name: namesOf(name).restoreJob, task, ordinal: 0, place: source, limits };
+  const job = taskJob(cluster, work, assignsUsers);
+  job.metadata.annotations = { ...job.metadata.annotations, [SOURCE_ANNOTATION]: sourceText(cluster, source) };
+  job.spec.template = withStaleCheck(job.spec.template, cluster, source);
+  return withFingerprint(job);
 }
 
 /**
@@ -75,14 +59,14 @@ function withStaleCheck(template: V1PodTemplateSpec, cluster: PaxosCluster, sour
   const sameServer = source.claimName === backup.claimName && source.s3?.endpoint === backup.s3?.endpoint;
   const isOwn = sameServer && locationIn(source, cluster, source.path?.replace(/\/+$/, "")) === archive;
   if (isOwn && pointFlags(source).length === 0) return template;
-  const { env, volumes, mounts } = accessTo(backup);
+  const { env, volumes, mounts } = accessTo(backup, true);
   // A pod cannot have the same claim twice.
   const sameClaim = sameServer && backup.claimName !== undefined;
   const renamed = <T extends { name: string }>(each: T): T => ({ ...each, name: `own-${each.name}` });
   const check = {
     ...spec.containers[0],
     name: "refuse-stale",
-    args: ["backup", "refuse-stale", archive, ...(isOwn ? pointFlags(source) : [])],
+    args: argsOf({ step: "refuse-stale", location: archive, point: isOwn ? pointIn(cluster, source).point : {} }),
     env: [...env],
     volumeMounts: sameClaim ? [...mounts] : mounts.map(renamed),
   };

@@ -1,4 +1,6 @@
 import type { V1Deployment, V1Job, V1Pod } from "@kubernetes/client-node";
+import type { RestoreReport } from "../../backup/jobs/tasks.ts";
+import { asSentence } from "../../base/errors/synod-error.ts";
 import { unpackMessage } from "../../base/system/termination-message.ts";
 import { rulesOnKubernetes } from "../credentials/restored-access.ts";
 import type { KubeClient } from "../kube/client.ts";
@@ -12,10 +14,7 @@ import { lastError, unscheduled } from "./observe-objects.ts";
 /** How long a pod may wait for its node, its volumes and its image before that is reported. */
 const UNSTARTED_MS = 60_000;
 
-/**
- * Reads the pods of a restore before the first start, and those of an archiver that is down. The job leaves the
- * backup's access rules in its termination message, so it needs no rights on the API server.
- */
+/** Reads the pods of a restore before the first start, and those of an archiver that is down. */
 export async function observeBackupPods(
   client: Pick<KubeClient, "list">,
   cluster: PaxosCluster,
@@ -36,10 +35,7 @@ export async function observeBackupPods(
   if ((job.status?.succeeded ?? 0) === 0)
     return { backupFaults: { restore: faultOf(pods, nowMs) ?? missingPod(job, pods, nowMs) } };
   if (cluster.spec.security?.access !== undefined) return {};
-  const container = pods
-    .flatMap(({ status }) => status?.containerStatuses ?? [])
-    .find((each) => each.name === "backup" && each.state?.terminated?.exitCode === 0);
-  return { backupRules: unpackRules(container?.state?.terminated?.message ?? "") };
+  return { backupRules: rulesIn(pods.map(outcomeOf).find(({ report }) => report !== undefined)?.report) };
 }
 
 /** A quota or an admission policy refuses the pod. Only the job's events say which. */
@@ -48,28 +44,39 @@ function missingPod({ metadata }: V1Job, pods: readonly V1Pod[], nowMs: number):
   return `The job has no pod. "kubectl describe job -n ${metadata?.namespace} ${metadata?.name}" says why.`;
 }
 
-/** Why the newest pod fails. The last error stays during the next attempt, so that the status does not flap. */
+/** Why the newest pod fails. */
 function faultOf(pods: readonly V1Pod[], nowMs: number): string | undefined {
   const ageMs = ({ metadata }: V1Pod): number => nowMs - Date.parse(String(metadata?.creationTimestamp));
   const [pod] = pods.toSorted((one, other) => ageMs(one) - ageMs(other));
   if (pod === undefined || pod.metadata?.deletionTimestamp !== undefined) return undefined;
-  const { metadata, status } = pod;
-  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  const crash = containers
-    .flatMap(({ state, lastState }) => state?.terminated ?? lastState?.terminated ?? [])
-    .find(({ exitCode }) => exitCode !== 0);
-  const see = `"kubectl describe pod -n ${metadata?.namespace} ${metadata?.name}" says more.`;
-  if (crash !== undefined)
-    return lastError(crash.message ?? "") ?? `The pod ended with exit code ${crash.exitCode} (${crash.reason}). ${see}`;
-  if (status?.phase !== "Pending" || ageMs(pod) < UNSTARTED_MS) return undefined;
-  return unscheduled(status)?.message ?? `The pod does not start. ${see}`;
+  const { error, crash, obstacle = "The pod does not start." } = outcomeOf(pod);
+  const fault = crash ?? (pod.status?.phase === "Pending" && ageMs(pod) >= UNSTARTED_MS ? obstacle : undefined);
+  const see = `"kubectl describe pod -n ${pod.metadata?.namespace} ${pod.metadata?.name}" says more.`;
+  return error ?? (fault && `${asSentence(fault)} ${see}`);
 }
 
-/** Reads what `synod backup restore --rules-to` wrote. */
-function unpackRules(message: string): BackupRules {
+/**
+ * What the pod of a job or an archiver says: its packed report, synod's error, how it crashed, or what keeps it from
+ * running. A failure stays during the next attempt, so that a status does not flap.
+ */
+export function outcomeOf({ status }: V1Pod): Record<"report" | "error" | "crash" | "obstacle", string | undefined> {
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const { terminated, waiting } = containers.find(({ name }) => name === "backup")?.state ?? {};
+  const failed = containers
+    .flatMap(({ state, lastState }) => state?.terminated ?? lastState?.terminated ?? [])
+    .find(({ exitCode }) => exitCode !== 0);
+  return {
+    report: terminated?.exitCode === 0 ? terminated.message : undefined,
+    error: lastError(failed?.message ?? ""),
+    crash: failed && `The pod ended with exit code ${failed.exitCode} (${failed.reason}).`,
+    obstacle: waiting?.message ?? status?.message ?? unscheduled(status)?.message,
+  };
+}
+
+function rulesIn(report = ""): BackupRules {
   try {
-    const rules = unpackMessage(message);
-    return rules === null ? "none" : rulesOnKubernetes(rules);
+    const { rules } = unpackMessage(report) as RestoreReport;
+    return rules === undefined ? "none" : rulesOnKubernetes(rules);
   } catch {
     return "unreadable";
   }

@@ -183,14 +183,14 @@ function whyNotRunning(status: V1Pod["status"]): string | null {
 function explain(status: V1Pod["status"]): string | null {
   const container = memberStatus(status);
   const crashed = container?.state?.terminated ?? container?.lastState?.terminated;
-  if (crashed !== undefined) return lastError(crashed.message ?? "") ?? describeExit(crashed);
+  if (crashed !== undefined) return lastError(crashed.message ?? "")?.slice(0, MAX_CHARS) ?? describeExit(crashed);
   return container?.state?.waiting?.message ?? unscheduled(status)?.message ?? null;
 }
 
 /** More people may read a condition than a log. So only synod's own errors are quoted, which contain no secrets. */
 export function lastError(log: string): string | undefined {
   const isError = (line: string): boolean => Object.hasOwn(ERRORS, line.split(":", 1)[0] ?? "");
-  return log.split("\n").findLast(isError)?.slice(0, MAX_CHARS);
+  return log.split("\n").findLast(isError);
 }
 
 function describeExit({ exitCode, reason = "Error" }: V1ContainerStateTerminated): string {

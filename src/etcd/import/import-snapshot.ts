@@ -27,7 +27,7 @@ export interface ImportFlags extends NewMember {
 
 export interface ImportNarrator extends Narrator {
   /** Resolves when the user has stopped etcd's clients. Until then it lets `follower` follow. */
-  readonly untilSwitch: (follower: Follower, store: { readonly revision: number }) => Promise<void>;
+  readonly untilSwitch?: (follower: Follower, store: { readonly revision: number }) => Promise<void>;
 }
 
 /**
@@ -63,7 +63,7 @@ export async function importSnapshot(flags: ImportFlags, narrator: ImportNarrato
   await writing(data, () => fileSystem.makeFolder(folder).then(() => requireFreeFolder(fileSystem, folder)));
   if (follower !== null) {
     await progress("catching up with etcd", () => follower.catchUp());
-    await untilSwitch(follower, snapshot.keys.store);
+    await untilSwitch?.(follower, snapshot.keys.store);
     await follower.catchUp();
   }
   await follower?.checkUsers(snapshot.auth);
@@ -78,19 +78,16 @@ export async function importSnapshot(flags: ImportFlags, narrator: ImportNarrato
   return { hasLogins: snapshot.auth.enabled };
 }
 
-/** Calls `use` with the path of a snapshot. One in a bucket is first copied next to the folder `data`. */
-export async function withSnapshotFile(
-  location: string,
-  data: string,
-  use: (path: string) => Promise<void>,
-): Promise<void> {
+/** Imports a snapshot from a path or a bucket, while nobody watches. */
+export async function restoreSnapshot(location: string, member: NewMember, narrator: Narrator): Promise<unknown> {
+  const use = (fromEtcd: string) => importSnapshot({ ...member, fromEtcd, needsChecksum: true }, narrator);
   if (!location.startsWith("s3:")) return use(location);
   // A snapshot is not read in order, so it needs a file. In a pod, only the data volume can be written.
-  const copy = `${resolve(data)}.download`;
+  const copy = `${resolve(member.data)}.download`;
   const store = await openStore(dirname(location));
   try {
     await store.read(basename(location), (parts) => rm(copy, { force: true }).then(() => writeParts(copy, parts)));
-    await use(copy);
+    return await use(copy);
   } finally {
     await rm(copy, { force: true });
   }

@@ -6,8 +6,9 @@ import { firstClaim } from "../../controller/manifests/restore-job.ts";
 import { DATA_CLAIM, namesOf, podName } from "../../controller/resource/names.ts";
 import type { PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
 import type { Recovery } from "../../controller/resource/recovery.ts";
-import { deleteJobs, JOB_LABEL, replaceVolume } from "./jobs.ts";
-import type { Target } from "./target.ts";
+import { deleteJobs, JOB_LABEL } from "../run-job.ts";
+import { replaceVolume } from "./jobs.ts";
+import type { Target } from "../target.ts";
 
 /** Prepares all volumes for the new cluster. Each step finds out what is left to do, so a repeat just runs them all. */
 export async function carryOut(target: Target, recovery: Recovery, progress: Progress): Promise<void> {

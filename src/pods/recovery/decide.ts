@@ -9,7 +9,7 @@ import { podName } from "../../controller/resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../../controller/resource/paxos-cluster.ts";
 import { type Recovery, recoveryOf } from "../../controller/resource/recovery.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
-import type { ArchiveReport, FolderReport } from "../../backup/restore/volume-jobs.ts";
+import type { ArchiveReport, FolderReport } from "../../backup/jobs/tasks.ts";
 import type { Answer, Survey, SurveyedClaim } from "./survey.ts";
 import { repeatCommand, restoreCommand } from "../../controller/plan/disaster-commands.ts";
 import { sourceText } from "../../controller/manifests/restore-job.ts";
@@ -70,12 +70,6 @@ export function repeated({ cluster, bootstrap, pods, nodes, answers }: Survey, r
 
 function isSound({ cluster, fence, role }: Answer): boolean {
   return cluster !== null && fence === null && role !== "removed";
-}
-
-export function requireController({ spec, status }: PaxosCluster): void {
-  if (spec.paused === true) throw badRequest("The controller must stop the members. Set spec.paused to false first.");
-  if (status?.conditions?.some(({ reason }) => reason === "Blocked") === true)
-    throw badRequest("The controller must stop the members, but it is blocked. The condition Degraded says why.");
 }
 
 /** Tells the volumes that a job can reach from those that the new cluster must do without. */

@@ -21,7 +21,7 @@ import {
 } from "./decide.ts";
 import { checkArchive, inspectVolume } from "./jobs.ts";
 import type { Survey } from "./survey.ts";
-import { stopped, type Target } from "./target.ts";
+import { stopped, type Target } from "../target.ts";
 import { recoverCommand, restoreCommand } from "../../controller/plan/disaster-commands.ts";
 import { sourceText } from "../../controller/manifests/restore-job.ts";
 

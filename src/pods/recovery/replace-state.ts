@@ -1,16 +1,15 @@
 import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Narrator } from "../../base/text/progress.ts";
-import { connectionFromEnvironment } from "../../controller/kube/kube-config.ts";
 import { DATA_MOUNT } from "../../controller/manifests/member-container.ts";
 import type { Recovery } from "../../controller/resource/recovery.ts";
 import type { KubernetesFlags } from "../connect-to-pods.ts";
 import { carryOut, growth } from "./carry-out.ts";
-import { isUnchanged, repeated, type Request, requireController, requireLostQuorum, sortVolumes } from "./decide.ts";
-import { deleteJobs } from "./jobs.ts";
+import { isUnchanged, repeated, type Request, requireLostQuorum, sortVolumes } from "./decide.ts";
+import { deleteJobs } from "../run-job.ts";
 import { preview } from "./preview.ts";
 import { type Survey, survey } from "./survey.ts";
-import { stopped, Target } from "./target.ts";
+import { requireController, stopped, Target } from "../target.ts";
 
 /** The person who runs the command. The questions throw unless that person agrees. */
 export interface Person extends Narrator {
@@ -20,10 +19,9 @@ export interface Person extends Narrator {
 
 /** Gives a PaxosCluster a new cluster, with the state of its best volume or of its archive. Safe to repeat. */
 export async function replaceState(request: Request & KubernetesFlags, person: Person): Promise<void> {
-  const { config, namespace } = await connectionFromEnvironment(request.context);
-  const target = new Target(config, request.namespace ?? namespace, request.kubernetes);
+  const target = await Target.open(request);
   const { say, progress } = person;
-  say(`PaxosCluster ${target.namespace}/${target.name}, in the context ${config.getCurrentContext()}.`);
+  say(`PaxosCluster ${target.namespace}/${target.name}, in the context ${target.config.getCurrentContext()}.`);
   const found = await progress("asking the members", () => survey(target));
   requireController(found.cluster);
   const earlier = repeated(found, request);

@@ -7,7 +7,7 @@ import { MemberCalls } from "../../controller/member-api/member-calls.ts";
 import type { Observed, ObservedClaim } from "../../controller/plan/observed.ts";
 import { NodeReader } from "../../controller/reconcile/observe-nodes.ts";
 import { observeObjects } from "../../controller/reconcile/observe-objects.ts";
-import type { Target } from "./target.ts";
+import type { Target } from "../target.ts";
 
 export type Answer = Pick<Status, "id" | "name" | "cluster" | "role" | "fence" | "chosen" | "health" | "configuration">;
 

@@ -1,4 +1,4 @@
-import type { KubernetesObject, V1Job } from "@kubernetes/client-node";
+import type { KubernetesObject, V1Container, V1Job } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
 import type { Plan } from "../../../src/controller/plan/actions.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
@@ -8,6 +8,9 @@ import type { RestoreSpec } from "../../../src/controller/resource/paxos-cluster
 import { claim, condition, observe, UNSTARTED } from "./observation.ts";
 
 const FROM_VOLUME: RestoreSpec = { claimName: "backups" };
+const ARCHIVE = "/var/lib/synod-backups/demo";
+
+const taskOf = (container?: V1Container): unknown => container && JSON.parse(container.args?.[2] ?? "");
 
 /** A PaxosCluster that was just created, with a job of this status if there is one. */
 function created(restoreFrom: RestoreSpec, job?: { made: KubernetesObject; status: V1Job["status"] }): Observed {
@@ -29,9 +32,15 @@ describe("a new cluster that starts from a backup", () => {
     expect(kinds(first)).toEqual(expect.arrayContaining(["PersistentVolumeClaim", "Job"]));
     expect(kinds(first)).not.toContain("StatefulSet");
     const [container] = made.spec?.template.spec?.containers ?? [];
-    expect(container?.args?.join(" ")).toMatch(
-      /^backup restore \/var\/lib\/synod-backups\/demo --data \/var\/lib\/synod\/data --name demo-0 --address demo-0\./,
-    );
+    expect(taskOf(container)).toMatchObject({
+      step: "restore",
+      location: ARCHIVE,
+      data: "/var/lib/synod/data",
+      name: "demo-0",
+      address: expect.stringMatching(/^demo-0\./),
+    });
+    expect(container?.volumeMounts?.filter(({ readOnly }) => !readOnly)).toMatchObject([{ name: "data" }]);
+    expect(made.spec?.template.spec?.restartPolicy).toBe("OnFailure");
     expect(first.status?.conditions?.find(({ type }) => type === "Progressing")?.reason).toBe("Restoring");
   });
 
@@ -59,15 +68,16 @@ describe("a new cluster that starts from a backup", () => {
 
   it.each([
     [{ path: "demo/" }, undefined, ["backups"]],
-    [{ revision: 7 }, ["--revision", "7"], ["backups"]],
-    [{ path: "etcd.db" }, [], ["backups"]],
-    [{ claimName: "other", revision: 7 }, [], ["other", "backups"]],
-  ])("checks %j against its own archive with the flags %j", (more, flags, claims) => {
+    [{ revision: 7 }, { revision: 7 }, ["backups"]],
+    [{ path: "etcd.db" }, {}, ["backups"]],
+    [{ claimName: "other", revision: 7 }, {}, ["other", "backups"]],
+  ])("checks %j against its own archive at the point %j", (more, point, claims) => {
     const observed = observe({ spec: { backup: FROM_VOLUME, restoreFrom: { ...FROM_VOLUME, ...more } } }, UNSTARTED);
     const pod = (applied(plan(observed)).find(({ kind }) => kind === "Job") as V1Job).spec?.template.spec;
     const [check] = pod?.initContainers ?? [];
-    expect(check?.args).toEqual(flags && ["backup", "refuse-stale", "/var/lib/synod-backups/demo", ...flags]);
-    expect(check?.volumeMounts?.[0]?.name).toBe(flags && pod?.volumes?.at(-1)?.name);
+    expect(taskOf(check)).toEqual(point && { step: "refuse-stale", location: ARCHIVE, point });
+    const mount = expect.objectContaining({ name: pod?.volumes?.at(-1)?.name, readOnly: true });
+    expect(check?.volumeMounts).toEqual(point && [mount]);
     expect(pod?.volumes?.map((each) => each.persistentVolumeClaim?.claimName)).toEqual(["data-demo-0", ...claims]);
   });
 

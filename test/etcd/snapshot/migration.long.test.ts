@@ -14,7 +14,8 @@ import { connect, DENIED, FOREIGN, logIn, NO_USER, OWN, protect } from "../login
 import { type Request, textOf } from "../requests.ts";
 import { untilHealthy } from "../until-healthy.ts";
 import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
-import { restoreEtcdSnapshot } from "../../../src/cli/import-etcd.ts";
+import { runTask } from "../../../src/backup/jobs/tasks.ts";
+import { SILENT } from "../../../src/base/text/progress.ts";
 import { etcdctl, startEtcd, startImport, startProxy, tool } from "./migration.ts";
 
 const HAS_TOOLS = ["etcd", "etcdctl", "etcdutl"].every((name) => spawnSync(name, ["--help"]).error === undefined);
@@ -209,7 +210,8 @@ describe.skipIf(!HAS_TOOLS)("a migration with users", () => {
       const file = join(folder, "etcd.db");
       truncateSync(file, statSync(file).size - DIGEST_BYTES);
       const member = { data: join(folder, "a"), name: "a", address: "127.0.0.1:7400" };
-      await expect(restoreEtcdSnapshot(file, member)).rejects.toThrow("can lack acknowledged writes");
+      const task = { step: "restore", location: file, point: {}, withRules: true, ...member } as const;
+      await expect(runTask(task, SILENT)).rejects.toThrow("can lack acknowledged writes");
     }));
 
   it("writes nothing if authentication is enabled while it follows", () =>

@@ -6,7 +6,7 @@ import { beforeEach, expect, it, vi } from "vitest";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { saveFence } from "../../../src/engine/storage/folder/fence-file.ts";
-import { runTask } from "../../../src/backup/restore/volume-jobs.ts";
+import { runTask } from "../../../src/backup/jobs/tasks.ts";
 import { backupBytes } from "../../../src/api/backup-format.ts";
 import { readFolder } from "../../../src/engine/member/disk/read-folder.ts";
 import { STORE } from "../../../src/store/store-state.ts";

@@ -1,19 +1,21 @@
 import type { KubeConfig, KubernetesObject, V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { SynodError } from "../../base/errors/synod-error.ts";
-import { badRequest } from "../../base/input/checks.ts";
-import { systemClock } from "../../base/system/system-clock.ts";
-import { printable } from "../../base/text/printable.ts";
-import type { Report } from "../../base/text/progress.ts";
-import { pause } from "../../base/time/clock.ts";
-import { KubeClient } from "../../controller/kube/client.ts";
-import { isOutcome } from "../../controller/kube/kube-error.ts";
-import type { Kind, Place } from "../../controller/kube/resources.ts";
-import { textOf } from "../../controller/manifests/labels.ts";
-import type { ObservedClaim } from "../../controller/plan/observed.ts";
-import { observeClaim } from "../../controller/reconcile/observe-objects.ts";
-import { KIND, type PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
-import { type Recovery, RECOVERY_ANNOTATION, recoveryOf } from "../../controller/resource/recovery.ts";
-import { repeatCommand } from "../../controller/plan/disaster-commands.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { badRequest } from "../base/input/checks.ts";
+import { systemClock } from "../base/system/system-clock.ts";
+import { printable } from "../base/text/printable.ts";
+import type { Report } from "../base/text/progress.ts";
+import { pause } from "../base/time/clock.ts";
+import { KubeClient } from "../controller/kube/client.ts";
+import { isOutcome } from "../controller/kube/kube-error.ts";
+import type { Kind, Place } from "../controller/kube/resources.ts";
+import { textOf } from "../controller/manifests/labels.ts";
+import type { ObservedClaim } from "../controller/plan/observed.ts";
+import { observeClaim } from "../controller/reconcile/observe-objects.ts";
+import { KIND, type PaxosCluster } from "../controller/resource/paxos-cluster.ts";
+import { type Recovery, RECOVERY_ANNOTATION, recoveryOf } from "../controller/resource/recovery.ts";
+import { repeatCommand } from "../controller/plan/disaster-commands.ts";
+import { connectionFromEnvironment } from "../controller/kube/kube-config.ts";
+import type { KubernetesFlags } from "./connect-to-pods.ts";
 
 /** The pause after each poll, so a slow answer only makes the polls rarer. */
 const POLL_MS = 500;
@@ -30,7 +32,12 @@ export class Target {
   /** The record that this command acts on, as JSON. Undefined before the first read. */
   #record: string | undefined;
 
-  constructor(config: KubeConfig, namespace: string, name: string) {
+  static async open(flags: KubernetesFlags): Promise<Target> {
+    const { config, namespace } = await connectionFromEnvironment(flags.context);
+    return new Target(config, flags.namespace ?? namespace, flags.kubernetes);
+  }
+
+  private constructor(config: KubeConfig, namespace: string, name: string) {
     this.config = config;
     this.client = new KubeClient(config);
     this.namespace = namespace;
@@ -68,8 +75,8 @@ export class Target {
   }
 
   /** A compare-and-set: of two people who confirm at once, one gets the error of `read`. */
-  record(recovery: Recovery): Promise<void> {
-    return this.until(
+  async record(recovery: Recovery): Promise<void> {
+    await this.until(
       () => {},
       async ({ metadata: { resourceVersion } }) => {
         const metadata = { resourceVersion, annotations: { [RECOVERY_ANNOTATION]: JSON.stringify(recovery) } };
@@ -80,17 +87,27 @@ export class Target {
     );
   }
 
-  /** Repeats `attempt` until it returns null instead of an obstacle. */
-  async until(report: Report, attempt: (cluster: PaxosCluster) => Promise<string | null>): Promise<void> {
+  /** Repeats `attempt` until it returns anything but a text, which names an obstacle. */
+  async until<T extends object | null>(
+    report: Report,
+    attempt: (now: PaxosCluster) => Promise<string | T>,
+  ): Promise<T> {
     const deadlineMs = systemClock.nowMs() + STEP_MS;
     for (;;) {
-      const obstacle = await this.read().then(attempt).catch(asObstacle);
-      if (obstacle === null) return;
-      if (systemClock.nowMs() >= deadlineMs) throw stopped(`Gave up after ${STEP_MS / 60_000} minutes: ${obstacle}`);
-      report(printable(obstacle));
+      const outcome = await this.read().then(attempt).catch(asObstacle);
+      if (typeof outcome !== "string") return outcome;
+      if (systemClock.nowMs() >= deadlineMs) throw stopped(`Gave up after ${STEP_MS / 60_000} minutes: ${outcome}`);
+      report(printable(outcome));
       await pause(systemClock, POLL_MS, NEVER);
     }
   }
+}
+
+/** The controller stops the members for a recovery. It also checks the privileges that a job takes from the spec. */
+export function requireController({ spec, status }: PaxosCluster): void {
+  if (spec.paused === true) throw badRequest("This command needs the controller. Set spec.paused to false first.");
+  if (status?.conditions?.some(({ reason }) => reason === "Blocked") === true)
+    throw badRequest("This command needs the controller, but it is blocked. The condition Degraded says why.");
 }
 
 function asObstacle(error: unknown): string {

@@ -1,24 +1,31 @@
-// The jobs of `src/pods/recovery` run this code in their pods.
+// Every job on Kubernetes runs one of these tasks, through `synod backup job`.
+import { writeFile } from "node:fs/promises";
+import { MAX_MESSAGE_BYTES, packMessage } from "../../base/system/termination-message.ts";
+import { printable } from "../../base/text/printable.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Narrator } from "../../base/text/progress.ts";
 import { readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { readBackup } from "../archive/backup-location.ts";
-import type { Point } from "../archive/choose-point.ts";
 import { writing } from "../files/local-files.ts";
 import { STORE } from "../../store/store-state.ts";
-import { writeSuccessor } from "./recover.ts";
-import { type Replacement, replaceFolder } from "./replace-folder.ts";
-import { restoreBackup } from "./restore-backup.ts";
-import { risksOf } from "./risks.ts";
+import { writeSuccessor } from "../restore/recover.ts";
+import { type Replacement, replaceFolder } from "../restore/replace-folder.ts";
+import { restoreBackup } from "../restore/restore-backup.ts";
+import { risksOf } from "../restore/risks.ts";
+import { type PointFlags, pointOf } from "../restore/point-flags.ts";
+import { type RestoreOptions, restoreMember } from "../restore/restore-member.ts";
+import { refuseStaleRestore } from "../restore/stale-restore.ts";
+import { restoreSnapshot } from "../../etcd/import/import-snapshot.ts";
+import { type KeysTask, serveKeys } from "./key-server.ts";
 
 /** A report must fit into a termination message. */
 const MAX_NOTES = 8;
 
 export interface ArchivePoint {
   readonly location: string;
-  readonly point: Point;
+  readonly point: PointFlags;
 }
 
 interface Write extends Replacement {
@@ -29,6 +36,9 @@ interface Write extends Replacement {
 export type Task =
   | { readonly step: "read"; readonly data: string }
   | ({ readonly step: "check"; readonly withRules: boolean } & ArchivePoint)
+  | ({ readonly step: "refuse-stale" } & ArchivePoint)
+  | ({ readonly step: "restore"; readonly withRules: boolean } & ArchivePoint & Omit<RestoreOptions, "keepRules">)
+  | KeysTask
   | Write;
 
 export interface FolderReport extends Pick<BackupFacts, "cluster" | "revision" | "keys"> {
@@ -45,20 +55,39 @@ export interface ArchiveReport extends Pick<BackupFacts, "cluster" | "revision" 
   readonly warnings: readonly string[];
 }
 
-export interface Reports {
-  readonly read: FolderReport | { readonly unusable: string };
-  readonly check: ArchiveReport;
-  readonly build: object;
-  readonly write: object;
+export type VolumeReport = FolderReport | { readonly unusable: string };
+export type RestoreReport = Pick<BackupFacts, "rules">;
+
+/** Leaves the report or the error in `file`, which becomes the pod's termination message. So a job needs no rights. */
+export async function runInPod(task: Task, file: string, narrator: Narrator): Promise<void> {
+  try {
+    await writeFile(file, packMessage((await runTask(task, narrator)) ?? {}));
+  } catch (error) {
+    // Kubernetes would take the last 2 KiB of the log, and so cut off the beginning of a long error.
+    if (error instanceof SynodError)
+      await writeFile(file, Buffer.from(printable(`${error.code}: ${error.message}`)).subarray(0, MAX_MESSAGE_BYTES));
+    throw error;
+  }
 }
 
-export function runTask(task: Task, narrator: Narrator): Promise<Reports[Task["step"]]> {
+export function runTask(task: Task, narrator: Narrator): Promise<object | void> {
   if (task.step === "read") return read(task.data);
-  return task.step === "check" ? check(task, narrator) : write(task, narrator);
+  if (task.step === "check") return check(task, narrator);
+  if (task.step === "refuse-stale") return refuseStaleRestore(task.location, pointOf(task.point));
+  if (task.step === "restore") return restore(task, narrator);
+  return task.step === "keys" ? serveKeys(task, narrator) : write(task, narrator);
+}
+
+async function restore(task: Task & { readonly step: "restore" }, narrator: Narrator): Promise<RestoreReport> {
+  if (task.location.endsWith(".db")) return restoreSnapshot(task.location, task, narrator).then(() => ({}));
+  const reportOf = (rules: BackupFacts["rules"]): RestoreReport => (task.withRules && rules ? { rules } : {});
+  // Rules that do not fit must stop the restore while the folder is still empty.
+  const keepRules = (rules: BackupFacts["rules"]): string => packMessage(reportOf(rules));
+  return reportOf((await restoreMember(task.location, { ...task, keepRules }, narrator))?.facts.rules);
 }
 
 /** The member may still run, so this takes no lock. Without a quorum, it applies nothing. */
-async function read(data: string): Promise<Reports["read"]> {
+async function read(data: string): Promise<VolumeReport> {
   const fileSystem = new NodeFileSystem();
   try {
     await requireMemberData(fileSystem, data);
@@ -90,7 +119,10 @@ async function check(
   narrator: Narrator,
 ): Promise<ArchiveReport> {
   const warnings: string[] = [];
-  const { facts, history } = await readBackup(location, point, { ...narrator, warn: (line) => warnings.push(line) });
+  const { facts, history } = await readBackup(location, pointOf(point), {
+    ...narrator,
+    warn: (line) => warnings.push(line),
+  });
   const { revision, keys, takenAt, rules } = facts;
   return {
     cluster: history ?? facts.cluster,
@@ -102,7 +134,7 @@ async function check(
   };
 }
 
-async function write({ first, ...replacement }: Write, narrator: Narrator): Promise<object> {
+async function write({ first, ...replacement }: Write, narrator: Narrator): Promise<void> {
   const { data, cluster } = replacement;
   const fileSystem = new NodeFileSystem();
   const build = async (folder: string): Promise<unknown> => {
@@ -111,8 +143,7 @@ async function write({ first, ...replacement }: Write, narrator: Narrator): Prom
     const member = { ...self, fileSystem, folder, drawClusterId: () => cluster };
     return archive === undefined
       ? writeSuccessor(await readFolder(fileSystem, data, STORE), member)
-      : restoreBackup({ ...member, backup: await readBackup(archive.location, archive.point, narrator) });
+      : restoreBackup({ ...member, backup: await readBackup(archive.location, pointOf(archive.point), narrator) });
   };
   await writing(data, () => replaceFolder(replacement, build));
-  return {};
 }
