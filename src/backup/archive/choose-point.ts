@@ -6,6 +6,9 @@ import { chooseHistory, noRestorePoint } from "./choose-history.ts";
 import { idOf, type Piece, timeOf } from "./piece.ts";
 import { loggedAt, readSegment } from "./segment.ts";
 
+/** A refusal must fit into a condition. `synod backup list` shows all problems. */
+const MAX_PROBLEMS = 2;
+
 /** The point that a person asks for. Without a revision or a time, it is the end. */
 export interface Point {
   readonly revision?: number | undefined;
@@ -133,7 +136,7 @@ async function unreachable(catalog: Catalog, lineage: readonly History[], point:
   for (const other of catalog.histories.filter((each) => each !== lineage[0]))
     if (await findGoal(catalog, other, timeMs === undefined ? { revision } : point).catch(() => null))
       sentences.push(`Another history has it: --cluster ${other.id}.`);
-  const [problem] = lineage.flatMap(problemsOf);
-  if (problem === undefined) return noRestorePoint(sentences.join(" "));
-  return new SynodError("SYNOD_ERR_BAD_BACKUP", `${problem} ${sentences.join(" ")} Nothing was changed.`);
+  const problems = lineage.flatMap(problemsOf).slice(0, MAX_PROBLEMS);
+  if (problems.length === 0) return noRestorePoint(sentences.join(" "));
+  return new SynodError("SYNOD_ERR_BAD_BACKUP", `${[...sentences, ...problems].join(" ")} Nothing was changed.`);
 }

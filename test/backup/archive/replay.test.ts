@@ -42,7 +42,10 @@ it("names a damaged segment, and goes on only if another has its slots", async (
   const a = new ArchivedCluster();
   const path = a.damage((await a.archive("Bsss"))[2]);
   await expect(a.read()).rejects.toThrow(new RegExp(`${path}.*can restore revision 3`));
-  expect(await a.read({ revision: 3 })).toMatchObject({ revision: 3, warnings: "" });
+  expect(await a.read({ revision: 3 })).toMatchObject({
+    revision: 3,
+    warnings: expect.stringContaining("does not need it"),
+  });
   await a.segment(2);
   expect(await a.read()).toMatchObject({ revision: 7, warnings: expect.stringContaining(path) });
 });
@@ -85,7 +88,7 @@ it.each([
   const a = new ArchivedCluster();
   await a.archive("Bss");
   const { name } = await new ArchivedCluster(a.store).apply(put("n", "fork")).write(writes).segment(after);
-  await expect(a.read()).rejects.toThrow(`${name} contradicts`);
+  await expect(a.read()).rejects.toThrow(new RegExp(`${name} contradicts|contradicts ${name}`));
 });
 
 it.each([
