@@ -78,7 +78,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "backup/jobs": `base/errors base/system base/text store engine/storage engine/member api backup/files backup/archive
     backup/restore backup/revert etcd/import`,
   local: `base/errors base/time paxos base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
-  controller: `base/errors base/input ${TIME} net/ledger paxos ${KEYS} ${RULES} ${API} api/calls client net backup/jobs`,
+  controller: `base/errors base/input ${TIME} net/ledger paxos engine/storage ${KEYS} ${RULES} ${API} api/calls client net backup/jobs`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
   "simulation/simulator": `${BASICS} base/time paxos engine store/member store engine/storage backup/files backup/archive ${API} engine/member engine/transport

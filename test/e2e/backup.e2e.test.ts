@@ -94,7 +94,9 @@ describe("backups, as their page says", () => {
     expect(await new Keys(await started("demo")).get("treasure")).toBe("gold");
   });
 
-  test("a cluster starts from a revision in a bucket, with the backup's access rules", async ({ skip }) => {
+  test("a cluster starts from a revision in a bucket, with its access rules, and an empty one must be chosen", async ({
+    skip,
+  }) => {
     needs("pod addresses", skip);
     skip(MINIO === null, "minio is not installed");
     const { place } = here();
@@ -129,5 +131,12 @@ describe("backups, as their page says", () => {
     await type("kubectl delete synod/found --cascade=foreground");
     expect(await new Keys(await create("found", {})).get("treasure")).toBe("silver");
     expect(await enforced()).toMatchObject(access);
+
+    // An install without a restore is no successor, until a person says so.
+    await type("kubectl delete synod/found synod/lost --cascade=foreground; kubectl delete pvc data-lost-0");
+    const again = await create("lost", { backup: { s3 } });
+    await expect.poll(() => again.condition("BackedUp")?.reason).toBe("Contested");
+    await type(/kubectl exec .*/.exec(again.condition("BackedUp")?.message ?? "")?.[0] ?? "false");
+    await expect.poll(() => again.condition("BackedUp")?.status).toBe("True");
   });
 });

@@ -237,6 +237,7 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
 
   test("an editor recovers a stopped cluster from an old volume, and hears that the archive is newer", async () => {
     const env = { KUBECONFIG: await editorConfig() };
+    const replaced = cluster.resource.status?.clusterId;
     await cluster.scale(0);
     await expect.poll(podUids).toEqual([]);
     expect(await start("recover --yes --from synod-2", "synod", env).ended).toMatch(
@@ -245,5 +246,9 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
     await cluster.scale(1);
     await cluster.untilFullStrength(BOUND_MS);
     expect(await keys.get("treasure")).toBe("tin");
+    // The editor has chosen against the archive, and is not asked again.
+    await archived("treasure", "iron");
+    const { archive, origin } = await cluster.ask<Status>("synod-0", "/v1/status");
+    expect([archive?.choose, origin?.archive?.replaces]).toEqual([null, replaced]);
   });
 });

@@ -29,7 +29,7 @@ export interface ReadBackup {
   /** For a point of an archive: the `cluster` of a `Point` that chooses the same history again. */
   readonly history?: string;
   /** For a point of an archive: what a new cluster records in its origin. */
-  readonly archive?: SeenArchive;
+  readonly archive?: SeenArchive | undefined;
 }
 
 /** Reads a backup from a stream. Throws `SYNOD_ERR_BAD_BACKUP`. */

@@ -6,11 +6,12 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Narrator } from "../../base/text/progress.ts";
 import { readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import type { SeenArchive } from "../../engine/storage/folder/origin.ts";
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { readBackup } from "../archive/backup-location.ts";
 import { writing } from "../files/local-files.ts";
 import { STORE } from "../../store/store-state.ts";
-import { writeSuccessor } from "../restore/recover.ts";
+import { comparedIn, writeSuccessor } from "../restore/recover.ts";
 import { type Replacement, replaceFolder } from "../restore/replace-folder.ts";
 import { restoreBackup } from "../restore/restore-backup.ts";
 import { risksOf } from "../restore/risks.ts";
@@ -30,7 +31,13 @@ export interface ArchivePoint {
 
 interface Write extends Replacement {
   /** Only for the member that gets the state. Without `archive`, that is the state in its old folder. */
-  readonly first?: { readonly name: string; readonly address: string; readonly archive?: ArchivePoint };
+  readonly first?: {
+    readonly name: string;
+    readonly address: string;
+    readonly archive?: ArchivePoint;
+    readonly replaces?: string | undefined;
+    readonly compared?: SeenArchive | undefined;
+  };
 }
 
 export type Task =
@@ -53,6 +60,7 @@ export interface FolderReport extends Pick<BackupFacts, "cluster" | "revision" |
 
 export interface ArchiveReport extends Pick<BackupFacts, "cluster" | "revision" | "keys" | "takenAt" | "rules"> {
   readonly warnings: readonly string[];
+  readonly compared?: SeenArchive;
 }
 
 export type VolumeReport = FolderReport | { readonly unusable: string };
@@ -119,7 +127,7 @@ async function check(
   narrator: Narrator,
 ): Promise<ArchiveReport> {
   const warnings: string[] = [];
-  const { facts, history } = await readBackup(location, pointOf(point), {
+  const { facts, history, archive } = await readBackup(location, pointOf(point), {
     ...narrator,
     warn: (line) => warnings.push(line),
   });
@@ -130,6 +138,7 @@ async function check(
     keys,
     takenAt,
     ...(withRules && rules && { rules }),
+    ...(archive && { compared: comparedIn(archive) }),
     warnings: warnings.slice(0, MAX_NOTES),
   };
 }
@@ -139,11 +148,13 @@ async function write({ first, ...replacement }: Write, narrator: Narrator): Prom
   const fileSystem = new NodeFileSystem();
   const build = async (folder: string): Promise<unknown> => {
     if (first === undefined) return null;
-    const { archive, ...self } = first;
+    const { archive, replaces, compared, ...self } = first;
     const member = { ...self, fileSystem, folder, drawClusterId: () => cluster };
-    return archive === undefined
-      ? writeSuccessor(await readFolder(fileSystem, data, STORE), member)
-      : restoreBackup({ ...member, backup: await readBackup(archive.location, pointOf(archive.point), narrator) });
+    const replacing = (seen: SeenArchive | undefined) => seen && { ...seen, ...(replaces && { replaces }) };
+    if (archive === undefined)
+      return writeSuccessor(await readFolder(fileSystem, data, STORE), member, replacing(compared));
+    const backup = await readBackup(archive.location, pointOf(archive.point), narrator);
+    return restoreBackup({ ...member, backup: { ...backup, archive: replacing(backup.archive) } });
   };
   await writing(data, () => replaceFolder(replacement, build));
 }

@@ -124,11 +124,16 @@ async function prepare(options: RecoverOptions, old: FolderContents): Promise<Re
   const { cluster, memberId } = await writeSuccessor(
     old,
     { ...options, folder, name: identity.name, address },
-    answer === true ? undefined : answer,
+    answer === true ? undefined : comparedIn(answer),
   );
   const kept = `replaced-${identity.id.slice(0, 8)}`;
   await commitSwap(options.fileSystem, options.folder, kept);
   return { cluster, memberId, kept };
+}
+
+/** A person compares a folder with one history of an archive, and so chooses against no other. */
+export function comparedIn({ ends }: SeenArchive): SeenArchive {
+  return { ends: ends.slice(0, 1), withOptions: false };
 }
 
 /** Writes a complete data folder with an old member's state. Its ballots start above every round that it has seen. */
@@ -138,11 +143,9 @@ export function writeSuccessor(
     peers = [],
     ...member
   }: Omit<SoleMember, "state" | "from" | "note" | "start" | "round"> & Pick<RecoverOptions, "peers">,
-  seen?: SeenArchive,
+  archive?: SeenArchive,
 ): ReturnType<typeof writeSoleMember> {
   const predecessor = { ...bootstrap, slot: handle.slot };
-  // The person has compared the folder with its own history, and chosen against no other.
-  const archive = seen && { ...seen, ends: seen.ends.slice(0, 1), withOptions: false };
   const from = { how: "recovered", revision: state.revision, predecessor, ...(archive && { archive }) } as const;
   return writeSoleMember({ ...member, state, from, note: { source: identity.id, peers }, start: handle, round });
 }

@@ -1,5 +1,5 @@
 import { anyObject, boolean, type Check, integer, listOf, object, text, textLike } from "../../base/input/checks.ts";
-import { ID_PATTERN } from "../../paxos/ids.ts";
+import { readId, readSeenArchive, type SeenArchive } from "../../engine/storage/folder/origin.ts";
 import type { AccessRuleSpec, PaxosCluster, RestoreSpec } from "./paxos-cluster.ts";
 
 /** On a PaxosCluster: its last `Recovery`, as JSON. Helm and Argo CD would undo a change of the spec. */
@@ -17,6 +17,10 @@ export interface Recovery {
   readonly first: number;
   /** Without it, the state comes from that volume. */
   readonly archive?: RestoreSpec;
+  /** The cluster that ends. The new one may prune its history. */
+  readonly replaces?: string;
+  /** The archive that the person has compared with that volume. */
+  readonly compared?: SeenArchive;
   /** What `spec.restoreFrom` asked for at the time. A restore settles that request. */
   readonly restoreFrom?: string;
   /** The archive's access rules, if the PaxosCluster needs them. */
@@ -34,9 +38,11 @@ const checkRecovery = object<Recovery>(
   {
     uid: text,
     command: textLike(/^[\w .:+-]{1,200}$/, "a command"),
-    cluster: textLike(ID_PATTERN, "a cluster id"),
+    cluster: readId,
     first: integer,
     archive: anyObject,
+    replaces: readId,
+    compared: readSeenArchive,
     restoreFrom: text,
     rules: listOf(anyObject as Check<AccessRuleSpec>),
     nodesOff: listOf(text),

@@ -346,7 +346,7 @@ const restoreFrom = object(
       minimum: 1,
       maximum: Number.MAX_SAFE_INTEGER,
     }),
-    time: string("Restores the state at this time by the archiver's clock, such as 2030-01-31T12:00:00Z.", {
+    time: string("Restores the state at this time by the leader's clock, such as 2030-01-31T12:00:00Z.", {
       format: "date-time",
     }),
     cluster: string("The id of the cluster to restore, if the archive has several. synod backup list shows them.", {

@@ -129,9 +129,9 @@ export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff
 }
 
 /** The folder that holds the most of the cluster's history. */
-export function bestSurvivor({ cluster, bootstrap }: Survey, all: readonly Survivor[], from?: string): Survivor {
+export function bestSurvivor(found: Survey, all: readonly Survivor[], from?: string): Survivor {
   const named = all.filter(({ member }) => from === undefined || member === from);
-  const present = named.filter((each) => each.cluster === (bootstrap?.cluster ?? cluster.status?.clusterId));
+  const present = named.filter((each) => each.cluster === presentCluster(found));
   // An abandoned plan leaves a cluster with higher revisions. It may hold the best state, or an early point.
   const own = named.filter(
     (each) => present.includes(each) || present.every(({ revision }) => revision < each.revision),
@@ -146,9 +146,14 @@ export function bestSurvivor({ cluster, bootstrap }: Survey, all: readonly Survi
   if (best !== undefined) return best;
   throw badRequest(
     from === undefined
-      ? `No volume has usable data. Run ${restoreCommand(cluster)}.`
+      ? `No volume has usable data. Run ${restoreCommand(found.cluster)}.`
       : `--from names ${from}, which has no usable data.`,
   );
+}
+
+/** The id of the cluster that the command ends, if one has started. */
+export function presentCluster({ cluster, bootstrap }: Survey): string | undefined {
+  return bootstrap?.cluster ?? cluster.status?.clusterId;
 }
 
 /** The archive and the point to restore. */

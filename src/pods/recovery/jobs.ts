@@ -32,12 +32,12 @@ export async function replaceVolume(
   ordinal: number,
   report: Report,
 ): Promise<void> {
-  const { cluster: id, kept, archive } = recovery;
+  const { cluster: id, kept, archive, replaces, compared } = recovery;
   const cluster = await target.read();
   const task = { step, data: DATA_FOLDER, cluster: id, kept } as const;
   // The controller corrects the address if it knows another DNS domain.
   const self = { name: podName(target.name, ordinal), address: memberAddress(cluster, ordinal) };
-  const first = { ...self, ...(archive && { archive: pointIn(cluster, archive) }) };
+  const first = { ...self, replaces, compared, ...(archive && { archive: pointIn(cluster, archive) }) };
   const work = ordinal === recovery.first ? { task: { ...task, first }, place: archive } : { task };
   const advice = `If the volume is lost, add --start-over --without ${self.name}.`;
   await runJob(target, { id, ordinal, advice, ...work }, report);

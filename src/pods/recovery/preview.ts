@@ -12,6 +12,7 @@ import {
   bestSurvivor,
   commandFor,
   firstOrdinal,
+  presentCluster,
   rulesToAdopt,
   type Request,
   requireLostQuorum,
@@ -33,7 +34,7 @@ interface Preview extends Narrator {
   readonly id: string;
 }
 
-type Source = Pick<Recovery, "first" | "archive" | "restoreFrom" | "rules">;
+type Source = Pick<Recovery, "first" | "archive" | "compared" | "restoreFrom" | "rules">;
 
 /** Makes a plan, and says what it does and may lose. Its jobs only read, and the members keep running. */
 export async function preview(parts: Preview): Promise<Recovery> {
@@ -55,7 +56,18 @@ export async function preview(parts: Preview): Promise<Recovery> {
   for (const { name, member } of lost.filter(({ bound, terminating }) => bound && !terminating))
     say(`- ${member} gets a new volume. The old one was not read, and moves to the claim ${name}-${kept}.`);
   const { uid } = found.cluster.metadata;
-  return { uid, command: commandFor(request), cluster: id, ...source, nodesOff, lostClaims, kept, written: false };
+  const replaces = presentCluster(found);
+  return {
+    uid,
+    command: commandFor(request),
+    cluster: id,
+    ...(replaces && { replaces }),
+    ...source,
+    nodesOff,
+    lostClaims,
+    kept,
+    written: false,
+  };
 }
 
 /** The rights of a namespace do not include this one, so an empty patch tries it before anything stops. */
@@ -87,29 +99,30 @@ async function fromSurvivor(parts: Preview, { usable }: Volumes): Promise<Source
     read.flatMap((each) => ("unusable" in each ? [] : [each])),
     request.from,
   );
-  const archive = await compareArchive(parts, best);
+  const { risks, ...compared } = await compareArchive(parts, best);
   say(`This stops all members, and creates a new cluster from ${best.member}. The others then copy its state.`);
   say("At risk:");
-  for (const risk of [...best.risks, ...archive]) say(`- ${risk}`);
-  return { first: best.ordinal };
+  for (const risk of [...best.risks, ...risks]) say(`- ${risk}`);
+  return { first: best.ordinal, ...compared };
 }
 
 async function compareArchive(
-  { target, found: { cluster }, id, progress }: Preview,
+  { target, found, id, progress }: Preview,
   best: Survivor,
-): Promise<string[]> {
-  if (cluster.spec.backup === undefined) return [];
+): Promise<{ readonly risks: string[] } & Pick<Recovery, "compared">> {
+  const { cluster } = found;
+  if (cluster.spec.backup === undefined) return { risks: [] };
+  const point = { cluster: presentCluster(found) ?? best.cluster };
   try {
     const end = await progress("reading the archive", (report) =>
-      checkArchive(target, id, archiveFor(cluster, {}), report),
+      checkArchive(target, id, archiveFor(cluster, { point }), report),
     );
+    const newer = `The archive is newer than ${best.member}: it has ${describe(end)}. ${restoreCommand(cluster)} would lose less.`;
     // The revisions of a successor lie above those of its ancestors.
-    if (end.revision <= best.revision) return [];
-    const command = restoreCommand(cluster);
-    return [`The archive is newer than ${best.member}: it has ${describe(end)}. ${command} would lose less.`];
+    return { risks: end.revision > best.revision ? [newer] : [], ...(end.compared && { compared: end.compared }) };
   } catch (error) {
     if (!(error instanceof SynodError)) throw error;
-    return [`The archive may be newer, but it could not be read. ${error.message}`];
+    return { risks: [`The archive may be newer, but it could not be read. ${error.message}`] };
   }
 }
 
@@ -117,7 +130,7 @@ async function fromArchive({ target, found, request, id, say, progress }: Previe
   const { cluster, answers } = found;
   const asked = archiveFor(cluster, request);
   const point = await progress("trying the restore", (report) => checkArchive(target, id, asked, report));
-  say(`A trial restore of ${point.location} gave ${describe(point)}, archived at ${point.takenAt}.`);
+  say(`A trial restore of ${point.location} gave ${describe(point)}, as of ${point.takenAt}.`);
   say("This stops all members, and creates a new cluster from that state.");
   const first = firstOrdinal(volumes, asked.claimName === undefined ? null : point.node);
   if (first > 0 && first >= cluster.spec.replicas)
