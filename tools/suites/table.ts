@@ -46,7 +46,7 @@ export const CI_SUITES: readonly Suite[] = [
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership,resources}", "replica/tutorial"),
   long("age", "age/restart"),
-  long("archive", "backup/{archive/random-histories,revert/revert}"),
+  long("archive", "backup/{lifetime,archive/random-histories,revert/revert}"),
   long("page", "page/{page,live}"),
   long("tools", "chart/{subchart,argo-cd,notes,kustomizations,demo}", "monitoring/{rules,panels,chart}", "tools/*"),
   long("compose", "docker/compose"),

@@ -43,7 +43,11 @@ export async function locateBackup(location: string): Promise<StoredBackup> {
  */
 export async function readBackup(location: string, point: Point = {}, narrator = SILENT): Promise<ReadBackup> {
   if (location === "-" || !(await isFolder(location))) return requirePoint(await readFile(location, narrator), point);
-  const listed = await narrator.progress("listing the archive", async () => readCatalog(await openStore(location)));
+  return readArchive(await openStore(location), point, narrator);
+}
+
+export async function readArchive(store: BackupStore, point: Point, narrator = SILENT): Promise<ReadBackup> {
+  const listed = await narrator.progress("listing the archive", () => readCatalog(store));
   const [catalog, chosen] = await relisting(listed, async (each) => [each, await choosePoint(each, point)] as const);
   const { revision, history } = chosen;
   narrator.say(`Chose revision ${revision} of cluster ${history.id}.`);

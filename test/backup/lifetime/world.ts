@@ -1,0 +1,166 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { idOf, parsePiece } from "../../../src/backup/archive/piece.ts";
+import { Archiver } from "../../../src/backup/archiver/archiver.ts";
+import type { ArchiveOptions } from "../../../src/backup/archiver/full-backups.ts";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
+import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
+import { type Cluster, parseBackup, Truth } from "./cluster.ts";
+import { GatedFolder } from "./folder.ts";
+import { type Line, Oracle, orRefusal } from "./oracle.ts";
+import { Turns } from "./turns.ts";
+
+export const HOUR_MS = 3_600_000;
+export const TASKS = ["copy", "save", "tidy", "report"] as const;
+
+/** An address. Its archivers may outlive the cluster behind it. */
+export interface Site {
+  cluster: Cluster;
+  readonly retentionMs: number;
+}
+
+export interface Archive {
+  readonly name: string;
+  readonly oracle: Oracle;
+  /** The histories whose files or promises have changed since the last check. */
+  readonly touched: Set<Line>;
+}
+
+/** The process of one archiver. */
+export interface Process {
+  readonly name: string;
+  readonly site: Site;
+  readonly archive: Archive;
+  readonly archiver: Archiver;
+  skewMs: number;
+  outage: "no store" | "no room" | "no deletes" | "lost answers" | "no members" | null;
+}
+
+/** Clusters, their archivers and two archives. */
+export class World {
+  readonly truth = new Truth();
+  readonly random: SeededRandom;
+  readonly turns: Turns;
+  readonly archives: readonly [Archive, Archive];
+  /** Retention survives a wrong clock on one side. So each run has at most one such side. */
+  readonly wrongClocks: "none" | "leaders" | "archivers";
+  /** The clusters whose copies may meet in one history, because no archiver can tell them apart in time. */
+  readonly mayMix = new Set<string>();
+  readonly trace: string[] = [];
+  sites: Site[] = [];
+  processes: Process[] = [];
+  readonly #folder: string;
+  #started = 0;
+
+  constructor(seed: number, folder: string) {
+    this.#folder = folder;
+    this.random = new SeededRandom(seed);
+    this.turns = new Turns(this.random.fork());
+    this.wrongClocks = this.random.pick(["none", "leaders", "archivers"] as const);
+    const archive = (name: string): Archive => {
+      const oracle = new Oracle(new GatedFolder(join(folder, name)), this.truth, this.random.fork());
+      return { name, oracle, touched: new Set() };
+    };
+    this.archives = [archive("first"), archive("second")];
+  }
+
+  say(line: string): void {
+    this.trace.push(`  ${line}`);
+  }
+
+  startArchiver(site: Site, archive: Archive, retentionMs = site.retentionMs): void {
+    const name = `archiver ${++this.#started}`;
+    const own: Omit<Process, "archiver"> = { name, site, archive, skewMs: 0, outage: null };
+    const nowMs = (): number => this.truth.nowMs;
+    const options: ArchiveOptions = {
+      archive: archive.name,
+      name: archive.name,
+      store: this.storeFor(archive, own),
+      members: this.#membersFor(own, retentionMs),
+      retentionMs,
+      scratch: this.#folder,
+      check: async (file) => parseBackup(readFileSync(file)),
+      clock: { nowMs, wallMs: () => nowMs() + own.skewMs, random: () => 0, schedule: () => assert.fail() },
+      say: (line) => this.say(`${name}: ${line}`),
+    };
+    this.processes.push(Object.assign(own, { archiver: new Archiver(options, new AbortController().signal) }));
+    this.say(`${name} copies ${site.cluster.record.cluster} to ${archive.name}, and keeps ${retentionMs / HOUR_MS} h`);
+  }
+
+  kill(process: Process): void {
+    this.say(`${process.name} is killed`);
+    this.turns.kill(process);
+    this.processes = this.processes.filter((each) => each !== process);
+  }
+
+  begin(process: Process, task: (typeof TASKS)[number]): void {
+    this.turns.start(process, task, async () => {
+      const error = await orRefusal(process.archiver[task]().then(() => {}));
+if (error !== undefined) this.say(`${process.name} cannot ${task}: ${error}`);
+    });
+  }
+
+  /** All archivers complete these tasks, one kind after the other. */
+  async complete(tasks: readonly (typeof TASKS)[number][] = TASKS): Promise<void> {
+    for (const task of tasks) {
+      for (const process of this.processes) this.begin(process, task);
+      await this.turns.run();
+    }
+  }
+
+  /** Each operation of this store waits for its turn, and the oracle hears of each new piece. */
+  storeFor({ name, oracle, touched }: Archive, user: Pick<Process, "name" | "outage">): GatedFolder {
+    return new GatedFolder(join(this.#folder, name), async (kind, file, operation) => {
+      await this.turns.wait();
+      const { outage } = user;
+      if (outage === "no store" || (outage === "no room" && kind === "write") || (outage === "no deletes" && kind === "remove"))
+        throw new SynodError("SYNOD_ERR_DISK", outage);
+      const result = operation();
+      if (kind === "list" || kind === "read") return result;
+      this.say(`${user.name} ${kind}s ${name}/${file}`);
+      const piece = parsePiece(file);
+      if (piece !== null && kind === "write") {
+        const { id, isMixed } = oracle.stored(piece);
+        assert(!isMixed || this.mayMix.has(piece.cluster), `Two histories have met in ${id}.`);
+      }
+      for (const line of oracle.lines.values()) if (file.includes(line.id)) touched.add(line);
+      if (outage === "lost answers" && this.random.chance(0.5)) throw new SynodError("SYNOD_ERR_TIMEOUT", outage);
+      return result;
+    });
+  }
+
+  #membersFor(own: Omit<Process, "archiver">, retentionMs: number): ArchiveOptions["members"] {
+    const { oracle, touched } = own.archive;
+    const call = async <T>(answer: (cluster: Cluster) => T | Promise<T>): Promise<T> => {
+      await this.turns.wait();
+      if (own.outage === "no members") throw new SynodError("SYNOD_ERR_UNREACHABLE", own.outage);
+      const id = own.site.cluster.record.cluster;
+      oracle.retentions.set(id, Math.min(retentionMs, oracle.retentions.get(id) ?? Infinity));
+      const result = await answer(own.site.cluster);
+      await this.turns.wait();
+      return result;
+    };
+    return {
+      read(after) {
+        const end = after?.end ?? null;
+        return call(({ service }) => service.readLog(end));
+      },
+      async *backup() {
+        yield await call((cluster) => cluster.backup());
+      },
+      report: (id, report) =>
+        call(async (cluster) => {
+          if (id !== cluster.record.cluster) throw new SynodError("SYNOD_ERR_OTHER_CLUSTER");
+          const answer = await cluster.service.report(report);
+          if (!report.archived?.revision) return answer;
+          const { branch, slot } = report.archived;
+          const line = idOf({ cluster: id, branch });
+          if (!oracle.reported(cluster, line, slot)) return answer;
+          this.say(`${own.name} reports slot ${slot} of ${line}`);
+          touched.add(oracle.lines.get(line) as Line);
+          return answer;
+        }),
+    };
+  }
+}
