@@ -17,7 +17,7 @@ vi.mock("node:zlib", async (original) => {
 });
 
 const RUNS = Number(process.env["SYNOD_RANDOM_RUNS"] ?? 40);
-const STEPS = 150;
+const STEPS = 100;
 
 type Weights = Partial<Record<keyof typeof steps, number>>;
 

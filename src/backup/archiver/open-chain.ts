@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Position } from "../../store/position.ts";
 import { type History, newestPieces } from "../archive/catalog.ts";
 import { chainWith } from "../archive/choose-point.ts";
-import { isBackup, type Piece } from "../archive/piece.ts";
+import { isBackup, isSegment, type Piece } from "../archive/piece.ts";
 import { addSegment } from "../archive/segment.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { continues, type Members } from "./members.ts";
@@ -43,7 +43,13 @@ export async function openChain({ store, members, name, say }: Opening, now: Log
     if (end === undefined) continue;
     const page = await members.read({ cluster, end });
     if (page.cluster !== cluster) throw new SynodError("SYNOD_ERR_OTHER_CLUSTER");
-    if (continues(page, cluster)) return new OpenChain(branch, page, Math.min(mark?.slot ?? 0, end.slot), pieces);
+    if (continues(page, cluster)) {
+      // A full backup can be ahead of the log. To go on from it would leave out the revisions in between.
+      const logged = pieces.findLast(isSegment) ?? pieces.at(-2) ?? end;
+      const earlier = logged.slot < end.slot && (await members.read({ cluster, end: logged }));
+      const [from, next] = earlier && continues(earlier, cluster) ? [logged, earlier] : [end, page];
+      return new OpenChain(branch, next, Math.min(mark?.slot ?? 0, end.slot), from, pieces.findLast(isBackup));
+    }
     if (page.outcome === "gap" && branch === reported) gap = { end, page };
   }
   if (gap !== undefined) {
@@ -63,6 +69,8 @@ export class OpenChain {
   backup: Piece | null;
   /** The end of the last segment. */
   stored: Position;
+  /** The full backup that made the end restorable. A later one counts only once the log has reached it. */
+  #base: Piece | undefined;
   #page: Omit<LogPage, "entries">;
   #waiting: LogEntry[] = [];
   #waitingBytes = 0;
@@ -75,17 +83,17 @@ export class OpenChain {
   /** Whether the cluster's record of the archive no longer holds. After a mere gap, it does. */
   #disowned: boolean;
 
-  /** `page` follows the last of `pieces`. Without them, the chain begins at the end of the page. */
-  constructor(branch: number, page: LogPage, earlierSlot: number, pieces: readonly Piece[] = []) {
+  /** `page` follows `from`. Without that, the chain begins at the end of the page. */
+  constructor(branch: number, page: LogPage, earlierSlot: number, from?: Piece, backup?: Piece) {
     this.cluster = page.cluster;
     this.branch = branch;
-    this.backup = pieces.findLast(isBackup) ?? null;
-    this.stored = pieces.at(-1) ?? page.to;
+    this.backup = backup ?? null;
+    this.stored = from ?? page.to;
     this.#page = page;
     this.#earlierSlot = earlierSlot;
-    this.#disowned = this.backup === null && (earlierSlot === 0 || pieces.length > 0);
+    this.#disowned = this.backup === null && (earlierSlot === 0 || from !== undefined);
     this.take(page);
-    if (pieces.length === 0) this.#sinceMs.stored = page.askedMs;
+    if (from === undefined) this.#sinceMs.stored = page.askedMs;
   }
 
   /** The position after the last entry that was read. */
@@ -140,6 +148,7 @@ export class OpenChain {
       history && backup && history.end.slot >= slot && chainWith(history, history.end)?.pieces.includes(backup);
     if (!isSound && this.backup !== null) this.#disowned = true;
     this.#earlierSlot = this.archivedSlot;
+    if (this.backup === null) this.#base = backup;
     this.backup = isSound ? backup : null;
     this.#isConfirmed = this.backup !== null;
   }
@@ -150,7 +159,7 @@ export class OpenChain {
     const neededAbove = stored.slot;
     if (backup === null || !this.#isConfirmed)
       return { neededAbove, ...(this.#disowned && { archived: { branch, slot: 0, revision: 0, sinceMs: 0 } }) };
-    const { slot, revision } = backup.slot > stored.slot ? backup : stored;
+    const { slot, revision } = this.#base && this.#base.slot > stored.slot ? this.#base : stored;
     return { neededAbove, archived: { branch, slot, revision, sinceMs: this.#sinceMs.stored } };
   }
 }

@@ -11,11 +11,19 @@ export type Gate = <T>(kind: "list" | "read" | "write" | "remove", name: string,
 export class GatedFolder implements BackupStore {
   readonly #path: string;
   readonly #gate: Gate;
+  /** Listings would take most of a run's time. */
+  #listings = new Map<string, Listing>();
 
   constructor(path: string, gate: Gate = async (_kind, _name, operation) => operation()) {
     this.#path = path;
     this.#gate = gate;
     fs.mkdirSync(path, { recursive: true });
+  }
+
+  behind(gate: Gate): GatedFolder {
+    const view = new GatedFolder(this.#path, gate);
+    view.#listings = this.#listings;
+    return view;
   }
 
   locate(name: string): string {
@@ -24,7 +32,10 @@ export class GatedFolder implements BackupStore {
 
   list(folder = ""): Promise<Listing> {
     return this.#gate("list", folder, () => {
+      const known = this.#listings.get(folder);
+      if (known !== undefined) return known;
       const listing = new Map<string, number>();
+      this.#listings.set(folder, listing);
       for (const name of this.#namesIn(folder)) {
         const file = fs.statSync(this.locate(folder + name));
         listing.set(folder + name + (file.isDirectory() ? "/" : ""), file.size);
@@ -47,6 +58,7 @@ export class GatedFolder implements BackupStore {
 
   put(name: string, bytes: Uint8Array): Promise<void> {
     return this.#gate("write", name, () => {
+      this.#forgetListings(name);
       fs.mkdirSync(dirname(this.locate(name)), { recursive: true });
       fs.writeFileSync(this.locate(name), bytes);
     });
@@ -54,10 +66,15 @@ export class GatedFolder implements BackupStore {
 
   remove(name: string): Promise<void> {
     return this.#gate("remove", name, () => {
+      this.#forgetListings(name);
       fs.rmSync(this.locate(name), { force: true });
       if (name.includes("/") && this.#namesIn(dirname(name)).length === 0)
         fs.rmSync(this.locate(dirname(name)), { force: true, recursive: true });
     });
+  }
+
+  #forgetListings(name: string): void {
+    for (const folder of ["", `${dirname(name)}/`]) this.#listings.delete(folder);
   }
 
   #namesIn(folder: string): string[] {

@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { readArchive } from "../../../src/backup/archive/backup-location.ts";
 import { readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { choosePoint, type Point } from "../../../src/backup/archive/choose-point.ts";
+import type { Point } from "../../../src/backup/archive/choose-point.ts";
 import { idOf, isBackup, type Piece } from "../../../src/backup/archive/piece.ts";
 import type { ReadBackup } from "../../../src/backup/files/backup-reader.ts";
-import type { BackupStore } from "../../../src/backup/files/backup-store.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { type Cluster, keysOf, type Moment, pastOf, type Truth } from "./cluster.ts";
+import type { GatedFolder } from "./folder.ts";
 
 /** One history of the archive. */
 export interface Line {
@@ -40,13 +40,13 @@ export class Oracle {
   readonly lines = new Map<string, Line>();
   /** The shortest retention that each cluster has had here. */
   readonly retentions = new Map<string, number>();
-  readonly store: BackupStore;
+  readonly store: GatedFolder;
   readonly #truth: Truth;
   readonly #random: SeededRandom;
   /** The history that a person chose last. That ends when another one appears or changes a key. */
   chosen: string | undefined;
 
-  constructor(store: BackupStore, truth: Truth, random: SeededRandom) {
+  constructor(store: GatedFolder, truth: Truth, random: SeededRandom) {
     this.store = store;
     this.#truth = truth;
     this.#random = random;
@@ -100,14 +100,14 @@ export class Oracle {
     return { ...backup, moment };
   }
 
-  /** Looks up every owed revision, and restores `samples` of them by revision and by time. */
+  /** Restores each owed revision that a listing does not show, and `samples` others by revision and by time. */
   async checkPoints(line: Line, samples: number): Promise<void> {
     const catalog = await readCatalog(this.store);
     const owed = this.owed(line);
-    for (const revision of new Set(owed.map((at) => at.revision))) {
-      const found = await orRefusal(choosePoint(catalog, { cluster: line.id, revision }));
-      assert(typeof found !== "string", `Revision ${revision} of ${line.id} is lost. ${found as string}`);
-    }
+    const { chains = [] } = catalog.histories.find((each) => idOf(each) === line.id) ?? {};
+    for (const moment of owed)
+      if (!chains.some(({ start, end }) => start && start.revision <= moment.revision && moment.revision <= end.revision))
+        await this.checkRevision(line, moment);
     for (let done = 0; done < Math.min(samples, owed.length); done++) {
       await this.checkRevision(line, this.#random.pick(owed));
       const near = this.#random.pick(this.#random.chance(0.7) ? owed : pastOf(line.end));
@@ -158,8 +158,9 @@ export class Oracle {
     }
     if (typeof found === "string") return;
     const seen = new Set(pastOf(found.moment));
+    const byChange = Map.groupBy(this.lines.values(), ({ end }) => lastChange(end));
     for (const moment of seen) {
-      const lines = [...this.lines.values()].filter(({ end }) => lastChange(end) === moment);
+      const lines = byChange.get(moment) ?? [];
       const shown = moment.commands.length === 0 ? (this.#truth.shown.get(moment.cluster) ?? []) : [];
       for (const end of [...shown, ...lines.flatMap((line) => line.shown)]) for (const at of pastOf(end)) seen.add(at);
     }
@@ -172,7 +173,7 @@ export class Oracle {
 }
 
 function lastChange(end: Moment): Moment {
-  return pastOf(end).findLast(({ revision }) => revision === end.revision) ?? end;
+  return end.parent?.revision === end.revision ? lastChange(end.parent) : end;
 }
 
 /** Damage costs the states from its file to the next intact full backup. */

@@ -1,6 +1,6 @@
 // What can happen in a run. Archivers are in the middle of their tasks during most steps.
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { readCatalog } from "../../../src/backup/archive/catalog.ts";
 import { chooseHistory, recordChoice } from "../../../src/backup/archive/choose-history.ts";
 import type { Point } from "../../../src/backup/archive/choose-point.ts";
@@ -90,7 +90,7 @@ export async function damage(world: World): Promise<void> {
   const bytes = readFileSync(path);
   const at = world.random.below(bytes.length);
   const isCut = bytes.length === 0 || world.random.chance(0.5);
-  writeFileSync(path, isCut ? bytes.subarray(0, at) : bytes.with(at, (bytes[at] ?? 0) ^ 1));
+  await archive.oracle.store.put(piece.name, isCut ? bytes.subarray(0, at) : bytes.with(at, (bytes[at] ?? 0) ^ 1));
   world.say(`${piece.name} is ${isCut ? "cut" : "changed"} at byte ${at}`);
   const line = archive.oracle.lines.get(idOf(piece)) as Line;
   line.damaged.push(piece);

@@ -111,7 +111,7 @@ if (error !== undefined) this.say(`${process.name} cannot ${task}: ${error}`);
 
   /** Each operation of this store waits for its turn, and the oracle hears of each new piece. */
   storeFor({ name, oracle, touched }: Archive, user: Pick<Process, "name" | "outage">): GatedFolder {
-    return new GatedFolder(join(this.#folder, name), async (kind, file, operation) => {
+    return oracle.store.behind(async (kind, file, operation) => {
       await this.turns.wait();
       const { outage } = user;
       if (outage === "no store" || (outage === "no room" && kind === "write") || (outage === "no deletes" && kind === "remove"))
