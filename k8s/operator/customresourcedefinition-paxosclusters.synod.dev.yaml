@@ -1739,7 +1739,7 @@ spec:
                     retention:
                       description: The period that stays restorable, in minutes, hours or days, such as 36h. The default is 7d.
                       type: string
-                      pattern: ^[1-9][0-9]{0,3}[mhd]$
+                      pattern: ^[1-9][0-9]{0,3}[hd]$
                 restoreFrom:
                   description: The archive or backup that a new cluster starts from. It never replaces a cluster that has started. The condition Restored says what was restored, or why nothing was.
                   type: object

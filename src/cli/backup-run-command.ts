@@ -42,10 +42,10 @@ export function forgetCommand(): Command {
     .action(forget);
 }
 
-/** A bare 7 could mean days or seconds, and a wrong guess would delete backups. */
+/** A bare 7 could mean days or seconds, and 6m months or minutes. A wrong guess would delete backups. */
 function parseRetention(text: string): number {
-  if (/^[1-9]\d{0,8}[smhd]$/.test(text)) return toMs(parseSeconds(text));
-  throw new InvalidArgumentError("It must be a whole number with a unit, such as 90m, 12h or 30d.");
+  if (/^[1-9]\d{0,8}[shd]$/.test(text)) return toMs(parseSeconds(text));
+  throw new InvalidArgumentError("It must be a whole number with a unit, which is s, h or d, as in 12h or 30d.");
 }
 
 async function run(archive: string, { endpoint, retention, scratch, ...keyFlags }: RunFlags): Promise<void> {

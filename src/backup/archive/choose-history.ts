@@ -122,7 +122,7 @@ export async function chooseHistory(catalog: Catalog, id?: string): Promise<Hist
 }
 
 /** Its id and its last write. A full backup does not know when its last key changed. */
-export async function describeHistory({ store }: Catalog, history: History): Promise<string> {
+async function describeHistory({ store }: Catalog, history: History): Promise<string> {
   const { id, end } = history;
   const piece = intactPieces(history).find(({ revision }) => revision === end.revision) ?? end;
   const entries = isBackup(piece) ? "" : await orDamage(store, piece, readSegment(store, piece));

@@ -50,7 +50,10 @@ export async function choosePoint(catalog: Catalog, point: Point): Promise<Chose
     if (goal !== null && goal.revision <= lastRevision) found.push({ ...goal, history, rules });
     if ((point.revision ?? point.timeMs) === undefined || (point.cluster && found[0]?.history === newest)) break;
   }
-  if (found.length > 1) throw severalMeanings(found);
+  if (found.length > 1) {
+    const choices = found.map(({ history, revision }) => `${history.id} (revision ${revision})`);
+    throw noRestorePoint(`Several histories have that point. Choose one with --cluster: ${choices.join(", ")}.`);
+  }
   if (found[0] === undefined) throw await unreachable(catalog, [...lineage.keys()], point);
   return found[0];
 }
@@ -108,17 +111,13 @@ async function momentAt({ store }: Catalog, history: History, timeMs: number): P
   const last = moments.findLast((each) => !isLater(each));
   if (last === undefined) return null;
   const first = moments.some(isLater) ? moments[Math.max(0, moments.findIndex(isLater) - 1)] : last;
-  if (first && first.revision !== last.revision) throw severalMeanings([first, last]);
+  if (first && first.revision !== last.revision)
+    throw noRestorePoint(
+      `A leader's clock went back, so this time may mean revision ${first.revision} or ${last.revision}. Choose with --revision.`,
+    );
   const next = moments.find(({ slot }) => slot > last.slot);
   const isFollowed = next && (next.revision === last.revision || chainWith(history, next) === chainWith(history, last));
   return isFollowed || last.latestMs === timeMs ? last : null;
-}
-
-function severalMeanings(points: readonly Pick<Goal, "revision">[]): SynodError {
-  const revisions = points.map(({ revision }) => revision).join(" or ");
-  return noRestorePoint(
-    `A leader's clock went back, so this time may mean revision ${revisions}. Choose with --revision.`,
-  );
 }
 
 async function unreachable(catalog: Catalog, lineage: readonly History[], point: Point): Promise<SynodError> {

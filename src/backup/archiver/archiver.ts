@@ -115,7 +115,10 @@ export class Archiver {
   async #finish(saving: Promise<void>): Promise<void> {
     while ((await this.copy()) === "behind" || this.#chain === null);
     const chain = this.#chain;
-    if (!chain.progress.archived?.revision) await saving.then(() => this.#inspect(chain));
+    await chain.flush(this.#options.store);
+    // Somebody may have just moved the archive, and nobody looks at it after this.
+    await this.#inspect(chain);
+    if (chain.backup === null) await saving;
     if (chain !== this.#chain) return this.#finish(saving);
     if (chain.backup === null) await this.#backups.take(chain).then(() => this.#inspect(chain));
     await chain.flush(this.#options.store);

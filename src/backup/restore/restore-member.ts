@@ -6,6 +6,7 @@ import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { Narrator, Progress } from "../../base/text/progress.ts";
 import { isEmptyArchive, readBackup } from "../archive/backup-location.ts";
+import { hasOptions } from "../archive/choose-point.ts";
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { requireDurableFolders } from "../../base/system/platform.ts";
 import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
@@ -36,8 +37,7 @@ export async function restoreMember(location: string, options: RestoreOptions, n
   requireDurableFolders();
   // A restore that will be refused must neither replay for minutes, nor change the rules of a running member.
   if (existsSync(data)) await writing(data, () => requireFreeFolder(new NodeFileSystem(), resolve(data)));
-  const wantsEnd = (point.revision ?? point.time ?? point.cluster) === undefined;
-  if (allowEmpty === true && wantsEnd && (await isEmptyArchive(location))) {
+  if (allowEmpty === true && !hasOptions(pointOf(point)) && (await isEmptyArchive(location))) {
     await writeDataFolder(options, { state: STORE.create(), isNew: true }, narrator.progress);
     narrator.say(`${location} is empty, so the new cluster has no keys.`);
     return null;

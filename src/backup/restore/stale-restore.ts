@@ -1,6 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { isEmptyArchive, openStore } from "../archive/backup-location.ts";
 import { type History, historyOf, readCatalog } from "../archive/catalog.ts";
+import { candidatesOf } from "../archive/choose-history.ts";
 import { choosePoint, hasOptions, type Point } from "../archive/choose-point.ts";
 
 /**
@@ -15,10 +16,13 @@ export async function refuseStaleRestore(archive: string, point: Point): Promise
   if (await isEmptyArchive(archive)) return;
   const catalog = await readCatalog(await openStore(archive));
   const chosen = hasOptions(point) ? await choosePoint(catalog, point) : null;
+  // The end of a history moves if its cluster runs on. So an id stays used up for as long as it has a successor.
+  const isAnyEnd =
+    chosen && (point.revision ?? point.timeMs) === undefined && !candidatesOf(catalog).includes(chosen.history);
   const beganThere = ({ facts }: History): boolean => {
     const { archive: seen, revision } = facts?.origin ?? {};
     const source = seen?.withOptions === true && seen.ends[0] && historyOf(catalog, seen.ends[0]);
-    return source === chosen?.history && revision === chosen?.revision;
+    return source === chosen?.history && (isAnyEnd || revision === chosen?.revision);
   };
   const later = catalog.histories.findLast((history) => chosen === null || beganThere(history));
   if (later === undefined) return;

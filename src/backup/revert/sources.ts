@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Narrator, Report } from "../../base/text/progress.ts";
@@ -63,6 +64,8 @@ export async function savePast(path: string, sources: Sources, asked: PointFlags
     } catch (error) {
       if (!(error instanceof SynodError && error.code === "SYNOD_ERR_COMPACTED")) throw error;
       const gone = `The cluster's history no longer has revision ${revision}.`;
+      // The copy comes second, because volumes that go back in time give a revision a new meaning.
+      if (existsSync(path)) return narrator.say(`${gone} An earlier run has copied its keys.`);
       if (inJob === undefined)
         throw new SynodError(error.code, `${gone} Name an archive with --archive. Nothing was changed.`);
       narrator.say(gone);

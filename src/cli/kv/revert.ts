@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import type { Command } from "commander";
 import { bytesOf, rangeOf } from "../../api/bytes.ts";
@@ -49,8 +48,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   const cluster = ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
   const request = [cluster, prefix, revision, time, archive, flags.cluster, undo];
   await using folder = await RevertFolder.open(flags.folder, request);
-  // A time can mean a later revision once the archive has grown.
-  if (undo === undefined && (time !== undefined || !existsSync(folder.past))) {
+  if (undo === undefined) {
     if (archive !== undefined) collectUnderPressure(availableBytes());
     const inJob =
       kubernetes === undefined

@@ -61,7 +61,8 @@ it("refuses bad requests, and serves no log without a quorum", () =>
       { name: "a", archived: { branch: 1, slot: 0, revision: 99, sinceMs: 0 } },
     ])
       expect((await fetch(`${url}/v1/archive`, { method: "POST", body: JSON.stringify(report) })).status).toBe(400);
-    expect((await synod(["backup", "run", "x", "--retention", "7"])).output).toContain("with a unit");
+    for (const retention of ["7", "6m"])
+      expect((await synod(["backup", "run", "x", "--retention", retention])).output).toContain("with a unit");
     await cluster.pause(cluster.names.find((other) => other !== name) as string);
     expect((await fetch(`${url}/v1/log`)).status).toBeGreaterThanOrEqual(500);
   }));

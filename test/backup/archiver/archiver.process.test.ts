@@ -1,3 +1,4 @@
+import { mkdirSync, renameSync } from "node:fs";
 import { expect, it } from "vitest";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { end, withArchiving } from "./archiving.ts";
@@ -24,7 +25,14 @@ it("archives writes, stores the rest on SIGTERM, and resumes without a full back
     await site.write();
     const { output } = await synod(["status", "--endpoint", site.cluster.urls.join()]);
     expect(output).toContain(` reaches revision ${last}. The oldest write that it lacks is`);
-    site.start();
+    const second = site.start();
     await site.roundTrip();
     expect(site.pieces("backup")).toHaveLength(1);
+
+    // It does not stop on an archive that somebody has just taken away.
+    renameSync(site.archive, `${site.archive}-moved`);
+    mkdirSync(site.archive);
+    const final = await site.write();
+    expect(await end(second)).toBe(0);
+    await site.expectEnd(final);
   }));

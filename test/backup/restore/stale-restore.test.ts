@@ -15,6 +15,9 @@ it.each([{ revision: 3 }, hour(2), { cluster: "a".repeat(32) }])("restores %j on
   const second = await first.successor("b", point);
   await second.archive("Bss");
   await expect(refuseStaleRestore(archive, point)).rejects.toMatchObject(refusal(second));
+  await first.archive("s");
+  await second.choose();
+  await expect(refuseStaleRestore(archive, point)).rejects.toMatchObject(refusal(second));
   await refuseStaleRestore(archive, { revision: second.state.revision - 1 });
 });
 
