@@ -36,8 +36,8 @@ export const ENGINE_COMMANDS = {
 
 const ROWS = Object.values(ENGINE_COMMANDS);
 const BALLOT_BYTES = 23;
-/** Every stamp is a date with a year of four digits. */
-const MAX_STAMP_MS = Date.UTC(9999);
+/** The start of 9999, so that every stamp is a date with a year of four digits. */
+const MAX_STAMP_MS = 253_370_764_800_000;
 
 export function isEngineCode(code = 0): code is (typeof ROWS)[number]["code"] {
   return code >= FIRST_ENGINE_CODE && code < FIRST_ENGINE_CODE + ROWS.length;

@@ -3,6 +3,7 @@ import type { World } from "./world.ts";
 /** A wall clock is set to each of these years in turn. Two of them lie outside the range of a stamp. */
 const WALL_YEARS = [2030, 2031, 2029, 1960, 2030, 12_000];
 const WALL_JUMP_EVERY_MS = 1_700;
+const YEAR_MS = 365.25 * 86_400_000;
 
 /** The computer's own clock. It has its own offset and rate, and jumps ahead when the computer was suspended. */
 export class ComputerClock {
@@ -24,7 +25,8 @@ export class ComputerClock {
   /** Nothing may depend on it, so it is always wrong. The offset makes each computer jump at other moments. */
   get wallMs(): number {
     const { nowMs } = this;
-    return Date.UTC(WALL_YEARS[Math.floor(nowMs / WALL_JUMP_EVERY_MS) % WALL_YEARS.length] as number) + nowMs;
+    const year = WALL_YEARS[Math.floor(nowMs / WALL_JUMP_EVERY_MS) % WALL_YEARS.length] as number;
+    return (year - 1970) * YEAR_MS + nowMs;
   }
 
   /** The reading of this clock at a given simulated time. */
