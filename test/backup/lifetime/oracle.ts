@@ -161,7 +161,7 @@ export class Oracle {
     const byChange = Map.groupBy(this.lines.values(), ({ end }) => lastChange(end));
     for (const moment of seen) {
       const lines = byChange.get(moment) ?? [];
-      const shown = moment.commands.length === 0 ? (this.#truth.shown.get(moment.cluster) ?? []) : [];
+      const shown = moment.commands.length === 0 ? this.#seenAtBeginning(moment) : [];
       for (const end of [...shown, ...lines.flatMap((line) => line.shown)]) for (const at of pastOf(end)) seen.add(at);
     }
     for (const { id, end, isMixed } of this.lines.values())
@@ -169,6 +169,13 @@ export class Oracle {
         isMixed || end.revision === 1 || seen.has(lastChange(end)),
         `A restore gives ${found.history}, and leaves out revision ${end.revision} of ${id}, which nobody has seen.`,
       );
+  }
+
+  /** Exemption: an origin names no branch of its ancestor. So a copy that passed the only branch unseen succeeds it. */
+  #seenAtBeginning({ cluster, parent }: Moment): Moment[] {
+    const branches = this.ends.filter((end) => end.cluster === parent?.cluster);
+    const passed = branches.filter(({ revision }) => branches.length === 1 && revision <= (parent?.revision ?? 0));
+    return [...(this.#truth.shown.get(cluster) ?? []), ...passed];
   }
 }
 

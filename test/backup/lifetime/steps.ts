@@ -5,7 +5,7 @@ import { readCatalog } from "../../../src/backup/archive/catalog.ts";
 import { chooseHistory, recordChoice } from "../../../src/backup/archive/choose-history.ts";
 import type { Point } from "../../../src/backup/archive/choose-point.ts";
 import { idOf, isBackup, parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
-import { writeSuccessor } from "../../../src/backup/restore/recover.ts";
+import { comparedIn, writeSuccessor } from "../../../src/backup/restore/recover.ts";
 import { restoreBackup, type RestoreOptions } from "../../../src/backup/restore/restore-backup.ts";
 import { readFolder } from "../../../src/engine/member/disk/read-folder.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
@@ -15,10 +15,12 @@ import { del, put } from "../../store/helpers.ts";
 import { FlippedFiles } from "../../support/flipped-files.ts";
 import { namesIn } from "../archive/archived-cluster.ts";
 import { Cluster, type Moment } from "./cluster.ts";
-import type { Line } from "./oracle.ts";
+import { type Line, orRefusal } from "./oracle.ts";
 import { type Archive, HOUR_MS, type Process, type Site, TASKS, type World } from "./world.ts";
 
 const MAX = { sites: 3, archivers: 5 };
+/** This is the longest pause of an archiver. */
+const PASS_MS = 300_000;
 const RETENTIONS = [HOUR_MS, 6 * HOUR_MS, 48 * HOUR_MS];
 
 export function write({ random, sites, truth }: World, { cluster } = random.pick(sites)): void {
@@ -73,6 +75,10 @@ export function outage(world: World): void {
 export function forgetLog(world: World): void {
   const { cluster } = world.random.pick(world.sites);
   cluster.forgetLog();
+  // Exemption: a cluster that went back in time, passed the archive's end and dropped that log looks like a gap.
+  const { log, record, now } = cluster;
+  const isAbandoned = (at: Moment): boolean => at.cluster === record.cluster && at.slot < now.slot && !log.includes(at);
+  if (world.truth.moments.some(isAbandoned)) world.mayMix.add(record.cluster);
 }
 
 export function setClock({ random, wrongClocks, sites, processes }: World): void {
@@ -152,7 +158,7 @@ export async function recover(world: World): Promise<void> {
   const seen = typeof found === "string" ? undefined : found;
   const handle = { slot: state.slot, leaderBallot: ZERO_BALLOT };
   const folder = { state, bootstrap: record, handle, identity: { id: record.cluster }, round: 0 };
-  const cluster = await begun(world, now, (member) => writeSuccessor(folder as never, member, seen?.archive));
+  const cluster = await begun(world, now, (member) => writeSuccessor(folder as never, member, seen?.archive && comparedIn(seen.archive)));
   world.truth.shown.set(cluster.record.cluster, seen ? [seen.moment] : []);
   replace(world, site, cluster);
 }
@@ -163,11 +169,15 @@ export async function oldVolumes(world: World): Promise<void> {
   world.truth.nowMs += 60_000;
   const site = world.random.pick(world.sites);
   replace(world, site, site.cluster.copy(world.random.integer(1, 20)));
+  // More may happen before an archiver notices.
+  for (let left = world.random.pick([0, 2, 20]); left > 0; left--) write(world, site);
+  await world.random.pick([work, work, work, forgetLog, recover])(world);
 }
 
 export function copyBeside(world: World): void {
   const { site, archive } = world.random.pick(world.processes);
   if (world.sites.length === MAX.sites) return;
+  // Exemption: without a lock, two copies that run at once can both extend one history.
   world.mayMix.add(site.cluster.record.cluster);
   addSite(world, site.cluster.copy(world.random.below(20)), archive);
 }
@@ -205,7 +215,7 @@ async function completePasses(world: World): Promise<void> {
   for (let passes = 0, quiet = 0; passes < least || quiet < 2; passes++) {
     assert(passes < least + 20, "The archivers never come to rest.");
     const before = world.trace.length;
-    world.truth.nowMs += 300_000;
+    world.truth.nowMs += PASS_MS;
     await world.complete();
     quiet = world.trace.length === before ? quiet + 1 : 0;
   }
@@ -217,6 +227,7 @@ async function checkConditions(world: World): Promise<Process[]> {
   for (const process of world.processes) {
     const { site, archive, name } = process;
     const { oracle } = archive;
+    if (world.wrongClocks === "none") await checkPruned(world, process);
     const { status, reason, message } = site.cluster.backedUp(archive.name);
     if (status === "True") {
       const found = await oracle.restore({});
@@ -231,6 +242,17 @@ async function checkConditions(world: World): Promise<Process[]> {
   return contested;
 }
 
+/** Retention needs only one full backup that is older than itself. */
+async function checkPruned({ truth }: World, { site, archive, name, retentionMs }: Process): Promise<void> {
+  const { record, state } = site.cluster;
+  const id = `${record.cluster}.${state.archive.marks.find((mark) => mark.name === archive.name)?.branch}`;
+  const { damaged = [], isMixed } = archive.oracle.lines.get(id) ?? {};
+  const old = (await piecesIn(archive))
+    .filter((piece) => isBackup(piece) && idOf(piece) === id && !damaged.some((each) => each.name === piece.name))
+    .filter(({ savedMs }) => truth.nowMs - savedMs > retentionMs + PASS_MS);
+  assert(old.length <= 1 || isMixed, `${name} keeps ${old.length} expired backups of ${id}.`);
+}
+
 async function runChoose(world: World, archive: Archive, id: string, operations = Infinity): Promise<void> {
   const { oracle } = archive;
   const catalog = await readCatalog(oracle.store);
@@ -239,10 +261,10 @@ async function runChoose(world: World, archive: Archive, id: string, operations 
   line.shown.push(...oracle.ends);
   for (const other of oracle.lines.values()) other.replacedBy.add(history.cluster);
   oracle.chosen = operations === Infinity ? line.id : undefined;
-  const person = { name: "a person", outage: null };
-  world.turns.start(person, "choose", () => recordChoice({ ...catalog, store: world.storeFor(archive, person) }, history));
+  const person: Pick<Process, "name" | "outage"> = { name: "a person", outage: null };
+  world.turns.start(person, "choose", () => orRefusal(recordChoice({ ...catalog, store: world.storeFor(archive, person) }, history)));
   await world.turns.run(operations);
-  world.turns.kill(person);
+  person.outage = "killed";
 }
 
 async function piecesIn({ oracle }: Archive): Promise<Piece[]> {

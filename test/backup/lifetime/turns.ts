@@ -37,11 +37,6 @@ export class Turns {
     return new Promise((resolve) => this.#current?.waiting.push(resolve));
   }
 
-  /** The tasks never get another turn, so they clean nothing up. */
-  kill(owner: object): void {
-    this.#tasks = this.#tasks.filter((task) => task.owner !== owner);
-  }
-
   /** A task often keeps the turn, so that much can happen between two operations of another one. */
   async run(operations = Infinity): Promise<void> {
     const stay = this.#random.pick([0, 0.8, 0.97]);

@@ -13,6 +13,15 @@ import { Turns } from "./turns.ts";
 
 export const HOUR_MS = 3_600_000;
 export const TASKS = ["copy", "save", "tidy", "report"] as const;
+/** The operations that fail. A killed process runs on, but nothing that it does has an effect. */
+const OUTAGES = {
+  killed: /./,
+  "no store": /list|read|write|remove/,
+  "no room": /write/,
+  "no deletes": /remove/,
+  "no members": /call/,
+  "lost answers": /answer/,
+};
 
 /** An address. Its archivers may outlive the cluster behind it. */
 export interface Site {
@@ -33,8 +42,9 @@ export interface Process {
   readonly site: Site;
   readonly archive: Archive;
   readonly archiver: Archiver;
+  readonly retentionMs: number;
   skewMs: number;
-  outage: "no store" | "no room" | "no deletes" | "lost answers" | "no members" | null;
+  outage: keyof typeof OUTAGES | null;
 }
 
 /** Clusters, their archivers and two archives. */
@@ -71,13 +81,13 @@ export class World {
 
   startArchiver(site: Site, archive: Archive, retentionMs = site.retentionMs): void {
     const name = `archiver ${++this.#started}`;
-    const own: Omit<Process, "archiver"> = { name, site, archive, skewMs: 0, outage: null };
+    const own: Omit<Process, "archiver"> = { name, site, archive, retentionMs, skewMs: 0, outage: null };
     const nowMs = (): number => this.truth.nowMs;
     const options: ArchiveOptions = {
       archive: archive.name,
       name: archive.name,
       store: this.storeFor(archive, own),
-      members: this.#membersFor(own, retentionMs),
+      members: this.#membersFor(own),
       retentionMs,
       scratch: this.#folder,
       check: async (file) => parseBackup(readFileSync(file)),
@@ -90,7 +100,7 @@ export class World {
 
   kill(process: Process): void {
     this.say(`${process.name} is killed`);
-    this.turns.kill(process);
+    process.outage = "killed";
     this.processes = this.processes.filter((each) => each !== process);
   }
 
@@ -112,10 +122,7 @@ if (error !== undefined) this.say(`${process.name} cannot ${task}: ${error}`);
   /** Each operation of this store waits for its turn, and the oracle hears of each new piece. */
   storeFor({ name, oracle, touched }: Archive, user: Pick<Process, "name" | "outage">): GatedFolder {
     return oracle.store.behind(async (kind, file, operation) => {
-      await this.turns.wait();
-      const { outage } = user;
-      if (outage === "no store" || (outage === "no room" && kind === "write") || (outage === "no deletes" && kind === "remove"))
-        throw new SynodError("SYNOD_ERR_DISK", outage);
+await this.#turn(user, kind);
       const result = operation();
       if (kind === "list" || kind === "read") return result;
       this.say(`${user.name} ${kind}s ${name}/${file}`);
@@ -125,20 +132,24 @@ if (error !== undefined) this.say(`${process.name} cannot ${task}: ${error}`);
         assert(!isMixed || this.mayMix.has(piece.cluster), `Two histories have met in ${id}.`);
       }
       for (const line of oracle.lines.values()) if (file.includes(line.id)) touched.add(line);
-      if (outage === "lost answers" && this.random.chance(0.5)) throw new SynodError("SYNOD_ERR_TIMEOUT", outage);
+      if (this.random.chance(0.3)) await this.#turn(user, "answer");
       return result;
     });
   }
 
-  #membersFor(own: Omit<Process, "archiver">, retentionMs: number): ArchiveOptions["members"] {
+  async #turn(user: Pick<Process, "outage">, kind: string): Promise<void> {
+    await this.turns.wait();
+    if (user.outage && OUTAGES[user.outage].test(kind)) throw new SynodError("SYNOD_ERR_UNREACHABLE", user.outage);
+  }
+
+  #membersFor(own: Omit<Process, "archiver">): ArchiveOptions["members"] {
     const { oracle, touched } = own.archive;
     const call = async <T>(answer: (cluster: Cluster) => T | Promise<T>): Promise<T> => {
-      await this.turns.wait();
-      if (own.outage === "no members") throw new SynodError("SYNOD_ERR_UNREACHABLE", own.outage);
+      await this.#turn(own, "call");
       const id = own.site.cluster.record.cluster;
-      oracle.retentions.set(id, Math.min(retentionMs, oracle.retentions.get(id) ?? Infinity));
+      oracle.retentions.set(id, Math.min(own.retentionMs, oracle.retentions.get(id) ?? Infinity));
       const result = await answer(own.site.cluster);
-      await this.turns.wait();
+      if (this.random.chance(0.3)) await this.#turn(own, "answer");
       return result;
     };
     return {
