@@ -39,22 +39,28 @@ export async function work(world: World): Promise<void> {
   }
 }
 
-/** Leaves enough segments for a merge. */
+/** Leaves enough segments for a merge, which then meets restores. */
 export async function writeMuch(world: World): Promise<void> {
   const site = world.random.pick(world.sites);
   for (let left = world.random.pick([4, 8, 34]); left > 0; left--) {
     write(world, site);
     await world.complete(["copy"]);
   }
+  world.truth.nowMs += 25_000;
   await world.complete(["report", "save"]);
+  await readingDrill(world);
 }
 
 export function wait({ truth, random }: World): void {
   truth.nowMs += random.pick([25_000, 25_000, HOUR_MS / 2, HOUR_MS, 4 * HOUR_MS, 25 * HOUR_MS]);
 }
 
-export function kill(world: World): void {
+/** One task of an archiver runs ahead of its others, up to any operation. */
+export async function kill(world: World): Promise<void> {
   const process = world.random.pick(world.processes);
+  for (let left = world.random.below(4); left > 0; left--) write(world, process.site);
+  world.begin(process, world.random.pick(["copy", "save", "save", "tidy"]));
+  await world.turns.run(world.random.exponential(40));
   world.kill(process);
   const isSpare = world.processes.some(({ site }) => site === process.site);
   if (!isSpare || world.random.chance(0.7)) world.startArchiver(process.site, process.archive);
@@ -114,6 +120,7 @@ export async function readingDrill(world: World): Promise<void> {
   world.turns.start(line, "revision", () => oracle.checkRevision(line, moment, store));
   world.turns.start(line, "time", () => oracle.checkTime(line, moment.stampMs + 1, store));
   world.turns.start(line, "end", () => oracle.checkEnd(line, store));
+  await world.turns.run(world.random.below(30));
   await work(world);
 }
 
