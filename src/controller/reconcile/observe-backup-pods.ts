@@ -56,7 +56,7 @@ function faultOf(pods: readonly V1Pod[], nowMs: number): string | undefined {
 }
 
 /**
- * What the pod of a job or an archiver says: its packed report, synod's error, how it crashed, or what keeps it from
+ * Reads the pod of a job or an archiver: its packed report, synod's error, how it crashed, or what keeps it from
  * running. A failure stays during the next attempt, so that a status does not flap.
  */
 export function outcomeOf({ status }: V1Pod): Record<"report" | "error" | "crash" | "obstacle", string | undefined> {
