@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, statfsSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 
@@ -19,6 +19,13 @@ export class SmallDisk {
   static async tmpfs(folder: string, bytes: number): Promise<SmallDisk> {
     await mkdir(folder, { recursive: true });
     execFileSync("mount", ["-t", "tmpfs", "-o", `size=${bytes}`, "synod-test", folder]);
+    return new SmallDisk(folder, null);
+  }
+
+  /** Shows the files of `source`, and refuses every change, even by root. */
+  static async readOnlyView(folder: string, source: string): Promise<SmallDisk> {
+    await mkdir(folder, { recursive: true });
+    execFileSync("mount", ["-o", "bind,ro", source, folder]);
     return new SmallDisk(folder, null);
   }
 
@@ -64,6 +71,12 @@ export class SmallDisk {
     } catch {
       // The disk is full already, which is fine.
     }
+  }
+
+  /** Leaves a tmpfs no inode for another file. */
+  useUpInodes(): void {
+    const { files, ffree } = statfsSync(this.folder);
+    execFileSync("mount", ["-o", `remount,nr_inodes=${files - ffree}`, this.folder]);
   }
 
   empty(): Promise<void> {

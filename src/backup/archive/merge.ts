@@ -7,7 +7,7 @@ import { byBeginning, isBackup, isSegment, logBytesOf, type Piece } from "./piec
 import { addSegment, prefetch } from "./segment.ts";
 
 /** The log in one merged segment. It bounds the memory of a merge. */
-const MERGED_BYTES = 2 * 1024 * 1024;
+export const MERGED_BYTES = 2 * 1024 * 1024;
 /** At the end of the log, this many small segments gather before a merge. */
 const MIN_PARTS = 32;
 

@@ -49,7 +49,8 @@ export async function addSegment(store: BackupStore, { entries, backupSlot, ...a
   for (const entry of entries) writeEntry(writer, entry);
   const [log, last] = [writer.view(), entries.at(-1)];
   assert(last !== undefined && log.length < MAX_SEGMENT_BYTES, "a segment has entries, and a bounded size");
-  const bytes = Buffer.concat([FIRST_LINE, await promisify(zstdCompress)(log)]);
+  // Without the size, Zstandard takes megabytes to write or to read the smallest segment.
+  const bytes = Buffer.concat([FIRST_LINE, await promisify(zstdCompress)(log, { pledgedSrcSize: log.length })]);
   const times = entries.map(loggedAt);
   const { value: _, ...end } = last;
   const piece = {

@@ -14,6 +14,7 @@ import {
 } from "../../../tools/harness/process/cluster.ts";
 import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
 import { Program } from "../../../tools/harness/program.ts";
+import { BUCKET, S3Server } from "../files/s3-server.ts";
 
 /** Runs `synod backup run` until the test ends. Its output is shown if the test fails. */
 export function startArchiver(
@@ -38,15 +39,27 @@ export function end(archiver: Program, signal: NodeJS.Signals = "SIGTERM"): Prom
 /** A real cluster, a client and an archive. */
 export class Archiving {
   readonly cluster: TestCluster;
-  readonly client: SynodClient;
   readonly archivers: Program[] = [];
   archive: string;
   #writes = 0;
+  #client: SynodClient | undefined;
 
   constructor(cluster: TestCluster) {
     this.cluster = cluster;
-    this.client = new SynodClient({ endpoints: cluster.urls, timeoutMs: STEP_TIMEOUT_MS });
     this.archive = join(cluster.folder, "archive");
+  }
+
+  get client(): SynodClient {
+    return (this.#client ??= new SynodClient({ endpoints: this.cluster.urls, timeoutMs: STEP_TIMEOUT_MS }));
+  }
+
+  /** Puts the archive on a real S3 server. */
+  async useBucket(): Promise<S3Server> {
+    const server = await S3Server.start();
+    onTestFinished(() => server.stop());
+    server.stubEnvironment();
+    this.archive = `s3://${BUCKET}/archive`;
+    return server;
   }
 
   start(flags: readonly string[] = [], env = {}, urls = this.cluster.urls): Program {

@@ -1,19 +1,21 @@
 import { connect } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { DEFAULT_SEGMENT_BYTES, DEFAULT_SNAPSHOT_BYTES } from "../../../src/base/defaults.ts";
+import { parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
 import { peakMib } from "../../../tools/harness/program.ts";
+import { MINIO } from "../files/s3-server.ts";
 import { type Archiving, end, withArchiving } from "./archiving.ts";
 
 const MIB = 1024 * 1024;
 const REAL_SIZES = { memoryMib: 512, segmentBytes: DEFAULT_SEGMENT_BYTES, snapshotBytes: DEFAULT_SNAPSHOT_BYTES };
 
 /** Writes during `work`. Returns the longest time for which an acknowledged write was in no file of the archive. */
-async function longestWaitMs(site: Archiving, bytes: number, work: () => Promise<void>): Promise<number> {
+async function longestWaitMs(site: Archiving, bytes: number, work: () => Promise<void>, pieces = () => site.pieces()): Promise<number> {
   let waiting: { revision: number; atMs: number }[] = [];
   let longestMs = 0;
   const timer = setInterval(() => {
     longestMs = Math.max(longestMs, performance.now() - (waiting[0]?.atMs ?? Infinity));
-    const archived = Math.max(...site.pieces().map(({ revision }) => revision));
+    const archived = Math.max(...pieces().map(({ revision }) => revision));
     waiting = waiting.filter(({ revision }) => revision > archived);
   }, 50);
   const done = new AbortController();
@@ -54,6 +56,29 @@ it.for(["kill", "pause"] as const)(
       await site.roundTrip();
       expect(site.pieces("backup")).toHaveLength(1);
     }),
+);
+
+it.skipIf(!MINIO)("stays within five seconds in a bucket, through merges, a full backup and a kill", ({ annotate }) =>
+  withArchiving({ nodes: 3, ...REAL_SIZES }, async (site) => {
+    const { answered } = await site.useBucket();
+    const pieces = (wanted: string): Piece[] =>
+      answered.flatMap(({ method, path, status }) => (method === wanted && status < 300 && parsePiece(path)) || []);
+    const { name, url } = await site.cluster.leader();
+    for (let key = 0; key < 20; key++) await site.write(MIB, `large/${key}`);
+    const archiver = site.start(["--retention", "30s"], {}, [...new Set([url, ...site.cluster.urls])]);
+    await site.roundTrip();
+    const work = async (): Promise<void> => {
+      await expect.poll(() => pieces("DELETE").length).toBeGreaterThan(0);
+      expect(archiver.output).not.toContain("expired");
+      await site.cluster.kill(name);
+      archiver.output = "";
+      await archiver.says(/the last one is old[^]*Saved/);
+    };
+    const waitMs = await longestWaitMs(site, 1_000, work, () => pieces("PUT"));
+    await annotate(`${waitMs} ms; archiver ${peakMib(archiver.child.pid ?? null)} MiB`);
+    expect(waitMs).toBeLessThan(5_000);
+    await site.roundTrip();
+  }),
 );
 
 it("stays within five seconds during a large full backup, and the members within 512 MiB", ({ annotate }) =>

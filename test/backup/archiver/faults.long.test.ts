@@ -1,10 +1,12 @@
-import { cp, mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { cp, readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
 import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { sha256 } from "../../../src/security/access/access-file.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
+import { byEnd } from "../../../src/backup/archive/piece.ts";
+import { BackupFolder } from "../../../src/backup/files/backup-folder.ts";
 import { metric, put } from "../../../tools/harness/process/http.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { peakMib } from "../../../tools/harness/program.ts";
@@ -66,27 +68,54 @@ it("fills an archive again that was emptied while the cluster was idle", () =>
     await site.roundTrip();
   }));
 
-it.skipIf(!mountable("tmpfs"))("prunes a full archive, and goes on", () =>
+const SHORTAGES: Record<string, (disk: SmallDisk) => unknown> = {
+  "has no free block": (disk) => disk.fill(2 * MIB),
+  "has no free inode": (disk) => disk.useUpInodes(),
+  "is full of a killed archiver's backup": async ({ folder }) => {
+    const staged = await new BackupFolder(folder).stage();
+    await expect(writeFile(staged, Buffer.alloc(2 * MIB))).rejects.toThrow("ENOSPC");
+  },
+};
+
+it.skipIf(!mountable("tmpfs")).for(Object.entries(SHORTAGES))(
+  "prunes an archive that %s for four retentions, and goes on (F149)",
+  ([, exhaust]) =>
+    withArchiving({}, async (site) => {
+      const disk = await SmallDisk.tmpfs(site.archive, 2 * MIB);
+      try {
+        await site.write(100_000);
+        const first = site.start(["--retention", "8s"]);
+        while (site.pieces("backup").length < 3) await site.roundTrip();
+        await end(first);
+        await exhaust(disk);
+        await site.write();
+        const second = site.start();
+        await site.until(({ error, unarchivedMs }) => error?.startsWith("SYNOD_ERR_NO_SPACE") && unarchivedMs > 8_000);
+        expect(await end(second)).not.toBe(0);
+        await site.start(["--retention", "2s"]).says(/Deleted \d+ expired[^]*Saved/);
+        await site.roundTrip();
+      } finally {
+        for (const archiver of site.archivers) await end(archiver, "SIGKILL");
+        await disk.remove();
+      }
+    }),
+);
+
+it.for([0, -1])("reports that segment %i was cut, and takes a full backup (F151)", (index) =>
   withArchiving({}, async (site) => {
-    await mkdir(site.archive);
-    const disk = await SmallDisk.tmpfs(site.archive, 2 * MIB);
-    try {
-      const first = site.start(["--retention", "8s"]);
-      await site.roundTrip();
-      await site.write(100_000);
-      while (site.pieces("backup").length < 3) await site.roundTrip();
-      await end(first);
-      await expect(writeFile(join(site.archive, "ballast"), Buffer.alloc(2 * MIB))).rejects.toThrow("ENOSPC");
-      await site.write();
-      const second = site.start();
-      await site.until(({ error }) => error?.startsWith("SYNOD_ERR_NO_SPACE"));
-      expect(await end(second)).not.toBe(0);
-      await site.start(["--retention", "1s"]).says(/Deleted \d+ expired/);
-      await site.until(({ unarchivedMs }) => unarchivedMs === 0);
-    } finally {
-      for (const archiver of site.archivers) await end(archiver, "SIGKILL");
-      await disk.remove();
-    }
+    const archiver = site.start();
+    for (let trip = 0; trip < 3; trip++) await site.roundTrip();
+    const { name = "", bytes = 0 } = site.pieces("segment").sort(byEnd).at(index) ?? {};
+    await truncate(join(site.archive, name), bytes - 1);
+    const output = expect.stringContaining(`${name} is damaged`);
+    expect(await synod(["backup", "list", site.archive])).toEqual({ code: 1, output });
+    await archiver.says(/lost pieces[^]*Saved/);
+    await site.until(({ warning, revision }) => warning && revision === 4);
+    expect(await synod(["status", "--endpoint", site.cluster.urls.join()])).toMatchObject({ output });
+    const member = [`--data=${site.archive}.restored`, "--name=a", "--address=a:1"];
+    expect((await synod(["backup", "restore", site.archive, ...member])).output).toMatch(/Created .* at revision 4 /);
+    await site.roundTrip();
+    expect(site.pieces("backup")).toHaveLength(2);
   }),
 );
 

@@ -1,21 +1,11 @@
 import { readdir } from "node:fs/promises";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { openStore, readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../files/s3-server.ts";
+import { MINIO } from "../files/s3-server.ts";
 import { type Archiving, end, withArchiving } from "./archiving.ts";
 
 const NODE_OPTIONS = `--import=${new URL("kill-hook.ts", import.meta.url).href}`;
-
-async function useBucket(site: Archiving): Promise<S3Server> {
-  const server = await S3Server.start();
-  onTestFinished(() => server.stop());
-  vi.stubEnv("AWS_ENDPOINT_URL_S3", server.endpoint);
-  vi.stubEnv("AWS_ACCESS_KEY_ID", CREDENTIALS.accessKeyId);
-  vi.stubEnv("AWS_SECRET_ACCESS_KEY", CREDENTIALS.secretAccessKey);
-  site.archive = `s3://${BUCKET}/archive`;
-  return server;
-}
 
 async function expectOneChain({ archive }: Archiving): Promise<void> {
   const { histories } = await readCatalog(await openStore(archive));
@@ -27,7 +17,7 @@ for (const kind of ["folder", "bucket"]) {
   describe.skipIf(kind === "bucket" && !MINIO)(`an archive in a ${kind}`, () => {
     it("survives a kill at every step of the archiver", { timeout: 900_000 }, () =>
       withArchiving({ snapshotBytes: 1024 ** 2 }, async (site) => {
-        if (kind === "bucket") await useBucket(site);
+        if (kind === "bucket") await site.useBucket();
         const { archive } = site;
         for (let step = 1; ; step++) {
           site.archive = `${archive}-${step}`;
@@ -49,7 +39,7 @@ for (const kind of ["folder", "bucket"]) {
 
     it("has every revision after two archivers have written to it", () =>
       withArchiving({ nodes: 3 }, async (site) => {
-        const server = kind === "bucket" ? await useBucket(site) : null;
+        const server = kind === "bucket" ? await site.useBucket() : null;
         const [one, other] = [site.start(), site.start([], {}, site.cluster.urls.toReversed())];
         await site.roundTrip();
         if (server !== null) server.faults = { PUT: [500, "lose response", "reset", 403] };

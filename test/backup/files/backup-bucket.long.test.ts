@@ -40,6 +40,20 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     return file;
   };
 
+  it("records a choice and damage in empty objects", async () => {
+    const [a, b] = [new ArchivedCluster(bucket()), new ArchivedCluster(bucket(), "b")];
+    const [, { name = "", bytes = 0 } = {}] = await a.archive("BssBs");
+    await b.archive("Bs");
+    await expect(a.read()).rejects.toThrow("several histories");
+    for (const { cluster } of [b, a]) {
+      expect((await synod(["backup", "choose", bucket().locate(""), "--cluster", cluster])).code).toBe(0);
+      expect((await a.read()).facts.cluster).toBe(cluster);
+    }
+    await server.upload(prefix + name, Buffer.alloc(bytes));
+    await a.merge();
+    expect(await a.problems()).toContain(`${bucket().locate(name)} is marked as damaged.`);
+  });
+
   it("saves, lists, checks and restores", async () => {
     const url = bucket().locate(NAME);
     expect((await synod(["backup", "save", url, ...(await serveBackup(BACKUP))])).output).toMatch(

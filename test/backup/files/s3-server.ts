@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
@@ -22,6 +23,8 @@ export type Fault = number | "reset" | "hang" | "keep half" | "lose response" | 
 export class S3Server {
   /** The faults for the next requests of each method. Each request takes one. */
   faults: Record<string, Fault[]> = {};
+  /** The requests that MinIO has answered. A listing has the method LIST. */
+  readonly answered: { readonly method: string; readonly path: string; readonly status: number }[] = [];
   readonly #proxy = createServer((incoming, response) => {
     this.#serve(incoming, response).catch(() => response.destroy());
   });
@@ -71,6 +74,21 @@ export class S3Server {
     for (const name of ["AWS_PROFILE", "AWS_SESSION_TOKEN"]) vi.stubEnv(name, undefined);
   }
 
+  /** Variables with credentials that may only list and read. */
+  readOnlyEnvironment(): Record<string, string> {
+    const Statement = [{ Effect: "Allow", Action: ["s3:ListBucket", "s3:GetObject"], Resource: ["arn:aws:s3:::*"] }];
+    const Policy = JSON.stringify({ Version: "2012-10-17", Statement });
+    const form = new URLSearchParams({ Action: "AssumeRole", Version: "2011-06-15", Policy });
+    const signed = ["--aws-sigv4", "aws:amz:us-east-1:sts", "--user", Object.values(CREDENTIALS).join(":")];
+    const answer = String(execFileSync("curl", ["-fsS", "--noproxy", "*", ...signed, "-d", String(form), this.#url]));
+    const field = (name: string): string => answer.match(`<${name}>(.*?)<`)?.[1] ?? "";
+    return {
+      AWS_ACCESS_KEY_ID: field("AccessKeyId"),
+      AWS_SECRET_ACCESS_KEY: field("SecretAccessKey"),
+      AWS_SESSION_TOKEN: field("SessionToken"),
+    };
+  }
+
   async upload(name: string, bytes: Buffer): Promise<void> {
     await this.#direct.putObject({ Bucket: BUCKET, Key: name, Body: bytes });
   }
@@ -102,8 +120,10 @@ export class S3Server {
       else sent.once("continue", () => sent.end(body));
     });
     const result = await buffer(upstream);
+    const status = upstream.statusCode ?? 500;
+    this.answered.push({ method: url.searchParams.has("list-type") ? "LIST" : method, path: url.pathname, status });
     if (fault === "lose response") return response.destroy();
-    response.writeHead(upstream.statusCode ?? 500, upstream.headers);
+    response.writeHead(status, upstream.headers);
     if (fault === undefined) return response.end(result);
     return response.write(half(result), () => fault === "cut response" && response.destroy());
   }
