@@ -313,9 +313,9 @@ const backup = object(
       OBJECT_NAME,
     ),
     retention: string(
-      `The period that stays restorable, in minutes, hours or days, such as 36h. The default is ${DEFAULT_BACKUP_RETENTION}.`,
+      `The period that stays restorable, in hours or days, such as 36h. The default is ${DEFAULT_BACKUP_RETENTION}.`,
       {
-        pattern: "^[1-9][0-9]{0,3}[mhd]$",
+        pattern: "^[1-9][0-9]{0,3}[hd]$",
       },
     ),
   },
@@ -346,7 +346,7 @@ const restoreFrom = object(
       minimum: 1,
       maximum: Number.MAX_SAFE_INTEGER,
     }),
-    time: string("Restores the state at this time by the archiver's clock, such as 2030-01-31T12:00:00Z.", {
+    time: string("Restores the state at this time by the leader's clock, such as 2030-01-31T12:00:00Z.", {
       format: "date-time",
     }),
     cluster: string("The id of the cluster to restore, if the archive has several. synod backup list shows them.", {
