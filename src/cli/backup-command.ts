@@ -3,6 +3,7 @@ import { Command, Option } from "commander";
 import type { BackupFacts } from "../api/backup-format.ts";
 import { nameTaken } from "../backup/files/backup-folder.ts";
 import { locateBackup } from "../backup/archive/backup-location.ts";
+import { ARCHIVER_BYTES } from "../backup/archiver/check-in-child.ts";
 import { download } from "../client/admin/download.ts";
 import { checkBackup, saveChecked, type ScratchFlags } from "../backup/restore/checked-backup.ts";
 import { collectUnderPressure } from "../server/process/collect-under-pressure.ts";
@@ -43,7 +44,7 @@ export function backupCommand(): Command {
     .description("save the whole state of a cluster to a file or an S3 bucket, and restore it")
     .addHelpText("afterAll", BUCKETS)
     // A replay holds a whole state, and makes as much garbage as a busy member.
-    .hook("preAction", () => void collectUnderPressure(availableBytes()));
+    .hook("preAction", (_, command) => void collectUnderPressure(command.name() === "run" ? ARCHIVER_BYTES : availableBytes()));
   backup.addCommand(
     withScratch(withKeyFolder(withEndpoint(new Command("save"))))
       .description("save all keys as they are now, and check that they can be restored")

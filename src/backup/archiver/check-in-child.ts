@@ -6,6 +6,9 @@ import type { CheckedBackup } from "../restore/verify-backup.ts";
 
 const MAIN = join(import.meta.dirname, `check-main${extname(import.meta.filename)}`);
 
+/** The archiver's own share of the memory. The check may use the rest of a container's limit. */
+export const ARCHIVER_BYTES = 150 * 1024 * 1024;
+
 export type Outcome = CheckedBackup | { readonly code: ErrorCode; readonly message: string };
 
 /** Checks a backup in a process of its own. So it never delays a segment, and all of its memory is freed afterward. */

@@ -2,7 +2,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { SILENT } from "../../base/text/progress.ts";
 import { checkBackup } from "../restore/checked-backup.ts";
-import type { Outcome } from "./check-in-child.ts";
+import { ARCHIVER_BYTES, type Outcome } from "./check-in-child.ts";
 import { collectUnderPressure } from "../../server/process/collect-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";
 
@@ -10,9 +10,7 @@ process.on("disconnect", () => process.exit(1));
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
 if (!process.connected) process.exit(1);
 
-/** The parent shares the memory limit of a container. */
-const PARENT_BYTES = 150 * 1024 * 1024;
-collectUnderPressure(Math.max(PARENT_BYTES, availableBytes() - PARENT_BYTES));
+collectUnderPressure(Math.max(ARCHIVER_BYTES, availableBytes() - ARCHIVER_BYTES));
 
 const [file = "", scratch] = process.argv.slice(2);
 const finish = (outcome: Outcome): void => void process.send?.(outcome, () => process.exit(0));

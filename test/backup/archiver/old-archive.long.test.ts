@@ -84,38 +84,38 @@ async function sampleRhythm(second: readonly LogEntry[]) {
   }
 }
 
-/** One file is left in parts, for a merge of the largest size. Returns the name of the last part. */
+/** Adds a full backup and a log for each day. Returns the parts of one file, which wait for the largest merge. */
 async function addPast(store: BackupStore, first: Piece, second: readonly LogEntry[], fileSeconds: number) {
-  const { cluster, branch } = first;
+  const { cluster, branch, checksum } = first;
   const past = new ArchivedCluster(store);
   const log = new ByteWriter();
   for (const entry of repeated(second, fileSeconds - 1, 0)) writeEntry(log, entry);
   let slot = first.slot - DAYS * DAY_SECONDS * second.length;
-  let lastPart = "";
+  const add = (entries: readonly LogEntry[]): Promise<Piece> => {
+    const place = { cluster, branch, backupSlot: past.state.slot, afterSlot: slot };
+    slot = entries.at(-1)?.slot ?? slot;
+    return addSegment(store, { ...place, entries });
+  };
+  // One entry carries the bytes of thousands, which saves most of the test's time.
+  const addMerged = (seconds: number): Promise<Piece> => {
+    const commands = [log.view().subarray(0, (log.length * seconds) / fileSeconds)];
+    const value = encodeValue({ kind: "commands", origin: ZERO_BALLOT, commands });
+    return add([{ slot: slot + seconds * second.length, revision: 1, checksum, value }]);
+  };
+  let parts: Piece[] = [];
   for (let day = DAYS; day > 0; day--) {
-    const backupSlot = slot;
-    const add = async (entries: LogEntry[]): Promise<string> => {
-      const last = { ...(entries.pop() as LogEntry), checksum: first.checksum };
-      const piece = await addSegment(store, { cluster, branch, backupSlot, afterSlot: slot, entries: [...entries, last] });
-      slot = piece.slot;
-      return piece.name;
-    };
     past.nowMs = first.savedMs - day * DAY_SECONDS * 1_000;
     past.state.applySlot(slot, [stampCommand(past.nowMs)]);
-    await past.backup({ cluster, checksum: first.checksum });
-    for (let left = DAY_SECONDS; left > 0; left -= fileSeconds) {
-      const seconds = Math.min(left, fileSeconds);
-      if (day === 1 && left === DAY_SECONDS) {
-        for (let rest = seconds; rest > 0; rest -= 100) lastPart = await add(repeated(second, Math.min(rest, 100), slot));
-        continue;
-      }
-      // One entry carries the bytes of thousands, which saves most of the test's time.
-      const commands = [log.view().subarray(0, (log.view().length * seconds) / fileSeconds)];
-      const value = encodeValue({ kind: "commands", origin: ZERO_BALLOT, commands });
-      await add([{ slot: slot + seconds * second.length, revision: 1, checksum: 0, value }]);
-    }
+    await past.backup({ cluster, checksum });
+    const unmerged = day === 1 ? fileSeconds : 0;
+    parts = await Promise.all(split(unmerged, 100).map((seconds) => add(repeated(second, seconds, slot))));
+    await Promise.all(split(DAY_SECONDS - unmerged, fileSeconds).map(addMerged));
   }
-  return lastPart;
+  return parts;
+}
+
+function split(total: number, most: number): number[] {
+  return Array.from({ length: Math.ceil(total / most) }, (_, at) => Math.min(most, total - at * most));
 }
 
 let rhythm: ReturnType<typeof sampleRhythm> | undefined;
@@ -134,7 +134,8 @@ console.log("young",new Date()); // SOAK
     const second = await readSegment(store, history.end);
     const { fileSeconds, mostFiles } = await (rhythm ??= sampleRhythm(second));
 console.log("sampled",new Date()); // SOAK
-    const lastPart = await addPast(store, history.pieces.find(isBackup) as Piece, second, fileSeconds);
+    const parts = await addPast(store, history.pieces.find(isBackup) as Piece, second, fileSeconds);
+    const lastPart = parts.at(-1)?.name ?? "";
 
     await site.write();
 console.log("built",new Date()); // SOAK
@@ -145,7 +146,8 @@ console.log("built",new Date()); // SOAK
     const listings = requests().slice(0, requests().indexOf("PUT")).filter((each) => each === "LIST").length;
     await expect.poll(async () => (await store.list(`${dirname(lastPart)}/`)).has(lastPart), { interval: 500 }).toBe(false);
     await site.roundTrip();
-    if (process.env["SOAK"]) for (let i=0;i<240;i++) {await site.write(); await new Promise(r=>setTimeout(r,1000)); if(i%30==0)console.log(peakMib(old.child.pid??null));} // SOAK
+    if (process.env["SOAK"]) for (let i=0;i<121;i++) {await site.write(); await new Promise(r=>setTimeout(r,1000)); if(i%30==0)console.log(peakMib(old.child.pid??null));} // SOAK
+    if (process.env["SOAK"]) for (const busy of [1,0]) {server?.answered.splice(0); for(const t=Date.now();Date.now()-t<62000;){if(busy)await site.write(); await new Promise(r=>setTimeout(r,500));} console.log(busy,[...Map.groupBy(requests(),x=>x)].map(([k,v])=>k+v.length).join())} // SOAK
     const [files, mib] = [(await namesIn(store)).length + mostFiles, peakMib(old.child.pid ?? null)];
     await annotate(`${files} files, most for ${fileSeconds} s each; ${listings} listings; ${mib} MiB`);
     expect(old.output).not.toMatch(/Cannot|full backup|damaged|lacks|contradicts/);
