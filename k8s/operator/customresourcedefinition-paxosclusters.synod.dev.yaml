@@ -1737,7 +1737,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     retention:
-                      description: The period that stays restorable, in minutes, hours or days, such as 36h. The default is 7d.
+                      description: The period that stays restorable, in hours or days, such as 36h. The default is 7d.
                       type: string
                       pattern: ^[1-9][0-9]{0,3}[hd]$
                 restoreFrom:
@@ -1809,7 +1809,7 @@ spec:
                       minimum: 1
                       maximum: 9007199254740991
                     time:
-                      description: Restores the state at this time by the archiver's clock, such as 2030-01-31T12:00:00Z.
+                      description: Restores the state at this time by the leader's clock, such as 2030-01-31T12:00:00Z.
                       type: string
                       format: date-time
                     cluster:

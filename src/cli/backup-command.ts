@@ -44,7 +44,10 @@ export function backupCommand(): Command {
     .description("save the whole state of a cluster to a file or an S3 bucket, and restore it")
     .addHelpText("afterAll", BUCKETS)
     // A replay holds a whole state, and makes as much garbage as a busy member.
-    .hook("preAction", (_, command) => void collectUnderPressure(command.name() === "run" ? ARCHIVER_BYTES : availableBytes()));
+    .hook(
+      "preAction",
+      (_, command) => void collectUnderPressure(command.name() === "run" ? ARCHIVER_BYTES : availableBytes()),
+    );
   backup.addCommand(
     withScratch(withKeyFolder(withEndpoint(new Command("save"))))
       .description("save all keys as they are now, and check that they can be restored")

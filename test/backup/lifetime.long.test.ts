@@ -64,7 +64,9 @@ it.each(Array.from({ length: RUNS }, (_, run) => SEED + run))("keeps every promi
   await live(world).catch((error: Error) => {
     writeFileSync(join(folder, "trace"), world.trace.join("\n"));
     const step = world.trace.findLast((line) => line.startsWith("step"));
-    throw new Error(`Seed ${seed}, ${step}: ${error.message}\n${folder} has the archives and a trace.`, { cause: error });
+    throw new Error(`Seed ${seed}, ${step}: ${error.message}\n${folder} has the archives and a trace.`, {
+      cause: error,
+    });
   });
   rmSync(folder, { recursive: true });
 });

@@ -48,7 +48,7 @@ export class ArchivedCluster {
   branch = 1;
   nowMs = START_MS;
   log: LogEntry[] = [];
-  /** How far the archiver's clock is ahead of the leader's. */
+  /** The lead of the archiver's clock over the leader's. */
   skewMs = 0;
   #archivedSlot = 0;
   #backupSlot = 0;

@@ -10,7 +10,12 @@ const MIB = 1024 * 1024;
 const REAL_SIZES = { memoryMib: 512, segmentBytes: DEFAULT_SEGMENT_BYTES, snapshotBytes: DEFAULT_SNAPSHOT_BYTES };
 
 /** Writes during `work`. Returns the longest time for which an acknowledged write was in no file of the archive. */
-async function longestWaitMs(site: Archiving, bytes: number, work: () => Promise<void>, pieces = () => site.pieces()): Promise<number> {
+async function longestWaitMs(
+  site: Archiving,
+  bytes: number,
+  work: () => Promise<void>,
+  pieces = () => site.pieces(),
+): Promise<number> {
   let waiting: { revision: number; atMs: number }[] = [];
   let longestMs = 0;
   const timer = setInterval(() => {

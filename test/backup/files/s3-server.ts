@@ -79,7 +79,12 @@ export class S3Server {
     const Statement = [{ Effect: "Allow", Action: ["s3:ListBucket", "s3:GetObject"], Resource: ["arn:aws:s3:::*"] }];
     const Policy = JSON.stringify({ Version: "2012-10-17", Statement });
     const form = new URLSearchParams({ Action: "AssumeRole", Version: "2011-06-15", Policy });
-    const signed = ["--aws-sigv4", "aws:amz:us-east-1:sts", "--user", `${CREDENTIALS.accessKeyId}:${CREDENTIALS.secretAccessKey}`];
+    const signed = [
+      "--aws-sigv4",
+      "aws:amz:us-east-1:sts",
+      "--user",
+      `${CREDENTIALS.accessKeyId}:${CREDENTIALS.secretAccessKey}`,
+    ];
     const answer = String(execFileSync("curl", ["-fsS", "--noproxy", "*", ...signed, "-d", String(form), this.#url]));
     const field = (name: string): string => answer.match(`<${name}>(.*?)<`)?.[1] ?? "";
     return {

@@ -68,13 +68,18 @@ export class Oracle {
     return line;
   }
 
-  /** A report promises every state since the last report, unless the members have dropped that log. Returns whether it is news. */
+  /**
+   * A report promises every state since the last report, unless the members have dropped that log. Returns whether it
+   * is news.
+   */
   reported(cluster: Cluster, id: string, slot: number): boolean {
     const line = this.lines.get(id);
     assert(line && line.end.slot >= slot, `Slot ${slot} of ${id} is reported, but was never stored.`);
     const last = line.promised.at(-1)?.slot ?? -1;
     const from = cluster.positions.loadedSlot <= last ? last + 1 : Math.max(last + 1, slot);
-    const added = pastOf(line.end).filter((at) => at.cluster === line.end.cluster && from <= at.slot && at.slot <= slot);
+    const added = pastOf(line.end).filter(
+      (at) => at.cluster === line.end.cluster && from <= at.slot && at.slot <= slot,
+    );
     line.promised.push(...added.reverse());
     return added.length > 0;
   }
@@ -106,7 +111,9 @@ export class Oracle {
     const owed = this.owed(line);
     const { chains = [] } = catalog.histories.find((each) => idOf(each) === line.id) ?? {};
     for (const moment of owed)
-      if (!chains.some(({ start, end }) => start && start.revision <= moment.revision && moment.revision <= end.revision))
+      if (
+        !chains.some(({ start, end }) => start && start.revision <= moment.revision && moment.revision <= end.revision)
+      )
         await this.checkRevision(line, moment);
     for (let done = 0; done < Math.min(samples, owed.length); done++) {
       await this.checkRevision(line, this.#random.pick(owed));
@@ -119,16 +126,23 @@ export class Oracle {
     const { revision, keys } = moment;
     const found = await this.restore({ cluster: line.id, revision }, store);
     if (!this.owed(line).includes(moment)) return;
-    assert.equal(typeof found === "string" ? found : found.moment.keys, keys, `Revision ${revision} of ${line.id} is lost. ${typeof found === "string" ? found : ""}`);
+    assert.equal(
+      typeof found === "string" ? found : found.moment.keys,
+      keys,
+      `Revision ${revision} of ${line.id} is lost. ${typeof found === "string" ? found : ""}`,
+    );
   }
 
   async checkTime(line: Line, timeMs: number, store = this.store): Promise<void> {
     const before = this.owed(line);
     const found = await this.restore({ cluster: line.id, timeMs }, store);
     const owed = this.owed(line).filter((at) => before.includes(at));
-    const endsAfter = ({ parent, stampMs }: Moment): boolean => !!parent && parent.stampMs <= timeMs && timeMs < stampMs;
+    const endsAfter = ({ parent, stampMs }: Moment): boolean =>
+      !!parent && parent.stampMs <= timeMs && timeMs < stampMs;
     if (typeof found === "string") {
-      const isCovered = owed.some((at) => at.stampMs === timeMs || (endsAfter(at) && owed.includes(at.parent as Moment)));
+      const isCovered = owed.some(
+        (at) => at.stampMs === timeMs || (endsAfter(at) && owed.includes(at.parent as Moment)),
+      );
       const wasRight = pastOf(line.end).every((at) => at.cluster !== line.end.cluster || at.stampMs === at.trueMs);
       return assert(!isCovered || !wasRight, `The time ${timeMs} of ${line.id} is lost. ${found}`);
     }

@@ -135,7 +135,10 @@ export async function restoreAnyPoint(world: World): Promise<void> {
   const { site, archive } = random.pick(world.processes);
   const line = random.pickIfAny([...archive.oracle.lines.values()]);
   const moment = line && random.pickIfAny(archive.oracle.owed(line));
-  const point = { cluster: line?.id, ...random.pick([{}, { revision: moment?.revision }, { timeMs: moment?.stampMs }]) };
+  const point = {
+    cluster: line?.id,
+    ...random.pick([{}, { revision: moment?.revision }, { timeMs: moment?.stampMs }]),
+  };
   const cluster = await restored(world, archive, point, random.chance(0.5) ? site.cluster.record.cluster : undefined);
   if (cluster) replace(world, site, cluster);
 }
@@ -158,7 +161,9 @@ export async function recover(world: World): Promise<void> {
   const seen = typeof found === "string" ? undefined : found;
   const handle = { slot: state.slot, leaderBallot: ZERO_BALLOT };
   const folder = { state, bootstrap: record, handle, identity: { id: record.cluster }, round: 0 };
-  const cluster = await begun(world, now, (member) => writeSuccessor(folder as never, member, seen?.archive && comparedIn(seen.archive)));
+  const cluster = await begun(world, now, (member) =>
+    writeSuccessor(folder as never, member, seen?.archive && comparedIn(seen.archive)),
+  );
   world.truth.shown.set(cluster.record.cluster, seen ? [seen.moment] : []);
   replace(world, site, cluster);
 }
@@ -196,7 +201,8 @@ export async function settle(world: World): Promise<void> {
   const contested = world.random.pickIfAny(await checkConditions(world));
   if (contested === undefined || world.random.chance(0.5)) return;
   const { site, archive } = contested;
-  const [, id = ""] = /synod backup choose \w+ --cluster (\S+)$/.exec(site.cluster.backedUp(archive.name).message) ?? [];
+  const [, id = ""] =
+    /synod backup choose \w+ --cluster (\S+)$/.exec(site.cluster.backedUp(archive.name).message) ?? [];
   await runChoose(world, archive, id);
   await completePasses(world);
   assert(!(await checkConditions(world)).includes(contested), `The choice of ${id} has not made BackedUp True.`);
@@ -209,7 +215,9 @@ async function completePasses(world: World): Promise<void> {
     const [names, pieces] = [await namesIn(archive.oracle.store), await piecesIn(archive)];
     const damaged = [...archive.oracle.lines.values()].flatMap((line) => line.damaged);
     const isHidden = ({ name, bytes }: Piece): boolean =>
-      names.includes(name) && !names.includes(`${name}.damaged`) && readFileSync(archive.oracle.store.locate(name)).length === bytes;
+      names.includes(name) &&
+      !names.includes(`${name}.damaged`) &&
+      readFileSync(archive.oracle.store.locate(name)).length === bytes;
     if (damaged.some(isHidden)) least += pieces.filter(isBackup).length + pieces.length / 16;
   }
   for (let passes = 0, quiet = 0; passes < least || quiet < 2; passes++) {
@@ -262,7 +270,9 @@ async function runChoose(world: World, archive: Archive, id: string, operations 
   for (const other of oracle.lines.values()) other.replacedBy.add(history.cluster);
   oracle.chosen = operations === Infinity ? line.id : undefined;
   const person: Pick<Process, "name" | "outage"> = { name: "a person", outage: null };
-  world.turns.start(person, "choose", () => orRefusal(recordChoice({ ...catalog, store: world.storeFor(archive, person) }, history)));
+  world.turns.start(person, "choose", () =>
+    orRefusal(recordChoice({ ...catalog, store: world.storeFor(archive, person) }, history)),
+  );
   await world.turns.run(operations);
   person.outage = "killed";
 }
@@ -299,7 +309,12 @@ function founded(world: World): Cluster {
 }
 
 /** Null if the restore refuses. `replaces` makes it a restore in place. */
-async function restored(world: World, { oracle, name }: Archive, point: Point, replaces?: string): Promise<Cluster | null> {
+async function restored(
+  world: World,
+  { oracle, name }: Archive,
+  point: Point,
+  replaces?: string,
+): Promise<Cluster | null> {
   const found = await oracle.restore(point);
   if (typeof found === "string") return null;
   world.say(`restoring ${JSON.stringify({ ...point, replaces })} from ${name}`);

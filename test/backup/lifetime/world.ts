@@ -107,7 +107,7 @@ export class World {
   begin(process: Process, task: (typeof TASKS)[number]): void {
     this.turns.start(process, task, async () => {
       const error = await orRefusal(process.archiver[task]().then(() => {}));
-if (error !== undefined) this.say(`${process.name} cannot ${task}: ${error}`);
+      if (error !== undefined) this.say(`${process.name} cannot ${task}: ${error}`);
     });
   }
 
@@ -122,7 +122,7 @@ if (error !== undefined) this.say(`${process.name} cannot ${task}: ${error}`);
   /** Each operation of this store waits for its turn, and the oracle hears of each new piece. */
   storeFor({ name, oracle, touched }: Archive, user: Pick<Process, "name" | "outage">): GatedFolder {
     return oracle.store.behind(async (kind, file, operation) => {
-await this.#turn(user, kind);
+      await this.#turn(user, kind);
       const result = operation();
       if (kind === "list" || kind === "read") return result;
       this.say(`${user.name} ${kind}s ${name}/${file}`);

@@ -10,7 +10,7 @@ export interface Ancestor {
   readonly revision: number;
 }
 
-/** How far one history of an archive reached. */
+/** The end of one history in an archive. */
 export interface ArchivedEnd {
   readonly cluster: string;
   readonly branch: number;
