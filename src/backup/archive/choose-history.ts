@@ -54,11 +54,7 @@ function validRecords({ histories, names }: Catalog): Succession[] {
     ends.has(successor) &&
     (ends.get(other) ?? Infinity) <= revision &&
     !choices.some((later) => later.successor === other && later.other === successor && later.number >= number);
-  const chosen = choices.filter(holds);
-  const branches = histories.filter(
-    (each) => !chosen.some(({ successor, other }) => other === idOf(each) && successor.startsWith(each.cluster)),
-  );
-  return [...chosen, ...histories.flatMap((history) => recordsInOrigin(history, branches)).filter(holds)];
+  return [...choices, ...histories.flatMap((history) => recordsInOrigin(history, histories))].filter(holds);
 }
 
 function choicesIn(names: readonly string[]): Succession[] {
@@ -70,12 +66,12 @@ function choicesIn(names: readonly string[]): Succession[] {
 
 /**
  * A cluster succeeds the ends that its restore saw, and its ancestors as far as it has their writes. An ancestor has no
- * branch in the origin, so it counts only if it has just one among `branches`.
+ * branch in the origin, so it counts only if the archive has just one.
  */
-function recordsInOrigin(history: History, branches: readonly History[]): Succession[] {
+function recordsInOrigin(history: History, histories: readonly History[]): Succession[] {
   const { ancestors = [], archive } = history.facts?.origin ?? {};
   const inherited = ancestors.flatMap(({ cluster, revision }) => {
-    const [only, more] = branches.filter((each) => each.cluster === cluster);
+    const [only, more] = histories.filter((each) => each.cluster === cluster);
     return only && !more ? [{ cluster, branch: only.branch, revision }] : [];
   });
   return [...(archive?.ends ?? []), ...inherited].map((end) => ({

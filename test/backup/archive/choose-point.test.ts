@@ -171,6 +171,17 @@ describe("several clusters in one archive", () => {
     await expect(a.read()).rejects.toMatchObject(refusal("several histories"));
   });
 
+  it("does not take a recovery of one branch for the successor of the chosen one", async () => {
+    const a = await archived("Bss");
+    const recovered = await a.successor("b");
+    const { archive: _, ...origin } = recovered.origin;
+    const copy = Object.assign(new ArchivedCluster(a.store), { branch: 2 });
+    await copy.archive("Bs");
+    await copy.choose();
+    await recovered.backup({ origin });
+    await expect(a.read()).rejects.toMatchObject(refusal("several histories"));
+  });
+
   it("refuses a time after a predecessor's last entry", async () => {
     const a = await archived("Bs");
     a.nowMs += HOUR_MS;

@@ -215,7 +215,7 @@ export async function settle(world: World): Promise<void> {
   assert(!(await checkConditions(world)).includes(contested), `The choice of ${id} has not made BackedUp True.`);
 }
 
-/** Ends after a pass in which no archiver had anything to do. The scrubber needs a pass for each full backup. */
+/** Ends after two passes in which no archiver had anything to do. The scrubber needs a pass for each full backup. */
 async function completePasses(world: World): Promise<void> {
   let least = 2;
   for (const archive of world.archives) {
