@@ -18,6 +18,7 @@ vi.mock("node:zlib", async (original) => {
 
 const RUNS = Number(process.env["SYNOD_RANDOM_RUNS"] ?? 40);
 const STEPS = 100;
+const BY_NAME = { ...steps };
 
 type Weights = Partial<Record<keyof typeof steps, number>>;
 
@@ -47,7 +48,7 @@ async function live(world: World): Promise<void> {
   const drawn = Array.from({ length: STEPS }, () => random.pick(deck));
   for (const [number, name] of (["install", ...drawn, "settle"] as const).entries()) {
     trace.push(`step ${number}, ${name}`);
-    await steps[name](world);
+    await BY_NAME[name](world);
     for (const { oracle, touched } of archives) {
       for (const line of touched) await oracle.checkPoints(line, 1);
       if (touched.size > 0) await oracle.checkDefault();
