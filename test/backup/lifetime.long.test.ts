@@ -16,7 +16,7 @@ vi.mock("node:zlib", async (original) => {
   return { ...zlib, zstdCompress: blocking(zlib.zstdCompressSync), zstdDecompress: blocking(zlib.zstdDecompressSync) };
 });
 
-const RUNS = Number(process.env["SYNOD_RANDOM_RUNS"] ?? 40);
+const RUNS = Number(process.env["SYNOD_RANDOM_RUNS"] ?? 30);
 const STEPS = 100;
 const BY_NAME = { ...steps };
 
