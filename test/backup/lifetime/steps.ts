@@ -124,11 +124,11 @@ export async function readingDrill(world: World): Promise<void> {
   await work(world);
 }
 
-/** A restored cluster archives beside the original. */
+/** A restored cluster archives beside the original, with a shorter retention. */
 export async function archivingDrill(world: World): Promise<void> {
   const { archive } = world.random.pick(world.processes);
   const cluster = world.sites.length < MAX.sites && (await restored(world, archive, {}));
-  if (cluster) addSite(world, cluster, archive);
+  if (cluster) addSite(world, cluster, archive, 60_000);
 }
 
 export function deleteSite(world: World): void {
@@ -292,8 +292,8 @@ export function install(world: World): void {
   addSite(world, founded(world), world.archives[0]);
 }
 
-function addSite(world: World, cluster: Cluster, archive: Archive): void {
-  const site = { cluster, retentionMs: world.random.pick(RETENTIONS) };
+function addSite(world: World, cluster: Cluster, archive: Archive, retentionMs = world.random.pick(RETENTIONS)): void {
+  const site = { cluster, retentionMs };
   world.sites.push(site);
   world.startArchiver(site, archive);
 }
