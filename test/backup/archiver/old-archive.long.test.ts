@@ -129,16 +129,13 @@ it.for(["folder", "bucket"])("restarts in a %s with 30 days of a write every sec
     const young = site.start(RETENTION);
     for (let trip = 0; trip < 4; trip++) await site.roundTrip();
     await end(young, "SIGKILL");
-console.log("young",new Date()); // SOAK
     const history = (await readCatalog(store)).histories[0] as History;
     const second = await readSegment(store, history.end);
     const { fileSeconds, mostFiles } = await (rhythm ??= sampleRhythm(second));
-console.log("sampled",new Date()); // SOAK
     const parts = await addPast(store, history.pieces.find(isBackup) as Piece, second, fileSeconds);
     const lastPart = parts.at(-1)?.name ?? "";
 
     await site.write();
-console.log("built",new Date()); // SOAK
     server?.answered.splice(0);
     const old = site.start(RETENTION, { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(HOOK)}` });
     const requests = (): string[] => server?.answered.map(({ method }) => method) ?? old.output.split("\n");
@@ -146,8 +143,6 @@ console.log("built",new Date()); // SOAK
     const listings = requests().slice(0, requests().indexOf("PUT")).filter((each) => each === "LIST").length;
     await expect.poll(async () => (await store.list(`${dirname(lastPart)}/`)).has(lastPart), { interval: 500 }).toBe(false);
     await site.roundTrip();
-    if (process.env["SOAK"]) for (let i=0;i<121;i++) {await site.write(); await new Promise(r=>setTimeout(r,1000)); if(i%30==0)console.log(peakMib(old.child.pid??null));} // SOAK
-    if (process.env["SOAK"]) for (const busy of [1,0]) {server?.answered.splice(0); for(const t=Date.now();Date.now()-t<62000;){if(busy)await site.write(); await new Promise(r=>setTimeout(r,500));} console.log(busy,[...Map.groupBy(requests(),x=>x)].map(([k,v])=>k+v.length).join())} // SOAK
     const [files, mib] = [(await namesIn(store)).length + mostFiles, peakMib(old.child.pid ?? null)];
     await annotate(`${files} files, most for ${fileSeconds} s each; ${listings} listings; ${mib} MiB`);
     expect(old.output).not.toMatch(/Cannot|full backup|damaged|lacks|contradicts/);
