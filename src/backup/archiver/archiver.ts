@@ -208,7 +208,8 @@ export class Archiver {
     if (chain === null) return;
     const isRecent = last?.chain === chain && this.#options.clock.nowMs() < last.untilMs && !this.#failures.has(SAVE);
     const { catalog } = isRecent ? last : await this.#inspect(chain);
-    if (chain === this.#chain && (await this.#backups.takeIfDue(chain, historyOf(catalog, chain))))
+    const isStuck = this.#failures.get(COPY)?.text.startsWith("SYNOD_ERR_NO_SPACE") === true;
+    if (chain === this.#chain && (await this.#backups.takeIfDue(chain, historyOf(catalog, chain), isStuck)))
       await this.#inspect(chain);
   }
 

@@ -36,18 +36,24 @@ export interface ArchiveOptions {
   readonly say: (line: string) => void;
 }
 
-/** Why the chain needs a full backup now, or null. Only the leaders' times count, so two archivers agree. */
+/**
+ * Why the chain needs a full backup now, or null. The leaders' times count, so two archivers agree. But a log without
+ * room gets no older, and only a later backup lets it expire. Then `stuckAtMs` is the archiver's time.
+ */
 export function backupReason(
   { backup, rules }: Pick<OpenChain, "backup" | "rules">,
   history: History | undefined,
   retentionMs: number,
+  stuckAtMs?: number,
 ): string | null {
   if (backup === null || history === undefined) return "the log needs one to begin from";
   const { facts, pieces, end } = history;
   if (digestOfRules(facts?.rules) !== rules) return "the access rules have changed";
   const logBytes = logBytesOf(pieces.slice(pieces.lastIndexOf(backup)));
   if (logBytes >= Math.max(MAX_LOG.bytes, MAX_LOG.backups * backup.bytes)) return "the log has grown";
-  const isOld = Math.abs(end.latestMs - backup.latestMs) >= Math.min(MAX_LOG.ms, retentionMs / 2);
+  const everyMs = Math.min(MAX_LOG.ms, retentionMs / 2);
+  if (stuckAtMs !== undefined && stuckAtMs - backup.savedMs >= everyMs) return "the log has no room";
+  const isOld = Math.abs(end.latestMs - backup.latestMs) >= everyMs;
   return isOld && end.revision > backup.revision ? "the last one is old" : null;
 }
 
@@ -66,9 +72,9 @@ export class FullBackups {
   }
 
   /** Returns whether it has taken one. */
-  async takeIfDue(chain: OpenChain, history: History | undefined): Promise<boolean> {
+  async takeIfDue(chain: OpenChain, history: History | undefined, isStuck: boolean): Promise<boolean> {
     const { retentionMs, say, clock } = this.#options;
-    const reason = backupReason(chain, history, retentionMs);
+    const reason = backupReason(chain, history, retentionMs, isStuck ? clock.wallMs() : undefined);
     if (reason === null || clock.nowMs() < this.#notBeforeMs) return false;
     say(`Taking a full backup, because ${reason}.`);
     const isRoutine = chain.backup !== null && digestOfRules(history?.facts?.rules) === chain.rules;

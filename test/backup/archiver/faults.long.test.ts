@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { cp, readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -94,6 +95,32 @@ it.skipIf(!mountable("tmpfs")).for(Object.entries(SHORTAGES))(
         expect(await end(second)).not.toBe(0);
         await site.start(["--retention", "2s"]).says(/Deleted \d+ expired[^]*Saved/);
         await site.roundTrip();
+      } finally {
+        for (const archiver of site.archivers) await end(archiver, "SIGKILL");
+        await disk.remove();
+      }
+    }),
+);
+
+it.skipIf(!mountable("tmpfs"))(
+  "goes on after a burst has filled the archive with the log of its only full backup",
+  () =>
+    withArchiving({ snapshotBytes: 64 * MIB }, async (site) => {
+      const disk = await SmallDisk.tmpfs(site.archive, MIB);
+      const burst = async (): Promise<void> => {
+        await site.client.put("key", randomBytes(600_000).toString("base64"));
+        await site.write();
+        await site.client.compact(await site.write());
+      };
+      try {
+        const archiver = site.start(["--retention", "20s"]);
+        await site.roundTrip();
+        await burst();
+        await site.roundTrip();
+        await burst();
+        await archiver.says(/NO_SPACE[^]*Deleted \d+ expired/);
+        await site.roundTrip();
+        expect((await synod(["backup", "list", site.archive])).code).toBe(0);
       } finally {
         for (const archiver of site.archivers) await end(archiver, "SIGKILL");
         await disk.remove();
