@@ -76,7 +76,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "etcd/import": `${BASICS} base/input base/system base/text store engine/storage backup/files backup/archive net/grpc etcd
     etcd/snapshot backup/restore`,
   "backup/jobs": `base/errors base/system base/text store engine/storage engine/member api backup/files backup/archive
-    backup/restore backup/revert etcd/import`,
+    backup/restore backup/revert etcd/import net/ledger`,
   local: `base/errors base/time paxos base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
   controller: `base/errors base/input ${TIME} net/ledger paxos engine/storage ${KEYS} ${RULES} ${API} api/calls client net backup/jobs`,
   "simulation/linearizability": "base/codec",

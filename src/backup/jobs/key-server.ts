@@ -1,13 +1,15 @@
 // A pod's log is cut at some size, and others can read it. So a job hands out keys through a port-forward.
 import { hash } from "node:crypto";
 import { once } from "node:events";
-import { createServer, type IncomingMessage, request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { rangeOf } from "../../api/bytes.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { packMessage, unpackMessage } from "../../base/system/termination-message.ts";
 import type { Narrator } from "../../base/text/progress.ts";
+import { createCountedServer } from "../../net/ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../../net/ledger/ledger.ts";
 import type { PointFlags } from "../restore/point-flags.ts";
 import { encodeKeys } from "../revert/key-file.ts";
 import { keysInState, readPast } from "../revert/sources.ts";
@@ -33,7 +35,7 @@ export async function serveKeys({ location, point, port, secretHash }: KeysTask,
   const state = await readPast(location, point, { ...narrator, say, warn: (line) => say(`Warning: ${line}`) });
   const headers = { notes: packMessage(notes.slice(0, MAX_NOTES)) };
   // When a pod closes a connection, Kubernetes can drop the bytes that are still on their way.
-  const server = createServer({ keepAliveTimeout: 0 }, (call, answer) => {
+  const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: 0 }, (call, answer) => {
     if (hash("sha256", call.headers.authorization ?? "") !== secretHash) return void answer.destroy();
     text(call)
       .then((prefix) => pipeline(encodeKeys(keysInState(state, rangeOf(prefix))), answer.writeHead(200, headers)))

@@ -18,6 +18,13 @@ it("merges small segments, and keeps every revision and time", async () => {
   expect((await a.read(hour(6.5))).revision).toBe(9);
 });
 
+it("merges nothing across a lost segment", async () => {
+  const a = new ArchivedCluster();
+  await a.store.remove((await a.archive("BsssssBs"))[3]?.name ?? "");
+  await a.merge();
+  expect(await a.problems()).toEqual([expect.stringContaining("lacks the pieces for slots 5 to 6")]);
+});
+
 it("lets a restore list again when its files were merged", async () => {
   const a = new ArchivedCluster();
   await a.archive(FORTY);

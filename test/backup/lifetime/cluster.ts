@@ -25,7 +25,7 @@ export interface Moment extends Position {
   readonly stampMs: number;
 }
 
-/** What really happened. */
+/** The true history of all clusters. */
 export class Truth {
   nowMs = Date.UTC(2026, 0, 1);
   readonly moments: Moment[] = [];
@@ -66,7 +66,7 @@ export class Cluster {
   readonly refusal = null;
   positions: RecentPositions;
   now: Moment;
-  /** How far the leader's clock is ahead. */
+  /** The error of the leader's clock. */
   skewMs = 0;
   readonly #truth: Truth;
   readonly #firstState: Uint8Array;

@@ -1,4 +1,4 @@
-// What an archive owes. The oracle knows what clusters did, what archivers stored and reported, and what people saw.
+// The oracle knows what clusters did, what archivers stored and reported, and what people saw.
 // It reads neither origins nor choices from the archive.
 import assert from "node:assert/strict";
 import { readArchive } from "../../../src/backup/archive/backup-location.ts";
