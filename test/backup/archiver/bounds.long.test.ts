@@ -111,7 +111,8 @@ it("keeps a member within 512 MiB, and archives, beside 300 readers that never r
     for (let write = 0; write < 8; write++) await site.write(MIB);
     const { port, hostname, host } = new URL(site.cluster.urls.join());
     for (let reader = 0; reader < 300; reader++) {
-      const socket = connect(Number(port), hostname).on("error", () => {});
+      // Callers from one address are one client, and have one share of the memory.
+      const socket = connect({ port: Number(port), host: hostname, localAddress: "127.0.0.2" }).on("error", () => {});
       onTestFinished(() => void socket.destroy());
       socket.write(
         `GET /v1/log?slot=${slot}&revision=${revision}&checksum=${checksum} HTTP/1.1\r\nhost: ${host}\r\n\r\n`.repeat(
@@ -120,6 +121,7 @@ it("keeps a member within 512 MiB, and archives, beside 300 readers that never r
       );
       await new Promise((resolve) => socket.once("readable", resolve).once("close", resolve));
     }
+    for (let write = 0; write < 8; write++) await site.write(MIB);
     await site.roundTrip();
     await annotate(`${peaksMib(site).join()} MiB`);
     expect(Math.max(...peaksMib(site))).toBeLessThan(512);

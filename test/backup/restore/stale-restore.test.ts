@@ -29,6 +29,14 @@ it.each(["", "s"])("takes production's id after a drill, and the writes '%s'", a
   await refuseStaleRestore(production.store.locate(""), { cluster: production.cluster });
 });
 
+it("refuses a revision of an ancestor that no id names", async () => {
+  const first = new ArchivedCluster();
+  await first.archive("Bs");
+  const second = await first.successor("b");
+  await second.archive("Bs");
+  await expect(refuseStaleRestore(first.store.locate(""), { revision: 3 })).rejects.toMatchObject(refusal(second));
+});
+
 it("restores another source only while the cluster's own archive is empty", async () => {
   const own = new ArchivedCluster();
   await refuseStaleRestore(own.store.locate(""), {});
