@@ -17,6 +17,9 @@ vi.mock("node:zlib", async (original) => {
 });
 
 const RUNS = Number(process.env["SYNOD_RANDOM_RUNS"] ?? 30);
+/** These reach rare cases: a full backup ahead of the log, a clock that goes back at the end, and a killed choice. */
+const RARE_SEEDS = [34, 1085, 1171];
+const SEEDS = [...Array.from({ length: RUNS }, (_, run) => SEED + run), ...RARE_SEEDS];
 const STEPS = 100;
 const BY_NAME = { ...steps };
 
@@ -59,7 +62,7 @@ async function live(world: World): Promise<void> {
     for (const line of oracle.lines.values()) await oracle.checkPoints(line, 3).then(() => oracle.checkEnd(line));
 }
 
-it.each(Array.from({ length: RUNS }, (_, run) => SEED + run))("keeps every promise with seed %i", async (seed) => {
+it.each(SEEDS)("keeps every promise with seed %i", async (seed) => {
   const folder = mkdtempSync(join(tmpdir(), `synod-lifetime-${seed}-`));
   const world = new World(seed, folder);
   await live(world).catch((error: Error) => {

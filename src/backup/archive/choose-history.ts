@@ -28,7 +28,10 @@ export function candidatesOf(catalog: Catalog): History[] {
   const used = histories.filter((each) => !isUnused(each) || records.some(({ successor }) => successor === idOf(each)));
   if (used.length === 0) return histories.slice(-1);
   const left = used.filter((each) => !records.some(({ other }) => other === idOf(each)));
-  return left.length > 0 ? left : used;
+  // An interrupted choice can leave histories that succeed each other in a circle. Nobody has decided against those.
+  const reached = new Set(left.map(idOf));
+  for (const id of reached) for (const { successor, other } of records) if (successor === id) reached.add(other);
+  return used.filter((each) => left.includes(each) || !reached.has(idOf(each)));
 }
 
 /** Whether a restore without options gives the keys of this history. */

@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Catalog, type History, intactPieces, problemsOf } from "./catalog.ts";
 import type { Chain } from "./chain.ts";
 import { chooseHistory, noRestorePoint } from "./choose-history.ts";
-import { idOf, type Piece, timeOf } from "./piece.ts";
+import { idOf, isSegment, type Piece, timeOf } from "./piece.ts";
 import { loggedAt, readSegment } from "./segment.ts";
 
 /** A refusal must fit into a condition. `synod backup list` shows all problems. */
@@ -97,7 +97,7 @@ async function momentAt({ store }: Catalog, history: History, timeMs: number): P
   const moments: Moment[] = [];
   for (const piece of intactPieces(history)) {
     const all: Moment[] =
-      piece.earliestMs <= timeMs && isLater(piece)
+      isSegment(piece) && piece.earliestMs <= timeMs && timeMs <= piece.latestMs
         ? (await readSegment(store, piece)).map((each) => ({
             slot: each.slot,
             revision: each.revision,
