@@ -17,9 +17,7 @@ vi.mock("node:zlib", async (original) => {
 });
 
 const RUNS = Number(process.env["SYNOD_RANDOM_RUNS"] ?? 30);
-/** These reach rare cases: a full backup ahead of the log, a clock that goes back at the end, and a killed choice. */
-const RARE_SEEDS = [34, 1085, 1171];
-const SEEDS = [...Array.from({ length: RUNS }, (_, run) => SEED + run), ...RARE_SEEDS];
+const SEEDS = Array.from({ length: RUNS }, (_, run) => SEED + run);
 const STEPS = 100;
 const BY_NAME = { ...steps };
 

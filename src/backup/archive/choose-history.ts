@@ -77,7 +77,11 @@ function recordsInOrigin(history: History, histories: readonly History[]): Succe
     const [only, more] = histories.filter((each) => each.cluster === cluster);
     return only && !more ? [{ cluster, branch: only.branch, revision }] : [];
   });
-  return [...(archive?.ends ?? []), ...inherited].map((end) => ({
+  // The restore may have read another archive, where the same number means another branch.
+  const seen = (archive?.ends ?? []).filter((end) =>
+    histories.some((each) => idOf(each) === idOf(end) && each.end.revision === end.revision),
+  );
+  return [...seen, ...inherited].map((end) => ({
     successor: idOf(history),
     other: idOf(end),
     revision: end.revision,

@@ -1,8 +1,10 @@
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import type { BackupStore } from "../files/backup-store.ts";
 import { type Catalog, type History, intactPieces, problemsOf } from "./catalog.ts";
 import type { Chain } from "./chain.ts";
 import { chooseHistory, noRestorePoint } from "./choose-history.ts";
+import { orDamage } from "./damage.ts";
 import { idOf, isSegment, type Piece, timeOf } from "./piece.ts";
 import { loggedAt, readSegment } from "./segment.ts";
 
@@ -96,14 +98,7 @@ async function momentAt({ store }: Catalog, history: History, timeMs: number): P
   const isLater = ({ latestMs }: Moment): boolean => latestMs > timeMs;
   const moments: Moment[] = [];
   for (const piece of intactPieces(history)) {
-    const all: Moment[] =
-      isSegment(piece) && piece.earliestMs <= timeMs && timeMs <= piece.latestMs
-        ? (await readSegment(store, piece)).map((each) => ({
-            slot: each.slot,
-            revision: each.revision,
-            latestMs: loggedAt(each),
-          }))
-        : [piece];
+    const all = await momentsIn(store, piece, timeMs);
     const [firstLater, lastEarlier] = [all.findIndex(isLater), all.findLastIndex((each) => !isLater(each))];
     moments.push(...[firstLater - 1, firstLater, lastEarlier, lastEarlier + 1].flatMap((at) => all[at] ?? []));
   }
@@ -118,6 +113,16 @@ async function momentAt({ store }: Catalog, history: History, timeMs: number): P
   const next = moments.find(({ slot }) => slot > last.slot);
   const isFollowed = next && (next.revision === last.revision || chainWith(history, next) === chainWith(history, last));
   return isFollowed || last.latestMs === timeMs ? last : null;
+}
+
+/** The entries of a segment whose times include `timeMs`. For any other piece, its end says enough. */
+async function momentsIn(store: BackupStore, piece: Piece, timeMs: number): Promise<Moment[]> {
+  if (!isSegment(piece) || timeMs < piece.earliestMs || timeMs > piece.latestMs) return [piece];
+  const read = readSegment(store, piece);
+  // At the very end of a damaged segment, a full backup may have the same time.
+  const entries = await (timeMs === piece.latestMs ? orDamage(store, piece, read) : read);
+  if (typeof entries === "string") return [{ ...piece, latestMs: piece.earliestMs }];
+  return entries.map((each) => ({ slot: each.slot, revision: each.revision, latestMs: loggedAt(each) }));
 }
 
 async function unreachable(catalog: Catalog, lineage: readonly History[], point: Point): Promise<SynodError> {

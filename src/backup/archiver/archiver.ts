@@ -17,7 +17,7 @@ import {
 import { isRestoredByDefault, replacedBy } from "../archive/choose-history.ts";
 import { Scrubber } from "../archive/damage.ts";
 import { mergeSegments } from "../archive/merge.ts";
-import { LOG_FOLDER, type Piece } from "../archive/piece.ts";
+import { isBackup, LOG_FOLDER, type Piece } from "../archive/piece.ts";
 import { oldBackups, prune } from "../archive/prune.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
 import { continues } from "./members.ts";
@@ -189,17 +189,23 @@ export class Archiver {
   async #close(chain: OpenChain, { cluster }: LogPage): Promise<"behind"> {
     if (cluster !== chain.cluster && this.#options.clock.nowMs() - this.#readMs < LASTING_MS)
       throw new SynodError("SYNOD_ERR_OTHER_CLUSTER", `Only members of another cluster answer: ${cluster}.`);
-    await chain.flush(this.#options.store);
+    // Another archiver may already store a different future. Only writes are worth the risk of contradicting it.
+    if (chain.isDue) await chain.flush(this.#options.store);
     this.#chain = null;
     return "behind";
   }
 
   /** Somebody else has stored `end`. If the cluster was never there, its next entries need a branch of their own. */
   async #leaveIfForked(chain: OpenChain, end: Piece | undefined): Promise<void> {
-    const { cluster, stored } = chain;
+    const { stored } = chain;
     if (end === undefined || end.slot < stored.slot || end.checksum === stored.checksum) return;
-    const page = await this.#options.members.read({ cluster, end });
-    if (page.cluster === cluster && page.outcome === "forked" && chain === this.#chain) this.#chain = null;
+    if ((await this.#isForeign(end)) && chain === this.#chain) this.#chain = null;
+  }
+
+  /** Whether the piece's cluster says that it was never in that state. */
+  async #isForeign(end: Piece): Promise<boolean> {
+    const page = await this.#options.members.read({ cluster: end.cluster, end });
+    return page.cluster === end.cluster && page.outcome === "forked";
   }
 
   /** Inspects the archive when that is due, and takes a full backup if the chain needs one. */
@@ -220,7 +226,10 @@ export class Archiver {
     const catalog = await readCatalog(store);
     const own = historyOf(catalog, chain);
     await this.#leaveIfForked(chain, own?.end);
-    chain.compare(own, Math.max(stored.slot, backup?.slot ?? 0));
+    // A copy of the cluster may have put its own full backup into this branch.
+    const newest = own?.pieces.findLast(isBackup);
+    const isNew = newest && (newest.name !== backup?.name || this.#inspection?.chain !== chain);
+    chain.compare(isNew && (await this.#isForeign(newest)) ? undefined : own, Math.max(stored.slot, backup?.slot ?? 0));
     if (backup !== null && chain.backup === null)
       say("The archive has lost pieces, so its end needs a new full backup.");
     const verdict = own === undefined ? { choose: "", warning: "" } : judge(catalog, own, this.#options);

@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { describe, expect, it, vi } from "vitest";
 import { isEmptyArchive, readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { ArchivedCluster, hour, HOUR_MS, START_MS, TestFolder } from "./archived-cluster.ts";
+import { ArchivedCluster, hour, HOUR_MS, namesIn, START_MS, TestFolder } from "./archived-cluster.ts";
 
 const refusal = (message: RegExp | string, code = "SYNOD_ERR_NO_RESTORE_POINT") => ({
   code,
@@ -46,6 +46,13 @@ describe("the points of one cluster", () => {
     await a.archive("s");
     expect([(await a.read()).revision, (await a.read(hour(1.5))).revision]).toEqual([9, 1]);
     await expect(a.read(hour(2.5))).rejects.toMatchObject(refusal("may mean revision 3 or 9"));
+  });
+
+  it("refuses a time after which the clock went back for good", async () => {
+    const a = await archived("B");
+    a.write().nowMs -= 1_000;
+    await a.write().segment();
+    await expect(a.read(hour(2))).rejects.toMatchObject(refusal("does not cover the time"));
   });
 
   it("finds each millisecond inside one segment, however late that was stored", async () => {
@@ -140,6 +147,34 @@ describe("several clusters in one archive", () => {
     await (await a.successor("b", { revision: 3 })).archive("Bs");
     await (await a.successor("c", { revision: 4 })).archive("B");
     expect((await a.read()).history).toBe("c".repeat(32));
+  });
+
+  it("hides no history behind a choice that was killed halfway", async () => {
+    const a = await archived("Bs");
+    const [b, c, d] = ["b", "c", "d"].map((digit) => new ArchivedCluster(a.store, digit));
+    for (const each of [b, c]) await each?.archive("Bs");
+    await a.choose();
+    // Now a replaces c, c replaces b, and b replaces a.
+    for (const [chosen, other] of [
+      [b, a],
+      [c, b],
+    ]) {
+      const killed = vi.spyOn(a.store, "remove").mockRejectedValue(new Error("killed"));
+      await expect(chosen?.choose()).rejects.toThrow("killed");
+      killed.mockRestore();
+      for (const name of await namesIn(a.store))
+        if (name.includes(`${chosen?.cluster}.1-replaces`) && !name.includes(`${other?.cluster}`))
+          await a.store.remove(name);
+    }
+    await d?.archive("Bs");
+    await expect(a.read()).rejects.toMatchObject(refusal("several histories"));
+  });
+
+  it("takes the branch of another archive for no branch of this one", async () => {
+    const b = await (await archived("Bsss")).successor("b", 2);
+    const copy = await archived("Bs");
+    await Object.assign(new ArchivedCluster(copy.store, "b"), { state: b.state, origin: b.origin }).backup();
+    await expect(copy.read()).rejects.toMatchObject(refusal("several histories"));
   });
 
   it("follows the last choice between idle clusters", async () => {

@@ -76,7 +76,9 @@ export class Oracle {
     const line = this.lines.get(id);
     assert(line && line.end.slot >= slot, `Slot ${slot} of ${id} is reported, but was never stored.`);
     const last = line.promised.at(-1)?.slot ?? -1;
-    const from = cluster.positions.loadedSlot <= last ? last + 1 : Math.max(last + 1, slot);
+    // A late report may reach old volumes, which do not know what log the members had dropped.
+    const isOwn = pastOf(line.end).some((at) => at.slot === slot && pastOf(cluster.now).includes(at));
+    const from = isOwn && cluster.positions.loadedSlot <= last ? last + 1 : Math.max(last + 1, slot);
     const added = pastOf(line.end).filter(
       (at) => at.cluster === line.end.cluster && from <= at.slot && at.slot <= slot,
     );
