@@ -4,8 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { it, vi } from "vitest";
 import { SEED } from "../../tools/harness/seed.ts";
+import { backupName } from "../../src/backup/archive/piece.ts";
+import { parseBackup } from "./lifetime/cluster.ts";
 import * as steps from "./lifetime/steps.ts";
-import { World } from "./lifetime/world.ts";
+import { type Site, World } from "./lifetime/world.ts";
 
 // Compression on other threads would end in an order that no seed repeats.
 vi.mock("node:zlib", async (original) => {
@@ -71,4 +73,21 @@ it.each(SEEDS)("keeps every promise with seed %i", async (seed) => {
     });
   });
   rmSync(folder, { recursive: true });
+});
+
+it("does not rely on the full backup of a copy that has run beside it", async ({ onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), "synod-lifetime-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const world = new World(1, folder);
+  steps.install(world);
+  await steps.settle(world);
+  const [{ cluster }] = world.sites as [Site];
+  const copy = cluster.copy(0);
+  steps.write(world, { cluster: copy, retentionMs: 0 });
+  for (let writes = 0; writes < 3; writes++) steps.write(world);
+  await world.complete(["copy"]);
+  const bytes = copy.backup();
+  const about = { branch: 1, afterSlot: 0, savedMs: world.truth.nowMs, bytes: bytes.length };
+  await world.archives[0].oracle.store.put(backupName(parseBackup(bytes), about), bytes);
+  await steps.settle(world);
 });
