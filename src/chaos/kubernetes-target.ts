@@ -4,7 +4,6 @@ import { systemClock } from "../base/system/system-clock.ts";
 import { pause } from "../base/time/clock.ts";
 import { isOutcome } from "../controller/kube/kube-error.ts";
 import type { Place } from "../controller/kube/resources.ts";
-import { UNMET_REASONS } from "../controller/plan/unmet-fields.ts";
 import { DATA_CLAIM, namesOf } from "../controller/resource/names.ts";
 import { type Condition, KIND, type PaxosCluster } from "../controller/resource/paxos-cluster.ts";
 import type { LocalNode } from "../local/local-node.ts";
@@ -146,7 +145,7 @@ function findingsOf({ metadata, spec, status }: PaxosCluster, pods: readonly V1P
 
 /** No fault causes this, but it can begin during a run. For example, a load balancer becomes overdue. */
 function isUnmetField({ type, reason }: Condition): boolean {
-  return type === "Degraded" && UNMET_REASONS.some((unmet) => unmet === reason);
+  return type === "Degraded" && reason === "SpecUnmet";
 }
 
 function runs({ metadata, status }: V1Pod): boolean {

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { KubernetesTarget } from "../../src/chaos/kubernetes-target.ts";
 import type { PodNodes } from "../../src/pods/pod-nodes.ts";
-import { UNMET_REASONS } from "../../src/controller/plan/unmet-fields.ts";
 
 /** The findings about a degraded cluster with one pod. Findings can fail a run, and an error cannot. */
 function findings(reason: string, ready: "True" | "False"): Promise<readonly string[]> {
@@ -12,11 +11,11 @@ function findings(reason: string, ready: "True" | "False"): Promise<readonly str
   return new KubernetesTarget(pods as unknown as PodNodes).findings();
 }
 
-it.each(UNMET_REASONS)("does not blame ready members for %s", async (reason) => {
-  await expect(findings(reason, "True")).rejects.toThrow("It is degraded.");
-  expect(await findings(reason, "False")).toEqual(["a-0 is not ready."]);
+it("does not blame ready members for an unmet field", async () => {
+  await expect(findings("SpecUnmet", "True")).rejects.toThrow("It is degraded.");
+  expect(await findings("SpecUnmet", "False")).toEqual(["a-0 is not ready."]);
 });
 
 it("blames the cluster for another reason of Degraded", async () => {
-  expect(await findings("MemberFenced", "True")).toEqual(["It is degraded."]);
+  expect(await findings("MemberFailing", "True")).toEqual(["It is degraded."]);
 });

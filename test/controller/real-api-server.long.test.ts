@@ -417,7 +417,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       });
       const { status } = (await client.get<PaxosCluster>({ kind: "PaxosCluster", ...place })) ?? {};
       const degraded = status?.conditions?.find(({ type }) => type === "Degraded");
-      expect(degraded).toMatchObject({ status: "True", reason: "ObjectChanged" });
+      expect(degraded).toMatchObject({ status: "True", reason: "ObjectConflict" });
       expect(degraded?.message).toContain("Service/z: spec.ports[0].name synod → http-synod");
       expect(degraded?.message).not.toMatch(/StatefulSet|NetworkPolicy|PodDisruptionBudget/);
     } finally {
@@ -459,7 +459,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       await untilQuiet(pass);
       const found = await client.get<PaxosCluster>({ kind: "PaxosCluster", namespace, name: "v" });
       expect(found?.status?.conditions?.find(({ type }) => type === "Degraded")).toMatchObject({
-        reason: "VolumeSizeChanged",
+        reason: "ObjectConflict",
         message: expect.stringContaining(`made it ${limit}`),
       });
     } finally {
@@ -483,7 +483,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     expect(service?.spec?.selector).toMatchObject({ shard: "1" });
     const cluster = await client.get<PaxosCluster>({ kind: "PaxosCluster", namespace: NAMESPACE, name: "w" });
     expect(cluster?.status?.conditions?.find(({ type }) => type === "Degraded")).toMatchObject({
-      reason: "FieldContested",
+      reason: "ObjectConflict",
       message: expect.stringMatching(/"rival" changes Service\/w back .* spec\.selector/),
     });
   });

@@ -58,7 +58,7 @@ describe("backups, as their page says", () => {
   test("the archiver writes to a volume", async () => {
     const commands = await commandsIn("### Archive to a volume");
     expect(await type(commands.replaceAll("demo", release.cluster.name))).toContain("condition met");
-    expect(release.cluster.condition("BackedUp")).toMatchObject({ status: "True", reason: "Archived" });
+    expect(release.cluster.condition("BackedUp")).toMatchObject({ status: "True", reason: "AsExpected" });
   });
 
   /** A cluster of this name that is about to start. */

@@ -54,7 +54,7 @@ describe("an etcd port with a root password", () => {
   beforeEach(({ skip }) => needs("pod addresses", skip));
 
   test("serves nobody while the Secret is missing or empty", async () => {
-    await expect.poll(() => cluster.condition("Degraded")).toMatchObject({ status: "True", reason: "ObjectMissing" });
+    await expect.poll(() => cluster.condition("Degraded")).toMatchObject({ status: "True", reason: "SpecUnmet" });
     await untilSecure(/^False .*Cannot read the root password/);
     for (const client of overTls()) await expect(client.call("KV/Put", OWN)).rejects.toThrow("not set yet");
     await setSecret("etcd-root", { password: "" });
@@ -96,7 +96,7 @@ describe("an etcd port with a root password", () => {
     for (const [spec, reason] of refused) await expect(cluster.patchSpec(spec)).rejects.toThrow(reason);
     await cluster.patchSpec({ etcd: { tls: false } });
     await cluster.untilFullStrength(BOUND_MS);
-    expect(cluster.condition("Secure")).toMatchObject({ status: "False", reason: "EtcdWithoutTls" });
+    expect(cluster.condition("Secure")).toMatchObject({ status: "False", reason: "PlainClientsAccepted" });
     const address = cluster.view.services.named("synod")?.spec?.clusterIP;
     expect(await etcdctl(`http://${address}:2379`, "--user=root:sesame-2", "get", "a/1")).toContain("a/1");
     for (const url of urlsOf(cluster, "http"))

@@ -118,7 +118,7 @@ describe("a cluster whose namespace is deleted", { timeout: 600_000 }, () => {
     );
     await createSecret();
     await install();
-    expect(cluster.condition("Restored")?.reason).toBe("ArchiveEmpty");
+    expect(cluster.condition("Restored")?.message).toContain("The archive was empty");
     const settings = { endpoints: cluster.addresses(3), prefix: "ledger/", workers: 1, seed: 1 };
     await apply(
       await loadProgram("ledger", place.namespace, join(import.meta.dirname, "support/ledger-main.ts")),

@@ -71,7 +71,7 @@ describe("three members on three nodes in three zones, under load", () => {
 
   test("get a zone each", () => {
     expect(cluster.resource.status?.members?.map(({ node }) => node).sort()).toEqual(nodes);
-    expect(cluster.condition("Spread")?.reason).toBe("MembersSpread");
+    expect(cluster.condition("Spread")?.message).toContain("The quorum survives");
   });
 
   test("survive the drain of each node in turn, and refuse a second drain meanwhile", async () => {
@@ -79,7 +79,7 @@ describe("three members on three nodes in three zones, under load", () => {
       for (const node of nodes) {
         try {
           await cluster.kubectl("drain", node, `--pod-selector=test=${cluster.namespace}`);
-          await reported("Degraded", "NodeDrained", `kubectl uncordon ${node}`);
+          await reported("Degraded", "NodeDown", `kubectl uncordon ${node}`);
           const name = podOn(nodes.find((other) => other !== node) ?? "");
           const body = JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name } });
           const path = `/api/v1/namespaces/${cluster.namespace}/pods/${name}/eviction`;
@@ -103,8 +103,8 @@ describe("three members on three nodes in three zones, under load", () => {
     const before = memberIds();
     await survives("stop", () =>
       withoutPower(async () => {
-        await reported("Degraded", "NodeSuspected", victim);
-        await reported("Degraded", "NodeNotReady", victim);
+        await reported("Degraded", "NodeDown", `It last ran on the node ${victim}`);
+        await reported("Degraded", "NodeDown", "is not ready. Bring it back");
       }),
     );
     expect(memberIds()).toEqual(before);
@@ -117,7 +117,7 @@ describe("three members on three nodes in three zones, under load", () => {
         await cluster.kubectl("delete", "node", victim);
         // Kubernetes does the same, but a minute later.
         await cluster.delete("pod", leader, "--force", "--grace-period=0");
-        await reported("Degraded", "NodeGone", victim);
+        await reported("Degraded", "NodeDown", "was deleted, and the pod");
         await cluster.untilFullStrength(BOUND_MS);
       }),
     );
@@ -125,13 +125,13 @@ describe("three members on three nodes in three zones, under load", () => {
   });
 
   test("report the crowded zone once there is a third again, and a member moves there", async () => {
-    await reported("Spread", "ZoneHoldsQuorum");
+    await reported("Spread", "PoorlySpread");
     const [, pod = ""] = /Move (\S+)/.exec(cluster.condition("Spread")?.message ?? "") ?? [];
     await cluster.kubectl("delete", "pvc", `data-${pod}`, "--wait=false");
     await reported("Degraded", "VolumesBeingDeleted", pod);
     await cluster.deletePod(pod);
     await cluster.untilFullStrength(BOUND_MS);
-    expect(cluster.condition("Spread")?.reason).toBe("MembersSpread");
+    expect(cluster.condition("Spread")?.message).toContain("The quorum survives");
   });
 
   test("lose no acknowledged write", async () => {

@@ -163,7 +163,7 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
     await testCluster.stopNode(node);
     try {
       await cluster.deleteWithVolume(emptied?.metadata?.name ?? "");
-      await reported("NodeNotReady");
+      await expect.poll(() => cluster.condition("Degraded")?.message).toContain("is not ready. Bring it back");
       expect(await synod("recover --yes")).toContain(`add --nodes-off ${node}.`);
       expect(await synod(`recover --yes --nodes-off ${node}`)).toMatch(/All members are ready.\nexit 0$/);
       await keys.put("since", "recovery");

@@ -59,7 +59,7 @@ describe("growing, shrinking and stopping on a single node", () => {
   });
 
   test("needs no right to read nodes", () => {
-    expect(release.cluster.condition("Spread")?.reason).toBe("NodesUnreadable");
+    expect(release.cluster.condition("Spread")?.message).toContain("may not read nodes");
   });
 
   test("5 to 3: refuses while members 0 and 1 are down, and continues when they are back", async () => {

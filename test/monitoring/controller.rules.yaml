@@ -128,13 +128,13 @@ tests:
         }
       - {
           series:
-            'synod_controller_condition{type="BackedUp", status="False", reason="ArchiverFailing", namespace="s",
-            pod="a", paxos_namespace="n", paxos_cluster="c"}',
+            'synod_controller_condition{type="BackedUp", status="False", reason="BackupFailing", namespace="s", pod="a",
+            paxos_namespace="n", paxos_cluster="c"}',
           values: "_x11 1x30 stale",
         }
       - {
           series:
-            'synod_controller_condition{type="BackedUp", status="True", reason="Archived", namespace="s", pod="a",
+            'synod_controller_condition{type="BackedUp", status="True", reason="AsExpected", namespace="s", pod="a",
             paxos_namespace="n", paxos_cluster="d"}',
           values: "1x50",
         }
@@ -188,19 +188,19 @@ tests:
         values: 1x9 stale
       - series:
           'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Degraded", status="True",
-          reason="ObjectMissing"}'
+          reason="SpecUnmet"}'
         values: _x10 1x10
       - series:
           'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Progressing", status="True",
-          reason="Restoring"}'
+          reason="InProgress"}'
         values: 1x20
       - series:
           'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Secure", status="False",
-          reason="FileRejected"}'
+          reason="CredentialsUnusable"}'
         values: 1x20
       - series:
           'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Spread", status="False",
-          reason="ZoneHoldsQuorum"}'
+          reason="PoorlySpread"}'
         values: 1x20
       - series:
           'synod_controller_condition{paxos_namespace="n", paxos_cluster="d", type="Degraded", status="False",
@@ -208,7 +208,7 @@ tests:
         values: 1x20
       - series:
           'synod_controller_condition{paxos_namespace="n", paxos_cluster="d", type="Secure", status="False",
-          reason="EtcdWithoutTls"}'
+          reason="PlainClientsAccepted"}'
         values: 1x20
     alert_rule_test:
       - { eval_time: 14m, alertname: SynodConditionUnhealthy }

@@ -34,11 +34,11 @@ const problem = (where: string, text: string, series: object) => ({
 const CASES: readonly { name: string; panel: string; series: object; shows: object; at?: string }[] = [
   quorum("is empty before the first scrape", {}),
   quorum("is empty after an uninstall", GONE),
-  quorum("is empty if only Prometheus is cut off", { ...SILENT, [quorate("True", "QuorumAvailable")]: "1 1 1" }),
+  quorum("is empty if only Prometheus is cut off", { ...SILENT, [quorate("True", "AsExpected")]: "1 1 1" }),
   quorum("is grey before the bootstrap", { ...SILENT, [quorate("False", "NotBootstrapped")]: "1 _ _" }, -1),
   quorum("is grey after a stop", { ...SILENT, synod_controller_members_desired: "3 0 0" }, -2),
   quorum("is red if all members are silent", SILENT, 0),
-  quorum("is red if all pods are gone", { [quorate("Unknown", "MembersUnreachable")]: "1 1 1" }, 0),
+  quorum("is red if all pods are gone", { [quorate("Unknown", "NoQuorum")]: "1 1 1" }, 0),
   problem("cluster", "unknown", {}),
   problem("cluster", "none found", { ...HEALTHY, 'synod_ready{pod="scaled away"}': "1 stale" }),
   problem("cluster", "stopped: spec.replicas is 0", { ...SILENT, synod_controller_members_desired: "3 0 0" }),

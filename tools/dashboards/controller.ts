@@ -23,7 +23,7 @@ const CLUSTER_COLUMNS = { paxos_namespace: "Namespace", paxos_cluster: "Cluster"
 const ACTIVE = `group(synod_controller_lease_held{${OF}} == 1)`;
 const alerts = (labels: string): string => problem(`ALERTS{${labels}, alertstate="firing"}`, "$1", "alertname");
 const PROBLEMS = `${badConditions(OF)} or ${alerts('paxos_cluster!=""')} and on (${CLUSTER}) synod_controller_members_desired{${OF}}`;
-const NO_QUORUM = `synod_controller_condition{${OF}, type="Quorate", reason=~"NoQuorum|MembersUnreachable"}`;
+const NO_QUORUM = `synod_controller_condition{${OF}, type="Quorate", reason=~"NoQuorum"}`;
 
 const overview = {
   height: 3,

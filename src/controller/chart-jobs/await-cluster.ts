@@ -26,7 +26,7 @@ function obstacleOf({ metadata, spec, status }: PaxosCluster): string | null {
   );
   if (ready === undefined || progressing === undefined)
     return "The controller has not seen this spec yet. Check that its Deployment has a running pod.";
-  const upToDate = progressing.reason === "UpToDate";
+  const upToDate = progressing.reason === "AsExpected";
   if (upToDate && ready.status === "True") return null;
   if (degraded?.status === "True") return degraded.message;
   return upToDate ? ready.message : progressing.message;

@@ -25,7 +25,7 @@ export interface Credentials {
 }
 
 const NO_TOKEN_KEYS: Reason = {
-  reason: "TokenKeysUnavailable",
+  reason: "CredentialsUnusable",
   message:
     "The controller cannot read /openid/v1/jwks from the API server, so the members refuse all tokens. " +
     "Bind the ClusterRole system:service-account-issuer-discovery to the controller's ServiceAccount.",

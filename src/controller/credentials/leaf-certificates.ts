@@ -37,7 +37,7 @@ export async function serverCertificate(
     const read = readExternal(external, clientHost(cluster), nowMs);
     if (typeof read !== "string") return read;
     const message = `The Secret ${name} in spec.security.tlsSecret ${read}. The members keep their certificate.`;
-    problems.push({ reason: "TlsSecretUnusable", message });
+    problems.push({ reason: "CredentialsUnusable", message });
     if (externalCa !== "") return { pem, externalCa, problems };
   }
   const names = serverNames(cluster);

@@ -46,7 +46,7 @@ export async function shareConnect(
     const message =
       `The controller cannot write the ConfigMap ${name} for clients in the namespace ${namespace}: ` +
       `${obstacle} It keeps trying. See "Connect a pod" in docs/how-to/kubernetes-security.md.`;
-    notices.push({ type: "Warning", reason: "ConnectNotShared", message });
+    notices.push({ type: "Warning", reason: "SpecUnmet", message });
   }
   return notices;
 }

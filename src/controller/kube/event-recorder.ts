@@ -2,6 +2,7 @@ import { type KubernetesObject, V1MicroTime } from "@kubernetes/client-node";
 import type { KubeClient } from "./client.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import { isOutcome } from "./kube-error.ts";
+import type { ReasonName } from "../resource/reasons.ts";
 import { apiVersionOf } from "./resources.ts";
 
 /** The object that an Event is about. `kubectl describe` finds Events by its uid. */
@@ -15,8 +16,7 @@ export interface Regarding {
 
 export interface EventText {
   readonly type: "Normal" | "Warning";
-  /** The reason for the Event, in CamelCase. */
-  readonly reason: string;
+  readonly reason: ReasonName;
   /** The action that was taken or refused, in CamelCase. */
   readonly action: string;
   readonly message: string;

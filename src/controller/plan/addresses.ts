@@ -25,7 +25,6 @@ export function changeAddress(situation: Situation): Step | null {
   const address = memberAddress(cluster, ordinal);
   return act(
     [{ type: "changeAddress", ordinal, podUid, memberId, address, configuration: stable.slot }],
-    "ChangingAddress",
     `${podName(name, ordinal)} is now at ${address}. Updating the configuration as soon as the members can reach it there.`,
   );
 }

@@ -22,18 +22,18 @@ export function backedUp(situation: Situation): Verdict | null {
   const { observed, desired, name } = situation;
   const { cluster, objects, missing = [], backupFaults } = observed;
   if (cluster.spec.backup === undefined)
-    return wasRemoved(situation) ? unknown("Removed", "spec.backup was removed.") : null;
+    return wasRemoved(situation) ? unknown("InProgress", "spec.backup was removed.") : null;
   const archive = archiveOf(situation);
   const [, age] = AGES.findLast(([seconds]) => (archive?.unarchivedMs ?? 0) > seconds * 1_000) ?? [];
-  const failing = (reason: string, cause: string): Verdict => ({
+  const failing = (reason: Verdict["reason"], cause: string): Verdict => ({
     status: "False",
     reason,
     message: age === undefined ? cause : `The oldest write that is not archived is older than ${age}. ${cause}`,
   });
   const lacking = missing.find(({ field }) => field?.startsWith("backup."));
-  if (lacking !== undefined) return failing("ObjectMissing", `No backup can be saved. ${lacking.message}`);
+  if (lacking !== undefined) return failing("BackupFailing", `No backup can be saved. ${lacking.message}`);
   if (desired === 0) return unknown("Stopped", "The archiver is stopped with the members.");
-  if (archive === undefined) return unknown("NoMembers", "No member says how far the archive reaches.");
+  if (archive === undefined) return unknown("CannotTell", "No member says how far the archive reaches.");
 
   const { archiver } = namesOf(name);
   const { status }: V1Deployment = objects.get(`Deployment/${archiver}`) ?? {};
@@ -42,23 +42,23 @@ export function backedUp(situation: Situation): Verdict | null {
   const see = `See "kubectl ${runs ? "logs" : "describe"} ${deployment}".`;
   const refusal = status?.conditions?.find(({ type }) => type === "ReplicaFailure")?.message;
   const error = (backupFaults?.archiver ?? refusal ?? archive?.error)?.slice(0, MAX_ERROR_CHARS);
-  if (error !== undefined) return failing("ArchiverFailing", `The archiver fails. ${asSentence(error)} ${see}`);
-  if (archive === null) return failing("Behind", `Only other archives have reported to the members. ${see}`);
+  if (error !== undefined) return failing("BackupFailing", `The archiver fails. ${asSentence(error)} ${see}`);
+  if (archive === null) return failing("BackupFailing", `Only other archives have reported to the members. ${see}`);
   // A person pastes this text, so an archiver must not be able to add a command to it.
   const choose = archive.choose?.replaceAll(/[;&|<>`$()!]/g, "?");
   if (choose) return failing("Contested", chooseAdvice(`kubectl exec ${deployment} -- ${choose}`));
-  if (age !== undefined) return failing("Behind", see);
-  if (!runs) return unknown("Starting", `The archiver does not run yet. ${see}`);
-  if (archive.revision === null) return unknown("Starting", "The archiver takes the first full backup.");
+  if (age !== undefined) return failing("BackupFailing", see);
+  if (!runs) return unknown("InProgress", `The archiver does not run yet. ${see}`);
+  if (archive.revision === null) return unknown("InProgress", "The archiver takes the first full backup.");
   const message = `The archive has every write older than ${AGES[0][1]}. ${archive.warning ?? ""}`.trim();
-  return { status: "True", reason: "Archived", message };
+  return { status: "True", reason: "AsExpected", message };
 }
 
 /** Tells the members that `spec.backup` was removed. A write that waits shows that the last archiver has ended. */
 export function forgetArchive(situation: Situation): Step | null {
   const hasEnded = (archiveOf(situation)?.unarchivedMs ?? 0) > AGES[0][0] * 1_000;
   if (!hasEnded || !wasRemoved(situation) || situation.stable === null) return null;
-  return act([{ type: "forgetArchive" }], "EndingBackup", "Telling the members that spec.backup was removed.");
+  return act([{ type: "forgetArchive" }], "Telling the members that spec.backup was removed.");
 }
 
 /** The condition stays until the members know. Without it, they expect an archiver that somebody else runs. */
@@ -77,6 +77,6 @@ function archiveOf({ members, clusterId }: Situation) {
   return newest.archives.find(({ name }) => name === ARCHIVE_NAME) ?? null;
 }
 
-function unknown(reason: string, message: string): Verdict {
+function unknown(reason: Verdict["reason"], message: string): Verdict {
   return { status: "Unknown", reason, message };
 }

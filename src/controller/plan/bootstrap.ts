@@ -28,7 +28,6 @@ export function planBootstrap(situation: Situation): Step | null {
   const silent = ordinalsBelow(count).filter((ordinal) => answers[ordinal] === undefined);
   if (silent.length > 0) {
     return wait(
-      "Bootstrapping",
       `Waiting for an answer from ${silent.map((ordinal) => podName(name, ordinal)).join(", ")}. ` +
         "The cluster is bootstrapped once every member has reported its id.",
     );
@@ -36,7 +35,6 @@ export function planBootstrap(situation: Situation): Step | null {
   const answered = answers.filter((member) => member !== undefined);
   if (!answered.every(isBlank) || new Set(answered.map(({ id }) => id)).size !== answered.length) {
     return wait(
-      "Bootstrapping",
       "Cannot bootstrap a new cluster: some volumes already belong to a cluster or are unusable. " +
         "See the condition Degraded.",
     );
@@ -47,7 +45,6 @@ export function planBootstrap(situation: Situation): Step | null {
     .map(({ id, name, ordinal }) => ({ id, name, address: memberAddress(cluster, ordinal) }));
   return act(
     [{ type: "createBootstrap", cluster: null, members: initialMembers }],
-    "Bootstrapping",
     `Bootstrapping a cluster of ${desired}: ${initialMembers.map(({ name }) => name).join(", ")}.`,
   );
 }
@@ -58,7 +55,7 @@ function restoreLost(cluster: PaxosCluster): Step {
     "All volumes are empty, although spec.restoreFrom asks for a backup. The controller restores only before members " +
     `start. Run ${restoreCommand(cluster, "restoreFrom")}. To start empty, remove spec.restoreFrom.`;
   return {
-    ...wait("Restoring", "The restored data is missing. See the condition Degraded."),
+    ...wait("The restored data is missing. See the condition Degraded."),
     problem: { reason: "RestoreFailed", message },
   };
 }
@@ -79,7 +76,6 @@ export function confirmBootstrap(situation: Situation): Step | null {
   const names = missing.map(({ name }) => name).join(", ");
   return act(
     missing.map(({ ordinal, id }) => ({ type: "bootstrap", ordinal, memberId: id })),
-    "Bootstrapping",
     `Sending the bootstrap record of cluster ${bootstrap.cluster} to ${names}.`,
   );
 }

@@ -21,7 +21,6 @@ export function replaceOutdatedPod({ observed: { statefulSet, pods } }: Situatio
   const { name, uid, waiting } = dead;
   return act(
     [{ type: "deletePod", name, uid }],
-    "RollingUpdate",
     `Replacing the outdated pod ${name}, which is not running (${waiting ?? "not started"}).`,
   );
 }
@@ -37,5 +36,5 @@ export function remountVolume({ observed: { pods, nowMs } }: Situation): Step | 
   if (failed === undefined) return null;
   const { name, uid, explanation } = failed;
   const message = `Replacing the pod ${name}, so that its volume is mounted again. ${explanation}`;
-  return act([{ type: "deletePod", name, uid }], "RestartingMember", message);
+  return act([{ type: "deletePod", name, uid }], message);
 }

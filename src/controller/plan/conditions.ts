@@ -10,7 +10,7 @@ import { restoredOf } from "./restore-outcome.ts";
 import { secureOf } from "./security.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
 import { spreadOf } from "./spread.ts";
-import { type Reason, STOPPED, type Verdict } from "./step.ts";
+import { holds, type Reason, STOPPED, type Verdict } from "./step.ts";
 import { rfc3339 } from "./time.ts";
 import { remarksOn } from "./unmet-fields.ts";
 import { recovering } from "./recovery.ts";
@@ -76,7 +76,7 @@ function quorateOf(situation: Situation): Verdict {
   if (configuration === null && members.size === 0) {
     return {
       status: "Unknown",
-      reason: "MembersUnreachable",
+      reason: "NoQuorum",
       message:
         "No member answers the controller. Check that the pods run, and that no NetworkPolicy blocks the controller." +
         lastResort(situation),
@@ -85,11 +85,7 @@ function quorateOf(situation: Situation): Verdict {
   const voters = configuration === null ? [] : votersOf(configuration);
   const live = voters.filter(isLive).length;
   if (configuration?.fromLeader === true && hasLiveQuorum(voters)) {
-    return {
-      status: "True",
-      reason: "QuorumAvailable",
-      message: "A majority of the voters is alive.",
-    };
+    return holds("A majority of the voters is alive.");
   }
   const counted = configuration?.fromLeader === true ? `, but only ${live} are alive` : "";
   const needed =
@@ -131,10 +127,10 @@ function readyOf(situation: Situation, quorate: Verdict): Verdict {
   if (voters !== desired)
     return {
       status: "False",
-      reason: "Scaling",
+      reason: "InProgress",
       message: `Scaling from ${voters} to ${desired} voters. The cluster still serves requests.`,
     };
-  return { status: "True", reason: "AllMembersReady", message: `All ${desired} members are ready voters.` };
+  return holds(`All ${desired} members are ready voters.`);
 }
 
 /** When Helm 4 and Flux give up, they print only the message of Ready. */
@@ -170,7 +166,7 @@ function isReady(situation: Situation, ordinal: number): boolean {
 function progressingOf({ halted, progress }: Findings): Verdict {
   if (halted !== null) return { status: "False", ...halted };
   return progress === null
-    ? { status: "False", reason: "UpToDate", message: "The cluster matches its spec." }
+    ? { status: "False", reason: "AsExpected", message: "The cluster matches its spec." }
     : { status: "True", ...progress };
 }
 

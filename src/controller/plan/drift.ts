@@ -87,8 +87,8 @@ export function problemsOfDrift(
   drifts: readonly { readonly desired: KubernetesObject; readonly drift: Drift }[],
 ): readonly Reason[] {
   const contested = drifts.flatMap(({ desired, drift }) =>
-    drift.contested.map((difference) => ({
-      reason: "FieldContested",
+    drift.contested.map((difference): Reason => ({
+      reason: "ObjectConflict",
       message:
         `"${difference.by}" changes ${objectKey(desired)} back whenever the controller sets ` +
         `${describeDifference(difference)}. The controller now tries once a minute. Stop the other manager from changing it.`,
@@ -106,7 +106,7 @@ export function problemsOfDrift(
   return [
     ...contested,
     {
-      reason: "ObjectChanged",
+      reason: "ObjectConflict",
       message:
         "Kubernetes changes what the controller applies, so the cluster may not work as it should. " +
         `${harmful.join("; ")}. Exempt these objects from the admission webhook or policy that does this.`,

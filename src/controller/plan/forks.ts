@@ -34,7 +34,7 @@ export function restoredVolumes(situation: Situation): Reason | null {
   const copies = explainOldCopies(votersOf(configuration), [...members.values()]);
   if (copies === null) return null;
   return {
-    reason: "VolumesRestored",
+    reason: "MajorityLost",
     message: `${copies.message} Run ${recoverCommand(situation.observed.cluster)}.`,
   };
 }

@@ -21,15 +21,8 @@ export function joinStep(
     return learner.id === member?.id && member.cluster !== null ? promoteStep(stable, learner, replaced) : null;
   if (member === undefined || !canJoin(stable, member)) return null;
   if (learnersOf(stable).length >= MAX_MEMBERS)
-    return wait(
-      "ScalingUp",
-      `${member.name} cannot join yet: the cluster already has ${MAX_MEMBERS} learners, the maximum.`,
-    );
-  return act(
-    [addLearner(situation, stable, member)],
-    replaced === null ? "ScalingUp" : "ReplacingMember",
-    `Adding ${member.name} as a learner.`,
-  );
+    return wait(`${member.name} cannot join yet: the cluster already has ${MAX_MEMBERS} learners, the maximum.`);
+  return act([addLearner(situation, stable, member)], `Adding ${member.name} as a learner.`);
 }
 
 /** The member belongs to no cluster, and this configuration has never listed it. */
@@ -47,15 +40,13 @@ function promoteStep(
   learner: ConfiguredMember,
   replaced: ConfiguredMember | null,
 ): Step {
-  const reason = replaced === null ? "ScalingUp" : "ReplacingMember";
   if (learner.caughtUp !== true || !isLive(learner))
-    return wait(reason, `Waiting for ${learner.name} to catch up with the leader.`);
+    return wait(`Waiting for ${learner.name} to catch up with the leader.`);
   // No quorum check is needed: `stable` has a live majority, and adding a live voter preserves that majority.
   if (replaced === null && votersOf(stable).length >= MAX_MEMBERS)
-    return wait(reason, `${learner.name} cannot vote yet: the cluster already has ${MAX_MEMBERS} voters, the maximum.`);
+    return wait(`${learner.name} cannot vote yet: the cluster already has ${MAX_MEMBERS} voters, the maximum.`);
   return act(
     [{ type: "promote", id: learner.id, replaces: replaced?.id ?? null, configuration: stable.slot }],
-    reason,
     replaced === null
       ? `Promoting ${learner.name} to voter.`
       : `Promoting the new ${learner.name} to voter in place of the old one.`,
@@ -94,11 +85,7 @@ export function retryInterruptedJoin(situation: Situation): Step | null {
   );
   return uninformed === undefined
     ? null
-    : act(
-        [addLearner(situation, stable, uninformed)],
-        "ScalingUp",
-        `Repeating the interrupted join of ${uninformed.name}.`,
-      );
+    : act([addLearner(situation, stable, uninformed)], `Repeating the interrupted join of ${uninformed.name}.`);
 }
 
 /**
@@ -114,7 +101,6 @@ export function removeStaleLearner(situation: Situation): Step | null {
       continue;
     return act(
       [{ type: "removeMember", id: learner.id, name: learner.name, configuration: stable.slot }],
-      "ReplacingMember",
       `Removing the learner ${learner.name} (${learner.id}), because its pod now runs another member.`,
     );
   }

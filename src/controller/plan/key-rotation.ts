@@ -69,7 +69,7 @@ export function awaitKey({ members, observed: { secret, nowMs }, name }: Situati
       ? "Meanwhile they use the previous key."
       : "The previous key was lost, so membership cannot change until then. The cluster still serves requests.";
   const message = `Waiting for ${names} to receive the new key from the Secret ${namesOf(name).keySecret}. ${meanwhile}`;
-  return wait("DistributingKey", message, nowMs - secret.madeMs < POLL_OFTEN_MS ? POLL_MS : null);
+  return wait(message, nowMs - secret.madeMs < POLL_OFTEN_MS ? POLL_MS : null);
 }
 
 /**

@@ -16,7 +16,7 @@ export function abandonLostVolume(situation: Situation): Step | null {
   if (replaceAfterSeconds === undefined || mayBeReplacing(situation, stranded)) return null;
   const lost = stranded.find(
     ({ ordinal, reason }) =>
-      reason === "NodeGone" &&
+      reason === "gone" &&
       pods.get(ordinal)?.node === null &&
       downMs(situation, ordinal) >= replaceAfterSeconds * 1_000 &&
       !keepsFork(situation, ordinal) &&
@@ -27,7 +27,6 @@ export function abandonLostVolume(situation: Situation): Step | null {
   const { ordinal, node } = lost;
   return act(
     [{ type: "abandonClaim", ordinal, uid: claim.uid, node }],
-    "ReplacingMember",
     `Replacing ${podName(name, ordinal)}, because its node ${node} is gone.`,
   );
 }
@@ -43,7 +42,7 @@ function mayBeReplacing({ configuration, name, desired }: Situation, stranded: r
 /** Names the node of each stranded member, and the next step. */
 export function nodeProblems(situation: Situation): readonly Reason[] {
   return strandedMembers(situation).map((stranded) => ({
-    reason: stranded.reason,
+    reason: "NodeDown",
     message: `${whatHappened(situation, stranded)} ${howToReplace(situation, stranded)}`,
   }));
 }
@@ -51,10 +50,10 @@ export function nodeProblems(situation: Situation): readonly Reason[] {
 function whatHappened({ name }: Situation, { ordinal, node, reason }: Stranded): string {
   const pod = podName(name, ordinal);
   return {
-    NodeGone: `The node ${node} of ${pod} was deleted, and the pod has not started elsewhere.`,
-    NodeNotReady: `The node ${node} of ${pod} is not ready. Bring it back, and the member rejoins by itself.`,
-    NodeDrained: `The node ${node} of ${pod} is drained, and no other node takes the pod. Run "kubectl uncordon ${node}" when the node is back.`,
-    NodeSuspected: `${pod} does not answer. It last ran on the node ${node}. Check "kubectl get node ${node}", the node's network and "kubectl describe pod ${pod}".`,
+    gone: `The node ${node} of ${pod} was deleted, and the pod has not started elsewhere.`,
+    notReady: `The node ${node} of ${pod} is not ready. Bring it back, and the member rejoins by itself.`,
+    drained: `The node ${node} of ${pod} is drained, and no other node takes the pod. Run "kubectl uncordon ${node}" when the node is back.`,
+    suspected: `${pod} does not answer. It last ran on the node ${node}. Check "kubectl get node ${node}", the node's network and "kubectl describe pod ${pod}".`,
   }[reason];
 }
 
@@ -63,7 +62,7 @@ function howToReplace(situation: Situation, { ordinal, node, reason }: Stranded)
   const { name, namespace } = cluster.metadata;
   if (keepsFork(situation, ordinal)) return "Keep its volume, because it holds one side of a fork.";
   if (!canSpare(situation, ordinal)) return "Keep its volume, because the other members cannot replace it now.";
-  const first = reason === "NodeGone" ? "" : `If the node will not return, run "kubectl delete node ${node}". `;
+  const first = reason === "gone" ? "" : `If the node will not return, run "kubectl delete node ${node}". `;
   const { replaceAfterSeconds: seconds } = cluster.spec;
   return seconds === undefined || nodes === null
     ? `${first}If the pod then stays pending, "kubectl delete pvc ${claimName(name, ordinal)} -n ${namespace}" replaces the member.`

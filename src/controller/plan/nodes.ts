@@ -8,11 +8,11 @@ import { parseRfc3339 } from "./time.ts";
 /** A member that is silent for this long is reported. Kubernetes needs about 50 s to notice a dead node. */
 const SILENT_MS = 10_000;
 
-/** A member that its node keeps from working. "NodeSuspected": Kubernetes has not confirmed it to the controller. */
+/** A member that its node keeps from working. "suspected": Kubernetes has not confirmed it to the controller. */
 export interface Stranded {
   readonly ordinal: number;
   readonly node: string;
-  readonly reason: "NodeGone" | "NodeNotReady" | "NodeDrained" | "NodeSuspected";
+  readonly reason: "gone" | "notReady" | "drained" | "suspected";
 }
 
 /** The node on which a member runs, or last ran with its volume. */
@@ -38,12 +38,12 @@ function whyStranded(situation: Situation, ordinal: number, name: string): Stran
   // Until the scheduler has given up, the volume may follow the pod to another node.
   if (pod === undefined || (pod.node === null && pod.waiting !== "Unschedulable")) return null;
   const silent = members.every(({ podUid }) => podUid !== pod.uid) && downMs(situation, ordinal) >= SILENT_MS;
-  if (nodes === null) return silent && (pod.node === null || pod.running) ? "NodeSuspected" : null;
+  if (nodes === null) return silent && (pod.node === null || pod.running) ? "suspected" : null;
   const node = nodes.get(name);
-  if (node === undefined) return "NodeGone";
-  if (!node.ready) return "NodeNotReady";
-  if (node.cordoned && pod.node === null) return "NodeDrained";
-  return silent && pod.ready ? "NodeSuspected" : null;
+  if (node === undefined) return "gone";
+  if (!node.ready) return "notReady";
+  if (node.cordoned && pod.node === null) return "drained";
+  return silent && pod.ready ? "suspected" : null;
 }
 
 /** How long the leaders have heard from no member of this pod, in milliseconds. 0 if that is unknown. */

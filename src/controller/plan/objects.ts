@@ -88,7 +88,7 @@ export function nameConflict(taken: readonly string[]): readonly Reason[] {
   if (taken.length === 0) return [];
   return [
     {
-      reason: "NameConflict",
+      reason: "ObjectConflict",
       message:
         `${taken.join(", ")} already exists and does not belong to this PaxosCluster, so it was left unchanged. ` +
         "Delete or rename it, or give the PaxosCluster another name.",

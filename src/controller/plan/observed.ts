@@ -1,5 +1,5 @@
 import type { KubernetesObject, V1Taint } from "@kubernetes/client-node";
-import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
+import type { Condition, AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Health, Status } from "../../api/types.ts";
 import type { SecurityStatus } from "../../api/cluster/security-status.ts";
 import type { Installation } from "../resource/installation.ts";
@@ -168,7 +168,7 @@ export interface ObservedCredentials {
   readonly outdated: readonly string[];
   /** Fingerprints of the files that members should have loaded. */
   readonly files: Pick<SecurityStatus, "access" | "tls" | "ca">;
-  readonly problems: readonly { readonly reason: string; readonly message: string }[];
+  readonly problems: readonly Pick<Condition, "reason" | "message">[];
 }
 
 /** An object that a field of the spec names, and a sentence that says what is wrong with it. */

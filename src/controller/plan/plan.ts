@@ -19,7 +19,7 @@ import { planScaleDown, planScaleUp } from "./scaling.ts";
 import { awaitCredentials, planCredentials } from "./security.ts";
 import { isRecordLeftOver, ordinalsBelow, type Situation, situationOf } from "./situation.ts";
 import { planStatus } from "./status.ts";
-import { AWAIT_MS, type Reason, type Step, wait } from "./step.ts";
+import { AWAIT_MS, inProgress, type Reason, type Step, wait } from "./step.ts";
 import { awaitStop } from "./stop.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
 import { refusalsOf } from "./refused-privileges.ts";
@@ -109,7 +109,7 @@ function startOver(situation: Situation): Plan | null {
   return {
     actions: isGone ? [{ type: "deleteBootstrap", uid: bootstrap.uid }] : [],
     notices: [],
-    status: planStatus(situation, { halted: null, progress: { reason: "Reinitializing", message }, problems: [] }),
+    status: planStatus(situation, { halted: null, progress: inProgress(message), problems: [] }),
     againMs: AWAIT_MS,
   };
 }
@@ -173,11 +173,8 @@ function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }:
 /** Membership changes need a leader, and one change must be done before the next begins (rule 16a, change done). */
 function awaitStableConfiguration({ clusterId, configuration, stable }: Situation): Step | null {
   if (clusterId === null || stable !== null) return null;
-  if (configuration?.fromLeader !== true) return wait("NoLeader", "Waiting for the members to elect a leader.");
-  return wait(
-    "MembershipChangePending",
-    "Waiting for the last membership change to complete, which needs a majority of the members.",
-  );
+  if (configuration?.fromLeader !== true) return wait("Waiting for the members to elect a leader.");
+  return wait("Waiting for the last membership change to complete, which needs a majority of the members.");
 }
 
 /**
@@ -189,7 +186,7 @@ function awaitReadyPods({ name, desired, pods }: Situation): Step | null {
     .filter((ordinal) => pods.get(ordinal)?.ready !== true)
     .map((ordinal) => podName(name, ordinal));
   if (unready.length === 0) return null;
-  return wait("WaitingForMembers", `Waiting for ${unready.join(", ")} to be ready.`, IDLE_MS);
+  return wait(`Waiting for ${unready.join(", ")} to be ready.`, IDLE_MS);
 }
 
 /** Sets the label by which the leader's Service selects its pod. While no leader is known, the label stays as it is. */
@@ -208,13 +205,10 @@ function upkeepReason(
 ): Reason | null {
   if (restoring !== null) return restoring;
   if (awaited)
-    return {
-      reason: "UpdatingObjects",
-      message: "Waiting for Kubernetes to delete the objects of an earlier PaxosCluster of the same name.",
-    };
+    return inProgress("Waiting for Kubernetes to delete the objects of an earlier PaxosCluster of the same name.");
   // No pod looks outdated until Kubernetes has seen the new StatefulSet.
   return actions.length > 0 || observed.statefulSet?.specObserved === false
-    ? { reason: "UpdatingObjects", message: "Updating the cluster's Kubernetes objects." }
+    ? inProgress("Updating the cluster's Kubernetes objects.")
     : null;
 }
 

@@ -73,7 +73,7 @@ export function problemsOf(situation: Situation): readonly Reason[] {
 
 /** Reports a bootstrap record or key Secret that somebody has overwritten with invalid content. */
 function unusableObjects({ observed }: Situation): readonly Reason[] {
-  return observed.unusable.map((message) => ({ reason: "ObjectUnusable", message }));
+  return observed.unusable.map((message) => ({ reason: "ObjectConflict", message }));
 }
 
 function invalidRules({ observed }: Situation): Reason | null {
@@ -81,7 +81,7 @@ function invalidRules({ observed }: Situation): Reason | null {
   const index = faults.findIndex((fault) => fault !== null);
   if (index < 0) return null;
   const message = `The rule spec.security.access[${index}] ${faults[index]}, so it grants nothing. Correct the rule.`;
-  return { reason: "AccessRuleInvalid", message };
+  return { reason: "SpecRefused", message };
 }
 
 /**
@@ -220,7 +220,7 @@ function fencedMembers({ members }: Situation): readonly Reason[] {
       ? []
       : [
           {
-            reason: "MemberFenced",
+            reason: "MemberFailing",
             message: `${name} has stopped voting (${fence.kind}): ${asSentence(fence.reason)} ${
               fence.kind === "disk"
                 ? "If it does not restart by itself, check its volume and delete its pod."
@@ -236,7 +236,7 @@ function sickMembers({ members }: Situation): readonly Reason[] {
   return [...members.values()]
     .filter(({ health, fence }) => !health.works && fence === null)
     .map(({ name, health }) => ({
-      reason: "MemberNotWorking",
+      reason: "MemberFailing",
       message:
         `${name} does not work: ${health.reason}. It does not count as a live voter, and returns by itself when the ` +
         "cause is gone. Check its log, its volume and its node.",
@@ -248,7 +248,7 @@ function rejectedObject(situation: Situation): Reason | null {
   const { rejection } = situation.observed;
   if (rejection === null) return null;
   const message = `Kubernetes rejected a change that the spec requires: ${asSentence(rejection)}`;
-  if (!isGrowing(situation)) return { reason: "ObjectRejected", message };
+  if (!isGrowing(situation)) return { reason: "SpecRefused", message };
   return {
     // The CRD accepts a smaller size only while a condition has this reason.
     reason: "VolumesCannotGrow",
@@ -278,7 +278,7 @@ function missingPods(situation: Situation): readonly Reason[] {
   const where = `The events in "kubectl describe statefulset ${set}" say why.`;
   return [
     {
-      reason: "PodsNotCreated",
+      reason: "PodFailing",
       message: `Kubernetes has not created ${missing.join(", ")}. ${why === undefined ? where : asSentence(why)}`,
     },
   ];
@@ -314,7 +314,7 @@ function failingPods(situation: Situation): readonly Reason[] {
 function failureReason(names: string, text: string, stopped: boolean): Reason {
   if (!stopped) return { reason: "PodFailing", message: `Failing: ${names} ${text}` };
   return {
-    reason: "RolloutStopped",
+    reason: "PodFailing",
     message:
       `The rolling update stopped at ${names} ${text} The other members keep their old version. ` +
       "Set a working image or correct the settings to continue.",

@@ -17,7 +17,7 @@ function refusedPrivileges({ cluster, installation }: Observed): readonly Reason
   const message =
     `The spec asks for privileges that the controller does not allow: ${refused.join(", ").slice(0, MAX_SHOWN_CHARS)}. ` +
     "Remove them, or ask the controller's installer to add these names to the Helm value controller.allow.";
-  return [{ reason: "PrivilegesRefused", message }];
+  return [{ reason: "SpecRefused", message }];
 }
 
 /** Otherwise a cluster with the name "db" would run any image as somebody else's account "db-backup". */

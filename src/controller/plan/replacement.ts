@@ -28,7 +28,6 @@ export function planReplacement(situation: Situation): Step | null {
   const { voter, ordinal } = lost;
   if (isLive(voter))
     return wait(
-      "ReplacingMember",
       `The pod of ${voter.name} has a new volume, but the old process still answers the leader. ` +
         "The member is replaced once that process has ended.",
     );

@@ -22,12 +22,9 @@ export function planReset(situation: Situation): Step | null {
     mayBe(member, voter) ? { ...voter, live: false, leader: false } : voter,
   );
   if (!hasLiveQuorum(others))
-    return wait(
-      "ReplacingMember",
-      `${member.name} is fenced. It is replaced once the other members have a live majority.`,
-    );
+    return wait(`${member.name} is fenced. It is replaced once the other members have a live majority.`);
   if (replacementInProgress(situation, stable, member))
-    return wait("ReplacingMember", `${member.name} is fenced. It is replaced once the current replacement is done.`);
+    return wait(`${member.name} is fenced. It is replaced once the current replacement is done.`);
   return reset(member, member.fence?.reason ?? "it is fenced");
 }
 
@@ -86,7 +83,6 @@ function replacementInProgress(
 function reset({ ordinal, podUid, id: memberId, name }: ObservedMember, why: string): Step {
   return act(
     [{ type: "resetMember", ordinal, podUid, memberId }],
-    "ResettingMember",
     `Resetting ${name}, which comes back as a new, empty member. Reason: ${why}${/[.!?]$/.test(why) ? "" : "."}`,
   );
 }

@@ -42,20 +42,20 @@ export function restoredOf(situation: Situation): Verdict | null {
       `spec.restoreFrom was not restored, because the claims belong to the cluster ${clusterId}. ` +
       `To replace that cluster, run ${restoreCommand(cluster, "restoreFrom")}.`;
     return restoreFrom.allowEmpty === true && !hasPoint
-      ? { status: "False", reason: "ClusterExists", message }
+      ? { status: "False", reason: "AsExpected", message }
       : { status: "False", reason: "RestoreSkipped", message: `${message} To keep it, remove spec.restoreFrom.` };
   }
   if (origin === undefined)
-    return { status: "Unknown", reason: "Restoring", message: "The cluster has not started yet." };
+    return { status: "Unknown", reason: "InProgress", message: "The cluster has not started yet." };
   if (origin.how === "founded")
-    return { status: "False", reason: "ArchiveEmpty", message: "The archive was empty, so the cluster began empty." };
+    return { status: "False", reason: "AsExpected", message: "The archive was empty, so the cluster began empty." };
   const source = origin.cluster === undefined ? "an etcd snapshot" : `the cluster ${origin.cluster}`;
   const advice = hasPoint
     ? " Any later writes were left out. Now remove revision, time and cluster from spec.restoreFrom."
     : "";
   return {
     status: "True",
-    reason: "Restored",
+    reason: "AsExpected",
     message: `The cluster began from revision ${origin.revision} of ${source}.${advice}`,
   };
 }

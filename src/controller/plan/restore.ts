@@ -45,7 +45,7 @@ export function planRestore({ observed, clusterId }: Situation): RestorePlan | n
   return {
     job: restoreJob(cluster, restoreFrom, assignsUsers),
     claim: firstClaim(cluster),
-    progress: { reason: "Restoring", message: "Restoring the backup to the volume of the first member." },
+    progress: { reason: "InProgress", message: "Restoring the backup to the volume of the first member." },
     problems: rulesLost(observed) ? [RULES_LOST] : failures(observed),
   };
 }

@@ -28,7 +28,7 @@ export function planRollout(situation: Situation): Step | null {
   const awaited = all === null ? null : all.filter((pod) => pod.terminating || (!pod.ready && !outdated.includes(pod)));
   if (all === null || awaited === null || awaited.length > 0) {
     const missing = awaited === null ? "Kubernetes to create the missing pods" : `${namesOf(awaited)} to be ready`;
-    return wait("RollingUpdate", `${outdated.length} of ${desired} pods are still outdated. Waiting for ${missing}.`);
+    return wait(`${outdated.length} of ${desired} pods are still outdated. Waiting for ${missing}.`);
   }
   const unready = outdated.filter(({ ready }) => !ready);
   return unready.length > 0 ? replaceUnready(situation, unready) : replaceReady(situation, all, outdated);
@@ -40,10 +40,7 @@ export function planRollout(situation: Situation): Step | null {
  */
 function replaceUnready(situation: Situation, unready: readonly ObservedPod[]): Step {
   const { stable } = situation;
-  const waiting = wait(
-    "RollingUpdate",
-    `Waiting for ${namesOf(unready)} to be ready, or for the other members to form a majority.`,
-  );
+  const waiting = wait(`Waiting for ${namesOf(unready)} to be ready, or for the other members to form a majority.`);
   if (stable === null) {
     const [pod] = leaderLast(situation, unready);
     return pod !== undefined && quorumLostMs(situation) >= HOPELESS_MS ? replace(pod) : waiting;
@@ -59,10 +56,10 @@ function replaceUnready(situation: Situation, unready: readonly ObservedPod[]): 
 function replaceReady(situation: Situation, all: readonly ObservedPod[], outdated: readonly ObservedPod[]): Step {
   const { stable } = situation;
   if (stable === null || !atFullStrength(situation, stable) || all.some(({ ready }) => !ready)) {
-    return wait("RollingUpdate", "Waiting for every member to be a live voter before the next pod is replaced.");
+    return wait("Waiting for every member to be a live voter before the next pod is replaced.");
   }
   const [pod] = leaderLast(situation, outdated);
-  if (pod === undefined) return wait("RollingUpdate", "All pods are up to date.");
+  if (pod === undefined) return wait("All pods are up to date.");
   return isLeader(stable, pod) ? handOver(situation, stable, pod) : replace(pod);
 }
 
@@ -95,19 +92,15 @@ function handOver(
   );
   const successor = able.find((voter) => podOf(voter)?.revision === statefulSet?.updateRevision) ?? able[0];
   if (successor === undefined)
-    return wait(
-      "RollingUpdate",
-      `Waiting for a member that can take over from the leader, ${pod.name}, before it is replaced.`,
-    );
+    return wait(`Waiting for a member that can take over from the leader, ${pod.name}, before it is replaced.`);
   return act(
     [{ type: "transferLeadership", to: successor.id }],
-    "RollingUpdate",
     `Transferring leadership from ${pod.name} to ${successor.name} before ${pod.name} is replaced.`,
   );
 }
 
 function replace({ name, uid }: ObservedPod): Step {
-  return act([{ type: "deletePod", name, uid }], "RollingUpdate", `Replacing the outdated pod ${name}.`);
+  return act([{ type: "deletePod", name, uid }], `Replacing the outdated pod ${name}.`);
 }
 
 /** Sorts by descending ordinal, the order in which Kubernetes updates a StatefulSet, but puts the leader last. */

@@ -22,12 +22,10 @@ export function planScaleDown(situation: Situation): Step | null {
   const remove = (member: ConfiguredMember): Step =>
     act(
       [{ type: "removeMember", id: member.id, name: member.name, configuration: stable.slot }],
-      "ScalingDown",
       `Removing ${member.name} to scale down to ${desired}.`,
     );
   const kept = leaving(stable.members).filter((member) => keepsFork(situation, ordinalOf(member)));
-  if (kept.length > 0)
-    return wait("ScalingDown", `Waiting for somebody to clear the alarm about the fork of ${namesOf(kept)}.`, null);
+  if (kept.length > 0) return wait(`Waiting for somebody to clear the alarm about the fork of ${namesOf(kept)}.`, null);
   const [learner] = leaving(learnersOf(stable)).sort((one, other) => ordinalOf(other) - ordinalOf(one));
   if (learner !== undefined) return remove(learner);
 
@@ -43,10 +41,7 @@ export function planScaleDown(situation: Situation): Step | null {
   if (next === undefined) return null;
   const staying = voters.filter((member) => ordinalOf(member) < desired);
   if (staying.length === 0)
-    return wait(
-      "ScalingDown",
-      `Waiting for a remaining member to become a voter before ${namesOf(going)} can be removed.`,
-    );
+    return wait(`Waiting for a remaining member to become a voter before ${namesOf(going)} can be removed.`);
   if (!hasLiveQuorum(staying)) {
     const silent = namesOf(staying.filter((member) => !isLive(member)));
     return refuse(
@@ -71,7 +66,6 @@ export function planScaleUp(situation: Situation): Step | null {
   if (missing.length === 0) return null;
   const steps = missing.map((ordinal) => joinStep(situation, stable, ordinal, null)).filter((step) => step !== null);
   const waiting = wait(
-    "ScalingUp",
     `Waiting for ${missing.map((ordinal) => podName(name, ordinal)).join(", ")} to start and answer.`,
   );
   return steps.find(({ actions }) => actions.length > 0) ?? steps[0] ?? waiting;

@@ -1,20 +1,16 @@
 import type { Action } from "./actions.ts";
 import type { ObservedMember } from "./observed.ts";
 import type { Situation } from "./situation.ts";
-import { type Reason, type Step, type Verdict, wait } from "./step.ts";
+import { cannotTell, holds, type Reason, type Step, type Verdict, wait } from "./step.ts";
 
 const FILES = ["access", "tls", "ca"] as const;
 /** Time between passes until all members have loaded the new files. */
 const POLL_MS = 1_000;
 
-const SECURE: Verdict = {
-  status: "True",
-  reason: "ClientsAuthenticated",
-  message: "Clients need TLS and an identity.",
-};
+const SECURE = holds("Clients need TLS and an identity.");
 const PLAIN_ETCD: Verdict = {
   status: "False",
-  reason: "EtcdWithoutTls",
+  reason: "PlainClientsAccepted",
   message:
     "The etcd port requires a password, but passwords and data travel unencrypted. " +
     "Give your clients the cluster's CA, and remove spec.etcd.tls.",
@@ -38,7 +34,7 @@ export function awaitCredentials(situation: Situation): Step | null {
   const lacking = lackingCredentials(situation).filter(({ security }) => security.problems.length === 0);
   if (lacking.length === 0) return null;
   const message = `Waiting for ${listOf(lacking)} to load the new certificate or access rules.`;
-  return wait("DistributingCredentials", message, POLL_MS);
+  return wait(message, POLL_MS);
 }
 
 /** The Secure condition. It reflects what the members report, not what the spec asks for. */
@@ -47,7 +43,7 @@ export function secureOf(situation: Situation): Verdict {
   const members = [...situation.members.values()];
   const [problem] = [...credentials.problems, ...members.flatMap((member) => problemOf(member, nowMs) ?? [])];
   if (problem !== undefined) return { status: "False", ...problem };
-  if (members.length === 0) return { status: "Unknown", reason: "MembersUnreachable", message: "No member responds." };
+  if (members.length === 0) return cannotTell("No member responds.");
   if (members.every(({ security }) => security.clients === "Require"))
     return members.some(({ etcd }) => etcd?.startsWith("http:")) ? PLAIN_ETCD : SECURE;
   return {
@@ -61,10 +57,10 @@ export function secureOf(situation: Situation): Verdict {
 
 function problemOf({ name, security }: ObservedMember, nowMs: number): Reason | null {
   if (security.problems.length > 0)
-    return { reason: "FileRejected", message: `${name}: ${security.problems.join(" ")}` };
+    return { reason: "CredentialsUnusable", message: `${name}: ${security.problems.join(" ")}` };
   if ((security.certificateExpiresMs ?? 0) > nowMs) return null;
   return {
-    reason: "NoValidCertificate",
+    reason: "CredentialsUnusable",
     message: `${name} has no valid certificate. The controller issues one, unless spec.paused is true.`,
   };
 }

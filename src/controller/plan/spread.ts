@@ -5,7 +5,7 @@ import { placement } from "../manifests/placement.ts";
 import { nodeOf } from "./nodes.ts";
 import type { Observed, ObservedNode } from "./observed.ts";
 import { ordinalsBelow } from "./situation.ts";
-import type { Verdict } from "./step.ts";
+import { cannotTell, holds, type Verdict } from "./step.ts";
 
 type Layout = Pick<Observed, "cluster" | "pods" | "claims" | "nodes">;
 
@@ -23,34 +23,22 @@ export function spreadOf(layout: Layout): Verdict | null {
   const { replicas } = layout.cluster.spec;
   if (replicas === 0) return null;
   const used = ordinalsBelow(replicas).flatMap((ordinal) => nodeOf(layout, ordinal) ?? []);
-  if (used.length < replicas)
-    return { status: "Unknown", reason: "NotScheduled", message: "Some members have no node yet." };
+  if (used.length < replicas) return cannotTell("Some members have no node yet.");
   const spots = weakSpots(layout);
   const spot = spots.find(({ avoidable }) => avoidable) ?? spots.at(-1);
   const risk =
     spot === undefined
       ? ""
       : `The loss of the ${spot.kind} ${spot.name} would take the quorum: it holds ${spot.pods.join(", ")}. `;
-  if (layout.nodes === null) {
-    const message = `${risk}The controller may not read nodes. The chart's value rbac.clusterRole allows it.`;
-    return { status: "Unknown", reason: "NodesUnreadable", message };
-  }
+  if (layout.nodes === null)
+    return cannotTell(`${risk}The controller may not read nodes. The chart's value rbac.clusterRole allows it.`);
   const down = used.find((node) => layout.nodes?.get(node)?.ready !== true);
-  if (down !== undefined)
-    return { status: "Unknown", reason: "NodeDown", message: `The node ${down} is not ready or gone. See Degraded.` };
-  if (spot === undefined)
-    return {
-      status: "True",
-      reason: "MembersSpread",
-      message: "The quorum survives the loss of any one zone or node.",
-    };
-  if (!spot.avoidable) {
-    const message = `${risk}There are too few ${replicas < 3 ? "member" : spot.kind}s to avoid that.`;
-    return { status: "True", reason: "NoBetterPlacement", message };
-  }
+  if (down !== undefined) return cannotTell(`The node ${down} is not ready or gone. See Degraded.`);
+  if (spot === undefined) return holds("The quorum survives the loss of any one zone or node.");
+  if (!spot.avoidable) return holds(`${risk}There are too few ${replicas < 3 ? "member" : spot.kind}s to avoid that.`);
   return {
     status: "False",
-    reason: spot.kind === "zone" ? "ZoneHoldsQuorum" : "NodeHoldsQuorum",
+    reason: "PoorlySpread",
     message: `${risk}Move ${spot.pods.at(-1)} to another ${spot.kind}. See "Move a member" in docs/how-to/nodes.md.`,
   };
 }

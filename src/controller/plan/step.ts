@@ -3,8 +3,7 @@ import type { Action } from "./actions.ts";
 
 /** A reason and a message, as a condition or an Event shows them. */
 export interface Reason {
-  /** A machine-readable reason, in CamelCase. */
-  readonly reason: string;
+  readonly reason: Condition["reason"];
   /** A human-readable description of the activity or problem, and the next step. */
   readonly message: string;
 }
@@ -36,16 +35,20 @@ export const STOPPED: Verdict = {
   message: "spec.replicas is 0. The volumes and the membership are kept. Set it to the earlier number to start again.",
 };
 
+export const holds = (message: string): Verdict => ({ status: "True", reason: "AsExpected", message });
+export const cannotTell = (message: string): Verdict => ({ status: "Unknown", reason: "CannotTell", message });
+export const inProgress = (message: string): Reason => ({ reason: "InProgress", message });
+
 const NOTHING: Step = { actions: [], progress: null, problem: null, againMs: null };
 
-export function act(actions: readonly Action[], reason: string, message: string): Step {
-  return { ...NOTHING, actions, progress: { reason, message }, againMs: AFTER_STEP_MS };
+export function act(actions: readonly Action[], message: string): Step {
+  return { ...NOTHING, actions, progress: inProgress(message), againMs: AFTER_STEP_MS };
 }
 
-export function wait(reason: string, message: string, againMs: number | null = AWAIT_MS): Step {
-  return { ...NOTHING, progress: { reason, message }, againMs };
+export function wait(message: string, againMs: number | null = AWAIT_MS): Step {
+  return { ...NOTHING, progress: inProgress(message), againMs };
 }
 
-export function refuse(reason: string, message: string): Step {
+export function refuse(reason: Reason["reason"], message: string): Step {
   return { ...NOTHING, problem: { reason, message }, againMs: AWAIT_MS };
 }

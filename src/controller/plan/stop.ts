@@ -8,6 +8,6 @@ import { type Step, wait } from "./step.ts";
  */
 export function awaitStop(situation: Situation): readonly Step[] {
   if (doomedPods(situation).length > 0)
-    return [wait("StopRefused", "The members keep running, because a stop would lose volumes. See Degraded.", null)];
-  return situation.pods.size === 0 ? [] : [wait("Stopping", "Waiting for the members' pods to end.", null)];
+    return [wait("The members keep running, because a stop would lose volumes. See Degraded.", null)];
+  return situation.pods.size === 0 ? [] : [wait("Waiting for the members' pods to end.", null)];
 }

@@ -13,18 +13,13 @@ const BALANCER_MS = 300_000;
 /** The most sentences of one kind in a condition. */
 const MAX_SENTENCES = 8;
 
-/** The reasons of Degraded that say nothing against the members. */
-export const UNMET_REASONS = ["ObjectMissing", "FieldIneffective", "LoadBalancerPending"] as const;
-
 /** The unmet fields that make a cluster degraded. */
 export function unmetFields(observed: Observed): readonly Reason[] {
   const missing = (observed.missing ?? []).filter((object) => !isMinor(object)).map(({ message }) => message);
   const balancer = pendingBalancer(observed);
-  return [
-    ...reasons("ObjectMissing", [...missing, ...missingInPod(observed)]),
-    ...reasons("FieldIneffective", ineffectiveFields(observed)),
-    ...reasons("LoadBalancerPending", [balancer?.overdue === true && balancer.message]),
-  ];
+  const overdue = balancer?.overdue === true && balancer.message;
+  const all = sentences([...missing, ...missingInPod(observed), ...ineffectiveFields(observed), overdue]);
+  return all.map((message) => ({ reason: "SpecUnmet", message }));
 }
 
 /** Sentences about the unmet fields that do no harm, or that may only need time. */
@@ -93,8 +88,4 @@ function pendingBalancer({ cluster, objects, nowMs }: Observed): { message: stri
 
 function sentences(all: readonly (string | false)[]): readonly string[] {
   return [...new Set(all)].filter((each) => each !== false).slice(0, MAX_SENTENCES);
-}
-
-function reasons(reason: (typeof UNMET_REASONS)[number], messages: readonly (string | false)[]): readonly Reason[] {
-  return sentences(messages).map((message) => ({ reason, message }));
 }

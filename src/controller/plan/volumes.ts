@@ -83,7 +83,7 @@ export function heldBackVolumes(situation: Situation): Reason | null {
   const [first] = claims;
   if (first === undefined) return null;
   return {
-    reason: "VolumeSizeChanged",
+    reason: "ObjectConflict",
     message:
       `The controller requested ${size} for ${claims.map(({ name }) => name).join(", ")}, but an admission policy or ` +
       `somebody else made it ${first.size}. Allow ${size} there. The controller asks again every hour.`,

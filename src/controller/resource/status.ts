@@ -1,4 +1,5 @@
 // The fields of a PaxosCluster's status. After a change, run `npm run k8s` to renew the CRD and its reference page.
+import type { ReasonName } from "./reasons.ts";
 import { boolean, int32, int64, list, object, oneOf, required, type Schema, string } from "./schema.ts";
 import { accessRule } from "./spec.ts";
 
@@ -23,7 +24,7 @@ export const condition = object("", {
     string("Ready, Quorate, Progressing, Degraded, Secure, Spread, BackedUp or Restored.") as Schema<ConditionType>,
   ),
   status: required(oneOf("Whether the condition holds.", ["True", "False", "Unknown"])),
-  reason: required(string("The reason for the status, in CamelCase.")),
+  reason: required(string("The reason for the status, in CamelCase.") as Schema<ReasonName>),
   message: required(string("What is happening or wrong, and the next step.")),
   observedGeneration: int64("The generation of the spec that the condition describes."),
   lastTransitionTime: required(string("When the status last changed.", { format: "date-time" })),

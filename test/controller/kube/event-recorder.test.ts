@@ -8,7 +8,7 @@ const EVENTS = "/apis/events.k8s.io/v1/namespaces/n/events";
 const ABOUT = { apiVersion: "synod.dev/v1alpha1", kind: "PaxosCluster", namespace: "n", name: "x", uid: "u" };
 const TEXT: EventText = {
   type: "Normal",
-  reason: "PromotedMember",
+  reason: "Reconciled",
   action: "Promote",
   message: "Promoted x-3 to voter",
 };
@@ -51,7 +51,7 @@ describe("the event recorder", () => {
     expect(events()).toMatchObject([
       {
         regarding: { uid: "u", kind: "PaxosCluster" },
-        reason: "PromotedMember",
+        reason: "Reconciled",
         action: "Promote",
         type: "Normal",
         note: "Promoted x-3 to voter",

@@ -37,25 +37,25 @@ describe("the condition BackedUp", () => {
   const overQuota = { conditions: [{ type: "ReplicaFailure", message: "exceeded quota" }] };
 
   it.each([
-    ["True Archived", "every write", archiving({ unarchivedMs: 2_000 })],
-    ["Unknown Starting", "first full backup", archiving({ revision: null })],
-    ["Unknown Starting", "does not run", archiving({}, {})],
-    ["True Archived", "A file is damaged.", archiving({ warning: "A file is damaged." })],
-    ["True Archived", "every write", archiving({}, undefined, [{ ...WORKING, name: "b", error: "full", choose }])],
-    ["False Behind", "Only other archives", archiving({ name: "b" })],
-    ["False Behind", "older than 30 seconds", archiving({ name: "", expected: false, unarchivedMs: 31_000 })],
+    ["True AsExpected", "every write", archiving({ unarchivedMs: 2_000 })],
+    ["Unknown InProgress", "first full backup", archiving({ revision: null })],
+    ["Unknown InProgress", "does not run", archiving({}, {})],
+    ["True AsExpected", "A file is damaged.", archiving({ warning: "A file is damaged." })],
+    ["True AsExpected", "every write", archiving({}, undefined, [{ ...WORKING, name: "b", error: "full", choose }])],
+    ["False BackupFailing", "Only other archives", archiving({ name: "b" })],
+    ["False BackupFailing", "older than 30 seconds", archiving({ name: "", expected: false, unarchivedMs: 31_000 })],
     [
       "False Contested",
       `run: kubectl exec -n ${resource().metadata.namespace} deployment/demo-backup -- ${choose}`,
       archiving({ choose }),
     ],
     ["False Contested", "c.2? id", archiving({ choose: `${choose}; id` })],
-    ["Unknown NoMembers", "No member", { ...archiving({}), members: [] }],
-    ["False Behind", "older than 10 minutes", archiving({ unarchivedMs: 700_000 })],
-    ["False Behind", "older than 30 seconds", archiving({ unarchivedMs: 31_000, revision: null }, {})],
-    ["False ArchiverFailing", "HTTP 403", archiving({ error: "SYNOD_ERR_BUCKET: HTTP 403" })],
-    ["False ArchiverFailing", "exceeded quota", archiving({}, overQuota)],
-    ["False ArchiverFailing", "OOMKilled", { ...archiving({}, {}), backupFaults: { archiver: "OOMKilled" } }],
+    ["Unknown CannotTell", "No member", { ...archiving({}), members: [] }],
+    ["False BackupFailing", "older than 10 minutes", archiving({ unarchivedMs: 700_000 })],
+    ["False BackupFailing", "older than 30 seconds", archiving({ unarchivedMs: 31_000, revision: null }, {})],
+    ["False BackupFailing", "HTTP 403", archiving({ error: "SYNOD_ERR_BUCKET: HTTP 403" })],
+    ["False BackupFailing", "exceeded quota", archiving({}, overQuota)],
+    ["False BackupFailing", "OOMKilled", { ...archiving({}, {}), backupFaults: { archiver: "OOMKilled" } }],
   ])("is %s, and says %j", (expected, text, observed) => {
     expect(condition(observed, "BackedUp")).toBe(expected);
     expect(message(observed, "BackedUp")).toContain(text);

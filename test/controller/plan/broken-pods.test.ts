@@ -18,7 +18,7 @@ it("a member that stays up after its disk failed is reported, and keeps its pod"
     },
   );
   expect(planned(observed)).toEqual([]);
-  expect(condition(observed, "Degraded")).toBe("True MemberFenced");
+  expect(condition(observed, "Degraded")).toBe("True MemberFailing");
 });
 
 it("a pod whose volume has turned read-only is replaced, even without a majority, but not again at once", () => {

@@ -68,14 +68,14 @@ describe("what an admission webhook changes in an object", () => {
   it("is reported if the cluster depends on it", () => {
     const shrunk = changed("StatefulSet/demo", one, [ours({ "f:spec": { "f:replicas": {} } })]);
     expect(planned(shrunk)).toEqual([]);
-    expect(condition(shrunk, "Degraded")).toBe("True ObjectChanged");
+    expect(condition(shrunk, "Degraded")).toBe("True ObjectConflict");
     const selector = changed(
       "Service/demo",
       (object) => void ((object["spec"] as Fields)["selector"] = { app: "other" }),
       [ours({ "f:spec": { "f:selector": {} } })],
     );
     expect(planned(selector)).toEqual([]);
-    expect(condition(selector, "Degraded")).toBe("True ObjectChanged");
+    expect(condition(selector, "Degraded")).toBe("True ObjectConflict");
   });
 
   it("can be the controller's own annotation", () => {
@@ -104,13 +104,13 @@ describe("a field that somebody else changed", () => {
   it("counts as changed back if a slow API server has delayed them", () => {
     const late = changed("StatefulSet/demo", one, [ours(rest, 15), rival(4)]);
     expect(condition(late, "Degraded")).toBe("False AsExpected");
-    expect(condition({ ...late, requestMs: 5_000 }, "Degraded")).toBe("True FieldContested");
+    expect(condition({ ...late, requestMs: 5_000 }, "Degraded")).toBe("True ObjectConflict");
   });
 
   it("is set again once a minute if they change it back each time, and the condition names them", () => {
     const fought = changed("StatefulSet/demo", one, [ours(rest, 5), rival(4)]);
     expect(planned(fought)).toEqual([]);
-    expect(condition(fought, "Degraded")).toBe("True FieldContested");
+    expect(condition(fought, "Degraded")).toBe("True ObjectConflict");
     expect(planned(changed("StatefulSet/demo", one, [ours(rest, 61), rival(60)]))).toEqual(["apply StatefulSet/demo"]);
   });
 });

@@ -70,7 +70,7 @@ describe("volumes that were restored to different times", () => {
     ["first check demo-2", [copy(0, 5), copy(1, 7)]],
   ])("are kept, and the condition says: %s", (advice, members) => {
     const observed = restored(...members);
-    expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True VolumesRestored"]);
+    expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True MajorityLost"]);
     expect(JSON.stringify(plan(observed))).toContain(advice);
   });
 

@@ -97,7 +97,7 @@ describe("the key", () => {
         { secret: { ...rotating, previous }, pods, members: sending(["k2", "k1"], ["k1"], ["k2"]) },
       );
       expect(planned(observed)).toEqual(expected);
-      expect(condition(observed, "Progressing")).toBe("True DistributingKey");
+      expect(condition(observed, "Progressing")).toBe("True InProgress");
     }
   });
 
@@ -119,19 +119,19 @@ describe("certificates and access rules", () => {
 
   it("are announced to a pod whose member has older ones", () => {
     expect(planned(reporting({ access: "a0" }))).toEqual(["announceKey demo-1 a1-t1-c1"]);
-    expect(condition(reporting({ access: "a0" }), "Progressing")).toBe("True DistributingCredentials");
+    expect(condition(reporting({ access: "a0" }), "Progressing")).toBe("True InProgress");
     expect(planned(reporting({}))).toEqual([]);
   });
 
   it("are not secure while one member has an etcd port without TLS", () => {
     const members = ["https", "http", "https"].map((scheme, at) => member(at, { etcd: `${scheme}://demo:2379` }));
-    expect(condition(observe({}, { members }), "Secure")).toBe("False EtcdWithoutTls");
+    expect(condition(observe({}, { members }), "Secure")).toBe("False PlainClientsAccepted");
   });
 
   it.each([
     [{ clients: "Accept" }, "PlainClientsAccepted"],
-    [{ certificateExpiresMs: 1 }, "NoValidCertificate"],
-    [{ problems: ["tls.pem is damaged."] }, "FileRejected"],
+    [{ certificateExpiresMs: 1 }, "CredentialsUnusable"],
+    [{ problems: ["tls.pem is damaged."] }, "CredentialsUnusable"],
   ])("are not secure if one member reports %j", (changes, reason) => {
     expect(condition(reporting(changes), "Secure")).toBe(`False ${reason}`);
   });

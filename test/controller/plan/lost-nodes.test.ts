@@ -43,13 +43,13 @@ const CORDONED = { nodes: nodes("abc", { 2: { cordoned: true } }) };
 
 describe("the condition Degraded", () => {
   it.each<[string, Partial<Observed>, string, string]>([
-    ["was deleted", {}, "NodeGone", "kubectl delete pvc data-demo-2 -n prod"],
-    ["is dead", { ...DOWN, ...lastPod({ ready: false }) }, "NodeNotReady", "kubectl delete node node-2"],
-    ["is dead, after the eviction", { ...DOWN, ...lastPod({ terminating: true }) }, "NodeNotReady", "Bring it back"],
-    ["is drained", CORDONED, "NodeDrained", "kubectl uncordon node-2"],
-    ["still looks ready", { nodes: nodes("abc"), ...lastPod({}) }, "NodeSuspected", "kubectl get node node-2"],
-    ["is drained and unreadable", { nodes: null }, "NodeSuspected", "kubectl get node node-2"],
-    ["is dead and unreadable", { nodes: null, ...lastPod({ ready: false }) }, "NodeSuspected", "kubectl get node"],
+    ["was deleted", {}, "NodeDown", "kubectl delete pvc data-demo-2 -n prod"],
+    ["is dead", { ...DOWN, ...lastPod({ ready: false }) }, "NodeDown", "kubectl delete node node-2"],
+    ["is dead, after the eviction", { ...DOWN, ...lastPod({ terminating: true }) }, "NodeDown", "Bring it back"],
+    ["is drained", CORDONED, "NodeDown", "kubectl uncordon node-2"],
+    ["still looks ready", { nodes: nodes("abc"), ...lastPod({}) }, "NodeDown", "kubectl get node node-2"],
+    ["is drained and unreadable", { nodes: null }, "NodeDown", "kubectl get node node-2"],
+    ["is dead and unreadable", { nodes: null, ...lastPod({ ready: false }) }, "NodeDown", "kubectl get node"],
   ])("names a node that %s, and the next step", (_, changes, reason, step) => {
     const observed = later({ ...lost({}, 2), ...changes }, 10);
     const text = later(observed, 0).cluster.status?.conditions?.find(({ type }) => type === "Degraded")?.message;
@@ -75,13 +75,13 @@ describe("the condition Degraded", () => {
   it("names the dead node that holds up a stop", () => {
     const left = { ...DOWN, pods: [pod(2, { terminating: true })], members: [], configuration: null };
     const observed = observe({ spec: { replicas: 0 }, replicas: 3 }, left);
-    expect(condition(observed, "Degraded")).toBe("True NodeNotReady");
+    expect(condition(observed, "Degraded")).toBe("True NodeDown");
     expect(message(observed, "Degraded")).toContain("Keep its volume");
   });
 
   it("names the dead node that holds up a start with fewer members", () => {
     const left = { ...DOWN, ...lastPod(PENDING), members: [], configuration: null };
-    expect(condition(observe({ spec: { replicas: 1 }, replicas: 3 }, left), "Degraded")).toBe("True NodeNotReady");
+    expect(condition(observe({ spec: { replicas: 1 }, replicas: 3 }, left), "Degraded")).toBe("True NodeDown");
   });
 });
 
@@ -96,7 +96,7 @@ describe("a dead node", () => {
     ["deleted", {}],
     ["not ready", DOWN],
   ])("ends the promise of Spread once it is %s", (_, changes) => {
-    expect(condition({ ...lost({}, 2), ...changes }, "Spread")).toBe("Unknown NodeDown");
+    expect(condition({ ...lost({}, 2), ...changes }, "Spread")).toBe("Unknown CannotTell");
   });
 });
 

@@ -119,7 +119,7 @@ describe("Kubernetes objects", () => {
   it("of other owners stay unchanged, and the conflict is reported", () => {
     const taken = edited("Service/demo", owned("x", "Gateway", "front"));
     expect(planned(taken)).toEqual([]);
-    expect(plan(taken).notices).toMatchObject([{ type: "Warning", reason: "NameConflict" }]);
+    expect(plan(taken).notices).toMatchObject([{ type: "Warning", reason: "ObjectConflict" }]);
   });
 
   it("without an owner are adopted if they have the cluster's labels, as after an orphaning deletion", () => {
@@ -144,7 +144,7 @@ describe("Kubernetes objects", () => {
       const taken = { ...healthy, objects: new Map<string, KubernetesObject>([...healthy.objects, [key, foreign]]) };
       expect(planned(taken)).toEqual([]);
       expect(plan(taken).notices).toMatchObject([
-        { type: "Warning", reason: "NameConflict", message: expect.stringContaining(key) },
+        { type: "Warning", reason: "ObjectConflict", message: expect.stringContaining(key) },
       ]);
     },
   );
@@ -217,9 +217,7 @@ describe("Kubernetes objects", () => {
   });
 
   it("that Kubernetes rejects are reported in the condition Degraded", () => {
-    expect(condition({ ...observe({}), rejection: "limits are below requests" }, "Degraded")).toBe(
-      "True ObjectRejected",
-    );
+    expect(condition({ ...observe({}), rejection: "limits are below requests" }, "Degraded")).toBe("True SpecRefused");
   });
 
   it("include pods: the creation of a missing one is retried every 10 s, because Kubernetes backs off for minutes", () => {
@@ -233,7 +231,7 @@ describe("Kubernetes objects", () => {
         {
           type: "Ready" as const,
           status: "False" as const,
-          reason: "MembersNotReady",
+          reason: "MembersNotReady" as const,
           message: "",
           observedGeneration: 1,
           lastTransitionTime: at(unreadySeconds),
@@ -269,7 +267,7 @@ describe("Kubernetes objects", () => {
       {
         type: "Ready" as const,
         status: "False" as const,
-        reason: "MembersNotReady",
+        reason: "MembersNotReady" as const,
         message: "",
         observedGeneration: 1,
         lastTransitionTime: new Date(NOW_MS - 1_000 * secondsAgo).toISOString(),
@@ -281,7 +279,7 @@ describe("Kubernetes objects", () => {
       configuration: configuration([voter(0), voter(1), voter(2, { live: false })]),
     };
     expect(condition(observe({ status: { conditions: ready(10) } }, without2), "Degraded")).toBe("False AsExpected");
-    expect(condition(observe({ status: { conditions: ready(40) } }, without2), "Degraded")).toBe("True PodsNotCreated");
+    expect(condition(observe({ status: { conditions: ready(40) } }, without2), "Degraded")).toBe("True PodFailing");
     const held = { ...without2, claims: [claim(0), claim(1), claim(2, { terminating: true })] };
     expect(message(observe({ status: { conditions: ready(40) } }, held), "Degraded")).toMatch(
       /describe pvc .* data-demo-2"/,

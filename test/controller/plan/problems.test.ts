@@ -5,7 +5,7 @@ import { condition, configuration, member, NOW_MS, observe, replaced, voter } fr
 describe("members that run but elect no leader", () => {
   const leaderless = (seconds: number, changes: Partial<Observed> = {}): Observed => {
     const lastTransitionTime = new Date(NOW_MS - seconds * 1_000).toISOString();
-    const ready = { type: "Ready", status: "False", reason: "", message: "", observedGeneration: 1 } as const;
+    const ready = { type: "Ready", status: "False", reason: "NoQuorum", message: "", observedGeneration: 1 } as const;
     return observe(
       { status: { conditions: [{ ...ready, lastTransitionTime }] } },
       {

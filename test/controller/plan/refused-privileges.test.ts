@@ -77,14 +77,14 @@ describe("the rights of a cluster's pods", () => {
           { ...UNSTARTED, cluster: resource({ ...spec, ...more }), installation: installation({ allow: [name] }) },
         );
       expect(planned(allowing("extraVolumes.iscsi"))).toEqual([]);
-      expect(condition(allowing("extraVolumes.iscsi"), "Degraded")).toBe("True PrivilegesRefused");
+      expect(condition(allowing("extraVolumes.iscsi"), "Degraded")).toBe("True SpecRefused");
       expect(planned(allowing(privilege)).join()).toContain(`apply ${kind}`);
     }
   });
 
   it.each([
-    ["PrivilegesRefused", { securityContext: { privileged: true } }, []],
-    ["NameConflict", {}, [["ServiceAccount/demo-backup", { kind: "ServiceAccount" }]]],
+    ["SpecRefused", { securityContext: { privileged: true } }, []],
+    ["ObjectConflict", {}, [["ServiceAccount/demo-backup", { kind: "ServiceAccount" }]]],
   ] as const)("do not hold up the repairs of a running cluster with %s", (reason, spec, foreign) => {
     const healthy = observe({ spec: BACKUP });
     const broken = {
@@ -109,6 +109,6 @@ describe("the rights of a cluster's pods", () => {
   it.each(["demo-member", "demo-backup"])("never include those of somebody else's account %s", (name) => {
     const objects = new Map([[`ServiceAccount/${name}`, { kind: "ServiceAccount", metadata: { name } }]]);
     const observed = observe({}, { ...UNSTARTED, cluster: resource(BACKUP), objects });
-    expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True NameConflict"]);
+    expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True ObjectConflict"]);
   });
 });

@@ -41,7 +41,7 @@ describe("a new cluster that starts from a backup", () => {
     });
     expect(container?.volumeMounts?.filter(({ readOnly }) => !readOnly)).toMatchObject([{ name: "data" }]);
     expect(made.spec?.template.spec?.restartPolicy).toBe("OnFailure");
-    expect(first.status?.conditions?.find(({ type }) => type === "Progressing")?.reason).toBe("Restoring");
+    expect(first.status?.conditions?.find(({ type }) => type === "Progressing")?.reason).toBe("InProgress");
   });
 
   it("waits until that is done, and then starts", () => {
@@ -86,7 +86,7 @@ describe("a new cluster that starts from a backup", () => {
     const planned = plan(created(FROM_VOLUME, { made: foreign, status: { succeeded: 1 } }));
     expect(planned.actions.map(({ type }) => type)).not.toContain("deleteObject");
     expect(kinds(planned)).not.toContain("StatefulSet");
-    expect(planned.status?.conditions?.find(({ type }) => type === "Degraded")?.reason).toBe("NameConflict");
+    expect(planned.status?.conditions?.find(({ type }) => type === "Degraded")?.reason).toBe("ObjectConflict");
   });
 
   it("is not restored again once it has started", () => {

@@ -39,20 +39,20 @@ describe("a rolling update", () => {
   });
 
   it.each<[string, readonly ObservedPod[], string]>([
-    ["while there are outdated pods", [old(0), pod(1), pod(2)], "True RollingUpdate"],
+    ["while there are outdated pods", [old(0), pod(1), pod(2)], "True InProgress"],
     [
       "while the last outdated pod terminates",
       [old(0, { ready: false, terminating: true }), pod(1), pod(2)],
-      "True RollingUpdate",
+      "True InProgress",
     ],
-    ["while its replacement is missing", [pod(1), pod(2)], "True WaitingForMembers"],
+    ["while its replacement is missing", [pod(1), pod(2)], "True InProgress"],
     [
       "while its replacement starts",
       [pod(0, { running: false, ready: false, waiting: "ContainerCreating" }), pod(1), pod(2)],
-      "True WaitingForMembers",
+      "True InProgress",
     ],
-    ["while its replacement catches up", [pod(0, { ready: false }), pod(1), pod(2)], "True WaitingForMembers"],
-    ["until its replacement is ready", [pod(0), pod(1), pod(2)], "False UpToDate"],
+    ["while its replacement catches up", [pod(0, { ready: false }), pod(1), pod(2)], "True InProgress"],
+    ["until its replacement is ready", [pod(0), pod(1), pod(2)], "False AsExpected"],
   ])("is reported as progressing %s", (_, pods, expected) => {
     const led = configuration([voter(0, { leader: false }), voter(1, { leader: true }), voter(2)], {
       leader: { name: "demo-1", ballot: { round: 8, memberId: "i1" } },
@@ -102,7 +102,7 @@ describe("a rolling update", () => {
   ])("stops and reports the problem if a replaced member does not come back: %s", (_, how) => {
     const stuck = rolling([old(0), old(1), pod(2, how)]);
     expect(planned(stuck)).toEqual([]);
-    expect(condition(stuck, "Degraded")).toBe("True RolloutStopped");
+    expect(condition(stuck, "Degraded")).toBe("True PodFailing");
   });
 
   it("continues with the broken member once a working revision is set", () => {
@@ -176,6 +176,6 @@ it("a member that does not work stops a rolling update, and the conditions say w
     configuration: configuration([voter(0), voter(1), voter(2, { live: false, caughtUp: false })]),
   });
   expect(planned(observed)).toEqual([]);
-  expect(condition(observed, "Degraded")).toBe("True MemberNotWorking");
+  expect(condition(observed, "Degraded")).toBe("True MemberFailing");
   expect(plan(observed).status?.conditions?.[0]?.message).toContain("Not ready: demo-2 (its disk does not respond).");
 });

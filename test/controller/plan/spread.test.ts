@@ -11,17 +11,17 @@ function placed(zones: string, places: string): Observed {
 
 describe("the condition Spread", () => {
   it.each([
-    ["aaabc", "034", "True MembersSpread"],
-    ["aaabc", "013", "False ZoneHoldsQuorum"],
-    ["aaabc", "01234", "False ZoneHoldsQuorum"],
-    ["aaabc", "01334", "True MembersSpread"],
-    ["aab", "012", "True NoBetterPlacement"],
-    ["aab", "002", "False NodeHoldsQuorum"],
-    ["abc", "0012", "True NoBetterPlacement"],
-    ["abc", "0", "True NoBetterPlacement"],
-    ["---", "012", "True MembersSpread"],
-    ["---", "001", "False NodeHoldsQuorum"],
-    ["-", "000", "True NoBetterPlacement"],
+    ["aaabc", "034", "True AsExpected"],
+    ["aaabc", "013", "False PoorlySpread"],
+    ["aaabc", "01234", "False PoorlySpread"],
+    ["aaabc", "01334", "True AsExpected"],
+    ["aab", "012", "True AsExpected"],
+    ["aab", "002", "False PoorlySpread"],
+    ["abc", "0012", "True AsExpected"],
+    ["abc", "0", "True AsExpected"],
+    ["---", "012", "True AsExpected"],
+    ["---", "001", "False PoorlySpread"],
+    ["-", "000", "True AsExpected"],
   ])("with nodes in the zones %s and members on the nodes %s is %s", (zones, places, expected) => {
     expect(condition(placed(zones, places), "Spread")).toBe(expected);
   });

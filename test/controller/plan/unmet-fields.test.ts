@@ -10,7 +10,7 @@ function degraded(observed: Observed): string {
   return `${found?.status}: ${found?.message}`;
 }
 
-const UNUSABLE = { ...CREDENTIALS, problems: [{ reason: "TlsSecretUnusable", message: "" }] };
+const UNUSABLE = { ...CREDENTIALS, problems: [{ reason: "CredentialsUnusable" as const, message: "" }] };
 
 it.each<[RegExp, Partial<PaxosClusterSpec>, Partial<Observed>]>([
   [/^False: No problems found.$/, { memory: { processMib: 512 }, replaceAfterSeconds: 60 }, { detectedDomain: "a" }],

@@ -30,8 +30,8 @@ describe("volumes", () => {
       return [resized.length, condition(observed, "Degraded")];
     };
     expect(tried("2Gi", null)).toEqual([3, "False AsExpected"]);
-    expect(tried("2Gi", asked("2048Mi", 59))).toEqual([0, "True VolumeSizeChanged"]);
-    expect(tried("2Gi", asked("2048Mi", 60))).toEqual([3, "True VolumeSizeChanged"]);
+    expect(tried("2Gi", asked("2048Mi", 59))).toEqual([0, "True ObjectConflict"]);
+    expect(tried("2Gi", asked("2048Mi", 60))).toEqual([3, "True ObjectConflict"]);
     expect(tried("3Gi", asked("2Gi", 1))).toEqual([3, "False AsExpected"]);
   });
 

@@ -82,7 +82,7 @@ describe("the credentials of a cluster", () => {
     }
     await pass();
     expect(fixture.server.writes.filter(({ path }) => path.includes("/shop/"))).toHaveLength(2);
-    expect(fixture.events.find(({ reason }) => reason === "ConnectNotShared")?.message).toContain("namespace closed");
+    expect(fixture.events.find(({ reason }) => reason === "SpecUnmet")?.message).toContain("namespace closed");
   });
 
   it("accept plain clients only while the spec says so", async () => {
@@ -114,7 +114,7 @@ describe("the credentials of a cluster", () => {
       return fixture.cluster.status?.conditions?.find(({ type }) => type === "Degraded");
     };
     const message = expect.stringContaining(problem) as string;
-    expect(await degradedWith(good, bad)).toMatchObject({ status: "True", reason: "AccessRuleInvalid", message });
+    expect(await degradedWith(good, bad)).toMatchObject({ status: "True", reason: "SpecRefused", message });
     expect(access().rules).toEqual([good]);
     await degradedWith(bad);
     expect(access().rules).toEqual([]);
@@ -214,7 +214,7 @@ describe("the credentials of a cluster", () => {
       });
       expect(signers()).toEqual([false, true]);
     }
-    expect(secure()).toMatchObject({ status: "False", reason: "TlsSecretUnusable" });
+    expect(secure()).toMatchObject({ status: "False", reason: "CredentialsUnusable" });
   });
 
   it("leave somebody else's Secret alone, and still revoke rights", async () => {
@@ -222,6 +222,6 @@ describe("the credentials of a cluster", () => {
     setSpec({ security: { access: [] } });
     await pass().then(pass);
     expect([secret("x-ca"), access().rules]).toEqual([{ theirs: "yes" }, []]);
-    expect(secure()).toMatchObject({ status: "False", reason: "NameConflict" });
+    expect(secure()).toMatchObject({ status: "False", reason: "ObjectConflict" });
   });
 });

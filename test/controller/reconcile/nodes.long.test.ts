@@ -26,17 +26,17 @@ describe("a pass over a cluster whose members share the node a", () => {
   it("lists the other nodes once, but reads that node each time", async () => {
     const reconciler = fixture.reconciler();
     await reconciler.pass("n/x");
-    expect(reasons()).toContain("NodeHoldsQuorum");
+    expect(reasons()).toContain("PoorlySpread");
     fixture.server.remove(NODES, "a");
     await reconciler.pass("n/x");
-    expect(reasons()).toContain("NodeGone");
+    expect(reasons()).toContain("NodeDown");
     expect(fixture.server.requests.filter(({ path }) => path === NODES)).toHaveLength(1);
   });
 
   it("works without the right to read nodes, and does not take them for deleted", async () => {
     fixture.server.fault = ({ path }) => (path.startsWith(NODES) ? { status: 403 } : null);
     await fixture.reconciler().pass("n/x");
-    expect(reasons()).toEqual(expect.arrayContaining(["AllMembersReady", "AsExpected", "NodesUnreadable"]));
+    expect(reasons()).toEqual(expect.arrayContaining(["AsExpected", "AsExpected", "CannotTell"]));
     expect(fixture.server.get(CLAIMS, "data-x-0")?.metadata.annotations).toMatchObject({ "synod.dev/node": "a" });
   });
 

@@ -32,7 +32,7 @@ describe("the reconciler", () => {
     });
     expect(fixture.server.get(`${CORE}/pods`, "x-0")?.metadata.labels).toMatchObject({ "synod.dev/role": "leader" });
     expect(fixture.cluster.status).toMatchObject({ ready: "3/3", leader: "x-0", clusterId: cluster });
-    expect(fixture.events.map(({ reason }) => reason)).toContain("Bootstrapped");
+    expect(fixture.events.map(({ action }) => action)).toContain("Bootstrap");
   });
 
   it("authorizes its requests to members with the cluster's key", async () => {
@@ -65,7 +65,7 @@ describe("the reconciler", () => {
       path: "/v1/members",
       body: { address: "x-0.x-members.n.svc.corp.test:7400", id: memberIdOf(0) },
     });
-    expect(fixture.events.at(-1)).toMatchObject({ reason: "ChangedAddress" });
+    expect(fixture.events.at(-1)).toMatchObject({ action: "ChangeAddress" });
   });
 
   it("neither lists nor watches Secrets", async () => {
@@ -190,7 +190,7 @@ describe("the reconciler", () => {
     expect(fixture.cluster.status?.conditions).toContainEqual(
       expect.objectContaining({
         type: "Degraded",
-        reason: "ObjectRejected",
+        reason: "SpecRefused",
         message: expect.stringContaining(message),
       }),
     );
@@ -207,8 +207,8 @@ describe("the reconciler", () => {
     const writes = fixture.server.writes.length;
     for (let pass = 0; pass < 3; pass++) await reconciler.pass("n/x");
     expect(fixture.server.writes.slice(writes).map(({ path }) => path)).toEqual([`${CLUSTERS}/x/status`]);
-    expect(degraded()).toMatchObject({ reason: "ObjectUnusable", message: expect.stringContaining(why) });
-    expect(fixture.events.filter(({ reason }) => reason === "ObjectUnusable")).toMatchObject([
+    expect(degraded()).toMatchObject({ reason: "ObjectConflict", message: expect.stringContaining(why) });
+    expect(fixture.events.filter(({ reason }) => reason === "ObjectConflict")).toMatchObject([
       { type: "Warning", message: expect.stringMatching(new RegExp(`${name} .*delete`, "i")) },
     ]);
     fixture.server.remove(collection, name);
@@ -236,9 +236,9 @@ describe("the reconciler", () => {
   });
 
   it("reports a lasting problem once, and again only after it went away", async () => {
-    let notices: Plan["notices"] = [{ type: "Warning", reason: "ObjectRejected", message: "why" }];
+    let notices: Plan["notices"] = [{ type: "Warning", reason: "SpecRefused", message: "why" }];
     const reconciler = fixture.reconciler(() => ({ actions: [], notices, status: null, againMs: null }));
-    const refusals = (): number => fixture.events.filter(({ reason }) => reason === "ObjectRejected").length;
+    const refusals = (): number => fixture.events.filter(({ reason }) => reason === "SpecRefused").length;
     await reconciler.pass("n/x");
     await reconciler.pass("n/x");
     expect(refusals()).toBe(1);

@@ -47,7 +47,7 @@ groups:
         expr: |
           max by (paxos_namespace, paxos_cluster, type, status) (
             synod_controller_condition{type=~"Degraded|Progressing", status="True"}
-            or synod_controller_condition{type=~"Secure|Spread", status="False", reason!~"PlainClientsAccepted|EtcdWithoutTls"}
+            or synod_controller_condition{type=~"Secure|Spread", status="False", reason!~"PlainClientsAccepted"}
           )
         for: 15m
         labels:
