@@ -143,7 +143,7 @@ function findingsOf({ metadata, spec, status }: PaxosCluster, pods: readonly V1P
   ];
 }
 
-/** No fault causes this, but it can begin during a run. For example, a load balancer becomes overdue. */
+/** No fault causes this, but it can begin during a run. For example, somebody deletes a Secret. */
 function isUnmetField({ type, reason }: Condition): boolean {
   return type === "Degraded" && reason === "SpecUnmet";
 }

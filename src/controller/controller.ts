@@ -15,12 +15,13 @@ import { podUrl } from "./member-api/member-calls.ts";
 import { ControllerMetrics, type ErrorSource } from "./metrics.ts";
 import type { Plan } from "./plan/actions.ts";
 import type { Observed } from "./plan/observed.ts";
+import { logLevelOf } from "./plan/warnings.ts";
 import { fetchKeyRing } from "./reconcile/key-secret.ts";
 import { LeaderConfigMap } from "./reconcile/leader-config-map.ts";
 import { LeaderPublisher, type WatchedPod } from "./reconcile/leader-publisher.ts";
 import { OtherControllers } from "./reconcile/other-controllers.ts";
 import type { UrlOf } from "./reconcile/observe-members.ts";
-import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler.ts";
+import { isPassing, keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
 import { Informers } from "./informers.ts";
 import { systemClock } from "../base/system/system-clock.ts";
@@ -112,10 +113,11 @@ export class Controller {
       ...(namespace === undefined ? { managedElsewhere: (of) => others.managing(of) } : {}),
       installation: { ...installation, leaseNamespace: lease.namespace },
       onAction: (action, outcome) => this.#metrics.actionEnded(action, outcome),
-      onCondition: (cluster, { type, status, reason, message }) => {
-        const bad = type === "Degraded" ? status === "True" : type !== "Progressing" && status === "False";
-        log[bad ? "warn" : "info"]({ cluster, condition: type, status, reason }, message);
+      onCondition: (cluster, condition) => {
+        const { type, status, reason, message } = condition;
+        log[logLevelOf(condition)]({ cluster, condition: type, status, reason }, message);
       },
+      onWarning: (cluster, { reason, message }) => log.warn({ cluster, reason }, message),
       clusterDomain: options.clusterDomain ?? null,
       ...(resyncMs === undefined ? {} : { resyncMs }),
     });
@@ -233,7 +235,7 @@ export class Controller {
   }
 
   #passFailed(key: string, error: unknown): void {
-    const level = this.#stopping || isOutcome(error, "conflict") ? "debug" : "warn";
+    const level = this.#stopping || isOutcome(error, "conflict") ? "debug" : isPassing(error) ? "info" : "warn";
     this.#log[level]({ cluster: key, ...describe(error) }, "reconciling failed and will be retried");
   }
 

@@ -146,15 +146,15 @@ describe("the controller", () => {
     }
   });
 
-  it("logs each condition that changes", async () => {
+  it("logs each condition that changes, and warns once", async () => {
     await fixture.settle();
     const spec = { ...fixture.cluster.spec, imagePullSecrets: [{ name: "absent" }] };
     fixture.server.put(CLUSTERS, { ...fixture.cluster, spec } as never);
     await start("a");
     await fixture.server.until(() => logged.some(({ condition }) => condition === "Degraded"));
-    expect(logged.filter(({ condition }) => condition === "Degraded" || condition === "Quorate")).toMatchObject([
-      { level: 40, cluster: "n/x", msg: "The Secret absent in spec.imagePullSecrets does not exist." },
-    ]);
+    const line = { cluster: "n/x", msg: "The Secret absent in spec.imagePullSecrets does not exist." };
+    expect(logged.filter(({ condition }) => condition === "Degraded" || condition === "Quorate")).toMatchObject([line]);
+    await expect.poll(() => logged.filter(({ level }) => level === 40)).toMatchObject([line]);
   });
 
   it("releases its Lease when it stops, and sends no more requests", async () => {

@@ -32,6 +32,7 @@ export class FakeMember {
   cluster: string | null = null;
   voters: Voters = [];
   role: Status["role"] = "removed";
+  archive: Status["archive"];
   leader: { readonly name: string; readonly round: number; readonly memberId: string } | null = null;
   keys: KeyRing | null = null;
   /** The text of a security file in the member's key folder. */
@@ -180,6 +181,7 @@ export class FakeMember {
       ballot: this.#ballot(),
       configuration: { voters, learners: [] },
       peers: this.peers,
+      ...(this.archive && { archive: this.archive }),
     };
   }
 

@@ -8,11 +8,12 @@ import { strandedMembers } from "./nodes.ts";
 import type { ObservedMember } from "./observed.ts";
 import { restoredOf } from "./restore-outcome.ts";
 import { secureOf } from "./security.ts";
-import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
+import { configuredAt, isStarting, ordinalsBelow, type Situation } from "./situation.ts";
 import { spreadOf } from "./spread.ts";
-import { holds, type Reason, STOPPED, type Verdict } from "./step.ts";
+import { holds, type Problem, type Reason, STOPPED, type Verdict } from "./step.ts";
 import { rfc3339 } from "./time.ts";
 import { remarksOn } from "./unmet-fields.ts";
+import { faultsAmong } from "./warnings.ts";
 import { recovering } from "./recovery.ts";
 
 /** The results of a plan that the conditions report. */
@@ -21,7 +22,7 @@ export interface Findings {
   readonly halted: Reason | null;
   /** The work in progress or being waited for, or null if there is none. */
   readonly progress: Reason | null;
-  readonly problems: readonly Reason[];
+  readonly problems: readonly Problem[];
 }
 
 /** The conditions that apply. Each keeps its transition time until its status changes. */
@@ -34,8 +35,9 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
     status?.conditions?.find((condition) => condition.type === type);
   const held = recovering(situation.observed);
   const quorate: Verdict = held === null ? quorateOf(situation) : { status: "False", ...held };
+  const [cause] = [...faultsAmong(situation.observed, findings.problems), ...findings.problems];
   // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true.
-  const ready = situation.desired === 0 && held === null ? null : withCause(readyOf(situation, quorate), findings);
+  const ready = situation.desired === 0 && held === null ? null : withCause(readyOf(situation, quorate), cause);
   const aspects = {
     Secure: secureOf(situation),
     Spread: spreadOf(situation.observed),
@@ -71,8 +73,10 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
 function quorateOf(situation: Situation): Verdict {
   const { clusterId, configuration, members, desired } = situation;
   if (desired === 0 && members.size === 0) return STOPPED;
-  if (clusterId === null)
-    return { status: "False", reason: "NotBootstrapped", message: "The cluster is not bootstrapped yet." };
+  const voters = configuration === null ? [] : votersOf(configuration);
+  if (configuration?.fromLeader === true && hasLiveQuorum(voters)) return holds("A majority of the voters is alive.");
+  if (clusterId === null || isStarting(situation.observed, "Quorate"))
+    return { status: "False", reason: "NotBootstrapped", message: "The cluster has not started yet." };
   if (configuration === null && members.size === 0) {
     return {
       status: "Unknown",
@@ -82,11 +86,7 @@ function quorateOf(situation: Situation): Verdict {
         lastResort(situation),
     };
   }
-  const voters = configuration === null ? [] : votersOf(configuration);
   const live = voters.filter(isLive).length;
-  if (configuration?.fromLeader === true && hasLiveQuorum(voters)) {
-    return holds("A majority of the voters is alive.");
-  }
   const counted = configuration?.fromLeader === true ? `, but only ${live} are alive` : "";
   const needed =
     voters.length === 0 ? "" : ` ${majorityOf(voters.length)} of ${voters.length} voters are needed${counted}.`;
@@ -109,8 +109,7 @@ function lastResort({ configuration, members, desired, observed: { cluster } }: 
 
 function readyOf(situation: Situation, quorate: Verdict): Verdict {
   const { configuration, desired, name } = situation;
-  if (quorate.status !== "True" || configuration === null)
-    return { status: "False", reason: quorate.reason, message: quorate.message };
+  if (quorate.status !== "True" || configuration === null) return { ...quorate, status: "False" };
   const ready = readyVoters(situation);
   const voters = votersOf(configuration).length;
   if (ready < desired) {
@@ -120,7 +119,7 @@ function readyOf(situation: Situation, quorate: Verdict): Verdict {
     const who = unready.length === 0 ? "" : ` Not ready: ${unready.join(", ")}.`;
     return {
       status: "False",
-      reason: "MembersNotReady",
+      reason: isStarting(situation.observed) ? "NotBootstrapped" : "MembersNotReady",
       message: `${ready} of ${desired} members are ready voters.${who}${ready === 0 ? "" : " The cluster still serves requests."}`,
     };
   }
@@ -134,7 +133,7 @@ function readyOf(situation: Situation, quorate: Verdict): Verdict {
 }
 
 /** When Helm 4 and Flux give up, they print only the message of Ready. */
-function withCause(ready: Verdict, { problems: [first] }: Findings): Verdict {
+function withCause(ready: Verdict, first: Reason | undefined): Verdict {
   return ready.status === "True" || first === undefined
     ? ready
     : { ...ready, message: `${ready.message} ${first.message}` };
@@ -163,18 +162,19 @@ function isReady(situation: Situation, ordinal: number): boolean {
   );
 }
 
-function progressingOf({ halted, progress }: Findings): Verdict {
+function progressingOf({ halted, progress, problems }: Findings): Verdict {
   if (halted !== null) return { status: "False", ...halted };
-  return progress === null
-    ? { status: "False", reason: "AsExpected", message: "The cluster matches its spec." }
-    : { status: "True", ...progress };
+  if (progress === null) return { status: "False", reason: "AsExpected", message: "The cluster matches its spec." };
+  const delay = problems.find(({ onlySlow }) => onlySlow)?.message ?? "";
+  return { status: "True", ...progress, message: `${progress.message} ${delay}`.trim() };
 }
 
 /** It says "No problems found" only if no other condition and no field of the spec gives cause for doubt. */
 function degradedOf({ observed }: Situation, { problems }: Findings, others: Record<string, Verdict | null>): Verdict {
-  const [first] = problems;
+  const faults = faultsAmong(observed, problems);
+  const [first] = faults;
   if (first !== undefined)
-    return { status: "True", reason: first.reason, message: problems.map(({ message }) => message).join(" ") };
+    return { status: "True", reason: first.reason, message: faults.map(({ message }) => message).join(" ") };
   const pointers = Object.entries(others)
     .filter(([, verdict]) => verdict?.status === "False")
     .map(([type]) => `See the condition ${type}.`);

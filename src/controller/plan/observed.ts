@@ -219,7 +219,7 @@ export interface Observed {
   readonly detectedDomain?: string | null;
   readonly exposed: readonly ExposedClaim[];
   /** What Kubernetes last reported about objects that have not started for a while, by "Kind/name". */
-  readonly reports: ReadonlyMap<string, string>;
+  readonly reports: ReadonlyMap<string, { readonly note: string; readonly failed: boolean }>;
   /** The platform assigns user and group ids to pods, and rejects pods that set their own. OpenShift does this. */
   readonly assignsUsers: boolean;
   /** Set only between the end of a restore and the first start, and only if the spec has no access rules. */

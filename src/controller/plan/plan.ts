@@ -1,5 +1,5 @@
 import { podName } from "../resource/names.ts";
-import type { Action, Notice, Plan } from "./actions.ts";
+import type { Action, Plan } from "./actions.ts";
 import { changeAddress } from "./addresses.ts";
 import { adoptedCluster } from "./adoption.ts";
 import { forgetArchive } from "./backups.ts";
@@ -22,6 +22,7 @@ import { planStatus } from "./status.ts";
 import { AWAIT_MS, inProgress, type Reason, type Step, wait } from "./step.ts";
 import { awaitStop } from "./stop.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
+import { warnings } from "./warnings.ts";
 import { refusalsOf } from "./refused-privileges.ts";
 import { forgetOldCluster, recovering } from "./recovery.ts";
 
@@ -35,11 +36,6 @@ const PAUSED: Reason = {
   message: "spec.paused is true, so the controller only reports the status and the leader. Set it to false to resume.",
 };
 const BLOCKED: Reason = {
-  reason: "Blocked",
-  message:
-    "The controller only reports the status and the leader, until the problem in the condition Degraded is gone.",
-};
-const REFUSED: Reason = {
   reason: "Blocked",
   message: "The controller does not apply the spec to any pods, until the problem in the condition Degraded is gone.",
 };
@@ -92,7 +88,7 @@ function reportOnly(situation: Situation, halted: Reason): Plan {
   return {
     // Keep protection and ownership up to date, so that pausing cannot cause data to be deleted later.
     actions: [...planProtection(situation), ...planOwners(situation), ...planLeaderLabel(situation)],
-    notices: [...adoptedCluster(situation), ...warnings(problems)],
+    notices: [...adoptedCluster(situation), ...warnings(situation.observed, problems)],
     status: planStatus(situation, { halted, progress: null, problems }),
     againMs: IDLE_MS,
   };
@@ -142,8 +138,11 @@ function planAll(situation: Situation, refused: boolean): Plan {
     upkeepReason(situation, objects, actions);
   return {
     actions,
-    notices: [...adoptedCluster(situation), ...warnings([...problems, ...situation.observed.credentials.problems])],
-    status: planStatus(situation, { halted: refused ? REFUSED : null, progress, problems }),
+    notices: [
+      ...adoptedCluster(situation),
+      ...warnings(situation.observed, [...problems, ...situation.observed.credentials.problems]),
+    ],
+    status: planStatus(situation, { halted: refused ? BLOCKED : null, progress, problems }),
     againMs: soonest(steps, actions, objects),
   };
 }
@@ -210,10 +209,6 @@ function upkeepReason(
   return actions.length > 0 || observed.statefulSet?.specObserved === false
     ? inProgress("Updating the cluster's Kubernetes objects.")
     : null;
-}
-
-function warnings(problems: readonly Reason[]): readonly Notice[] {
-  return problems.map(({ reason, message }) => ({ type: "Warning", reason, message }));
 }
 
 function soonest(steps: readonly Step[], actions: readonly Action[], { awaited, restoring }: ObjectsPlan): number {

@@ -19,7 +19,7 @@ import {
   type Situation,
   unreadyMs,
 } from "./situation.ts";
-import type { Reason } from "./step.ts";
+import type { Problem, Reason } from "./step.ts";
 import { unmetFields } from "./unmet-fields.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
 import { refusalsOf } from "./refused-privileges.ts";
@@ -38,9 +38,7 @@ const THROTTLED = 0.25;
 const LEADERLESS_MS = 30_000;
 /** Container waiting reasons that do not resolve on their own. */
 const FAILED = new Set([
-  "ErrImagePull",
-  "ImagePullBackOff",
-  "ErrImageNeverPull",
+  ...WITHOUT_IMAGE,
   "InvalidImageName",
   "CrashLoopBackOff",
   "CreateContainerConfigError",
@@ -49,7 +47,7 @@ const FAILED = new Set([
 ]);
 
 /** Problems that need human intervention, most serious first. */
-export function problemsOf(situation: Situation): readonly Reason[] {
+export function problemsOf(situation: Situation): readonly Problem[] {
   return [
     doomedVolumes(situation),
     forkedHistory(situation),
@@ -58,8 +56,7 @@ export function problemsOf(situation: Situation): readonly Reason[] {
     lostCluster(situation),
     ...foreignVolumes(situation),
     ...nodeProblems(situation),
-    ...fencedMembers(situation),
-    ...sickMembers(situation),
+    ...failingMembers(situation),
     ...missingPods(situation),
     ...failingPods(situation),
     rejectedObject(situation),
@@ -88,7 +85,7 @@ function invalidRules({ observed }: Situation): Reason | null {
  * Skipped while an object is unusable: without a readable bootstrap record, members that are still waiting for it would
  * appear to have lost their data.
  */
-function lostCluster(situation: Situation): Reason | null {
+function lostCluster(situation: Situation): Problem | null {
   if (situation.observed.unusable.length > 0) return null;
   return allVolumesLost(situation) ?? majorityLost(situation) ?? restoredVolumes(situation) ?? noLeader(situation);
 }
@@ -156,7 +153,7 @@ function majorityLost({ configuration, members, name, observed }: Situation): Re
  * A majority of the voters are running and responding to the controller, but have not elected a leader. Either they
  * cannot reach each other or they are too slow.
  */
-function noLeader(situation: Situation): Reason | null {
+function noLeader(situation: Situation): Problem | null {
   const { configuration, members, observed } = situation;
   if (configuration === null || configuration.fromLeader || unreadyMs(observed) < LEADERLESS_MS) return null;
   const voters = votersOf(configuration);
@@ -166,6 +163,7 @@ function noLeader(situation: Situation): Reason | null {
   if (present.length < majorityOf(voters.length)) return null;
   return {
     reason: "NoLeader",
+    onlySlow: true,
     message:
       `${present.length} of ${voters.length} voters run but elect no leader, so they probably do not reach each other. ` +
       `Their addresses are ${voters.map(({ address }) => address).join(", ")}. Check DNS, network policies and service ` +
@@ -214,33 +212,20 @@ function throttledMembers({ members }: Situation): Reason | null {
   };
 }
 
-function fencedMembers({ members }: Situation): readonly Reason[] {
-  return [...members.values()].flatMap(({ name, fence }) =>
-    fence === null || fence.kind === "forked"
-      ? []
-      : [
-          {
-            reason: "MemberFailing",
-            message: `${name} has stopped voting (${fence.kind}): ${asSentence(fence.reason)} ${
-              fence.kind === "disk"
-                ? "If it does not restart by itself, check its volume and delete its pod."
-                : "The controller replaces it once the other members have a live majority."
-            }`,
-          },
-        ],
-  );
-}
-
 /** The controller does not restart these members: a restart would not bring a disk back. */
-function sickMembers({ members }: Situation): readonly Reason[] {
-  return [...members.values()]
-    .filter(({ health, fence }) => !health.works && fence === null)
-    .map(({ name, health }) => ({
-      reason: "MemberFailing",
-      message:
-        `${name} does not work: ${health.reason}. It does not count as a live voter, and returns by itself when the ` +
-        "cause is gone. Check its log, its volume and its node.",
-    }));
+function failingMembers({ members }: Situation): readonly Reason[] {
+  return [...members.values()].flatMap(({ name, health, fence }) => {
+    if (fence === null ? health.works : fence.kind === "forked") return [];
+    const next =
+      fence?.kind === "disk"
+        ? "If it does not restart by itself, check its volume and delete its pod."
+        : "The controller replaces it once the other members have a live majority.";
+    const message =
+      fence === null
+        ? `${name} does not work: ${health.reason}. It returns once the cause is gone. Check its log, volume and node.`
+        : `${name} has stopped voting (${fence.kind}): ${asSentence(fence.reason)} ${next}`;
+    return { reason: "MemberFailing", message };
+  });
 }
 
 /** An object that the API server rejected, for example because a resource limit is below the request. */
@@ -262,7 +247,7 @@ function rejectedObject(situation: Situation): Reason | null {
  * Pods that could not be created. The cause is a quota, an admission webhook or a priority class; only the
  * StatefulSet's events say which.
  */
-function missingPods(situation: Situation): readonly Reason[] {
+function missingPods(situation: Situation): readonly Problem[] {
   const {
     observed: { statefulSet },
     desired,
@@ -274,51 +259,39 @@ function missingPods(situation: Situation): readonly Reason[] {
     .map((ordinal) => podName(name, ordinal));
   if (missing.length === 0 || unreadyMs(situation.observed) < UNSTARTED_MS) return [];
   const set = namesOf(name).statefulSet;
-  const why = heldClaims(situation) ?? situation.observed.reports.get(`StatefulSet/${set}`);
-  const where = `The events in "kubectl describe statefulset ${set}" say why.`;
-  return [
-    {
-      reason: "PodFailing",
-      message: `Kubernetes has not created ${missing.join(", ")}. ${why === undefined ? where : asSentence(why)}`,
-    },
-  ];
+  const [held, report] = [heldClaims(situation), situation.observed.reports.get(`StatefulSet/${set}`)];
+  const why = held ?? report?.note ?? `The events in "kubectl describe statefulset ${set}" say why.`;
+  const message = `Kubernetes has not created ${missing.join(", ")}. ${asSentence(why)}`;
+  return [{ reason: "PodFailing", message, onlySlow: held === null && report?.failed !== true }];
 }
 
-function failingPods(situation: Situation): readonly Reason[] {
-  const {
-    observed: { nowMs, statefulSet },
-    desired,
-    pods,
-  } = situation;
+function failingPods(situation: Situation): readonly Problem[] {
+  const { nowMs, statefulSet, pods } = situation.observed;
   const stranded = new Set(strandedMembers(situation).map(({ ordinal }) => ordinal));
-  const failing = byOrdinal([...pods.values()])
-    .filter(({ ordinal, terminating }) => ordinal < desired && !terminating && !stranded.has(ordinal))
+  const failing = byOrdinal(pods)
+    .filter(({ ordinal, terminating }) => ordinal < situation.desired && !terminating && !stranded.has(ordinal))
     .flatMap((pod) => {
       const why = failure(situation, pod, nowMs);
       const stopped =
         statefulSet?.specObserved === true &&
         pod.revision === statefulSet.updateRevision &&
-        [...pods.values()].some(({ revision }) => revision !== pod.revision);
-      return why === null ? [] : [{ name: pod.name, stopped, text: `(${why}). ${explainFailure(situation, pod)}` }];
+        pods.some(({ revision }) => revision !== pod.revision);
+      const rollout = stopped ? " The rolling update stopped here. The other members keep their old version." : "";
+      return why === null ? [] : [{ pod, text: `(${why}). ${explainFailure(situation, pod)}${rollout}` }];
     });
   // Group the pods, because they often fail for the same reason.
-  return [true, false].flatMap((stopped) => {
-    const alike = Map.groupBy(
-      failing.filter((each) => each.stopped === stopped),
-      ({ text }) => text,
-    );
-    return [...alike].map(([text, same]) => failureReason(same.map(({ name }) => name).join(", "), text, stopped));
-  });
+  return [...Map.groupBy(failing, ({ text }) => text)].map(([text, same]) => ({
+    reason: "PodFailing",
+    message: `Waiting for ${same.map(({ pod }) => pod.name).join(", ")} ${text}`,
+    onlySlow: !same.some(({ pod }) => hasFailed(situation, pod)),
+  }));
 }
 
-function failureReason(names: string, text: string, stopped: boolean): Reason {
-  if (!stopped) return { reason: "PodFailing", message: `Failing: ${names} ${text}` };
-  return {
-    reason: "PodFailing",
-    message:
-      `The rolling update stopped at ${names} ${text} The other members keep their old version. ` +
-      "Set a working image or correct the settings to continue.",
-  };
+/** Whether the kubelet, the scheduler or the volume's provisioner has reported a failure. */
+function hasFailed({ observed: { reports }, name }: Situation, pod: ObservedPod): boolean {
+  const subjects = [`Pod/${pod.name}`, `PersistentVolumeClaim/${claimName(name, pod.ordinal)}`];
+  if (FAILED.has(pod.waiting ?? "") || subjects.some((subject) => reports.get(subject)?.failed)) return true;
+  return pod.explanation !== null && !pod.unscheduledForVolume && pod.waiting !== "SchedulingGated";
 }
 
 function failure(
@@ -346,8 +319,8 @@ function explainFailure({ observed: { reports }, name: cluster }: Situation, pod
   if (waiting !== null && WITHOUT_IMAGE.has(waiting)) return missingImage(image);
   const claim = claimName(cluster, ordinal);
   const volume = reports.get(`PersistentVolumeClaim/${claim}`);
-  if (volume !== undefined) return `The claim ${claim} has no volume yet. ${asSentence(volume)}`;
-  const reported = explanation ?? reports.get(`Pod/${name}`);
+  if (volume !== undefined) return `The claim ${claim} has no volume yet. ${asSentence(volume.note)}`;
+  const reported = explanation ?? reports.get(`Pod/${name}`)?.note;
   return reported === undefined ? `Check "kubectl describe pod ${name}" and its log.` : asSentence(reported);
 }
 

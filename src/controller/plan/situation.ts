@@ -114,3 +114,10 @@ export function unreadyMs({ cluster, nowMs }: Pick<Observed, "cluster" | "nowMs"
   const ready = cluster.status?.conditions?.find(({ type }) => type === "Ready");
   return ready?.status === "False" ? nowMs - (parseRfc3339(ready.lastTransitionTime) ?? nowMs) : 0;
 }
+
+/** Whether the condition has never been true. Its reason records that, so a new controller knows it too. */
+export function isStarting({ cluster }: Observed, type: "Ready" | "Quorate" = "Ready"): boolean {
+  return (cluster.status?.conditions ?? []).some(
+    (each) => each.reason === "NoController" || (each.type === type && each.reason === "NotBootstrapped"),
+  );
+}

@@ -8,6 +8,11 @@ export interface Reason {
   readonly message: string;
 }
 
+export interface Problem extends Reason {
+  /** Nobody has reported a failure: something only takes long. */
+  readonly onlySlow?: boolean;
+}
+
 /** The status of a condition, with its reason and message. */
 export type Verdict = Reason & Pick<Condition, "status">;
 

@@ -1,24 +1,18 @@
 // Fields of the spec that Kubernetes has accepted, but that do not have their effect.
 import type { V1Service } from "@kubernetes/client-node";
-import { MANAGER } from "../manifests/labels.ts";
 import { quantity } from "../manifests/quantity.ts";
 import { clientRules } from "../resource/access.ts";
 import { DATA_CLAIM, namesOf } from "../resource/names.ts";
 import type { MissingObject, Observed } from "./observed.ts";
 import type { Reason } from "./step.ts";
-import { parseRfc3339 } from "./time.ts";
 
-/** A cloud needs a few minutes to create a load balancer. */
-const BALANCER_MS = 300_000;
 /** The most sentences of one kind in a condition. */
 const MAX_SENTENCES = 8;
 
 /** The unmet fields that make a cluster degraded. */
 export function unmetFields(observed: Observed): readonly Reason[] {
   const missing = (observed.missing ?? []).filter((object) => !isMinor(object)).map(({ message }) => message);
-  const balancer = pendingBalancer(observed);
-  const overdue = balancer?.overdue === true && balancer.message;
-  const all = sentences([...missing, ...missingInPod(observed), ...ineffectiveFields(observed), overdue]);
+  const all = sentences([...missing, ...missingInPod(observed), ...ineffectiveFields(observed)]);
   return all.map((message) => ({ reason: "SpecUnmet", message }));
 }
 
@@ -28,7 +22,7 @@ export function remarksOn(observed: Observed): readonly string[] {
   const { service = {}, networkPolicy = {}, etcd, clusterDomain = detectedDomain } = cluster.spec;
   const named = clientRules(cluster).flatMap((rule) => ("commonName" in rule ? rule.commonName : []));
   return sentences([
-    pendingBalancer(observed)?.message ?? false,
+    pendingBalancer(observed),
     service.type !== "LoadBalancer" &&
       (service.loadBalancerClass ?? service.loadBalancerSourceRanges?.[0]) !== undefined &&
       "The load balancer's settings in spec.service have no effect without the type LoadBalancer.",
@@ -74,16 +68,12 @@ function ineffectiveFields({ cluster: { spec }, nodes }: Observed): readonly (st
   ];
 }
 
-function pendingBalancer({ cluster, objects, nowMs }: Observed): { message: string; overdue: boolean } | null {
+function pendingBalancer({ cluster, objects }: Observed): string | false {
   const name = namesOf(cluster.metadata.name).client;
-  const { metadata, spec, status }: V1Service = objects.get(`Service/${name}`) ?? {};
-  if (spec?.type !== "LoadBalancer" || (status?.loadBalancer?.ingress ?? []).length > 0) return null;
-  const applied = metadata?.managedFields?.find(({ manager }) => manager === MANAGER)?.time;
+  const { spec, status }: V1Service = objects.get(`Service/${name}`) ?? {};
+  if (spec?.type !== "LoadBalancer" || (status?.loadBalancer?.ingress ?? []).length > 0) return false;
   const ofClass = spec.loadBalancerClass === undefined ? "" : ` of the class ${spec.loadBalancerClass}`;
-  return {
-    message: `No load balancer${ofClass} has given the Service ${name} an address yet. See spec.service.`,
-    overdue: nowMs - (parseRfc3339(String(applied)) ?? nowMs) >= BALANCER_MS,
-  };
+  return `No load balancer${ofClass} has given the Service ${name} an address yet. See spec.service.`;
 }
 
 function sentences(all: readonly (string | false)[]): readonly string[] {

@@ -9,9 +9,10 @@ import { controllerOf } from "../manifests/owner.ts";
 import type { BackupRules, Observed } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { lastError, unscheduled } from "./observe-objects.ts";
+import { lastError, UNBOUND_VOLUME, unscheduled } from "./observe-objects.ts";
+import { reportOn, type Subject } from "./observe-reports.ts";
 
-/** How long a pod may wait for its node, its volumes and its image before that is reported. */
+/** How long a pod may fail to get its node, its volumes or its image before that is reported. */
 const UNSTARTED_MS = 60_000;
 
 /** Reads the pods of a restore before the first start, and those of an archiver that is down. */
@@ -24,33 +25,51 @@ export async function observeBackupPods(
   const { name, namespace } = cluster.metadata;
   const list = async (labels: Record<string, string>): Promise<readonly V1Pod[]> =>
     (await client.list<V1Pod>({ kind: "Pod", namespace }, { labelSelector: textOf(labels) })).items;
+  const failureOf: FailureOf = async (subject) => {
+    const report = await reportOn(client, namespace, subject);
+    return report?.failed ? report.note : undefined;
+  };
   if (statefulSet !== null) {
     const { spec, status }: V1Deployment = objects.get(`Deployment/${namesOf(name).archiver}`) ?? {};
     const isDown = (status?.readyReplicas ?? 0) < (spec?.replicas ?? 0);
-    return isDown ? { backupFaults: { archiver: faultOf(await list(archiverLabels(name)), nowMs) } } : {};
+    return isDown
+      ? { backupFaults: { archiver: await faultOf(await list(archiverLabels(name)), nowMs, failureOf) } }
+      : {};
   }
   const job: V1Job | undefined = objects.get(`Job/${namesOf(name).restoreJob}`);
   if (job === undefined || controllerOf(job)?.uid !== cluster.metadata.uid) return {};
   const pods = (await list(backupLabels(name))).filter((pod) => controllerOf(pod)?.uid === job.metadata?.uid);
-  if ((job.status?.succeeded ?? 0) === 0)
-    return { backupFaults: { restore: faultOf(pods, nowMs) ?? missingPod(job, pods, nowMs) } };
+  if ((job.status?.succeeded ?? 0) === 0) {
+    // Only the job's events say that a quota or an admission policy refuses its pod.
+    const refused = pods.length === 0 && nowMs - Date.parse(String(job.metadata?.creationTimestamp)) >= UNSTARTED_MS;
+    const subject = ["Job", namesOf(name).restoreJob, job.metadata?.uid] as const;
+    return { backupFaults: { restore: await (refused ? failureOf(subject) : faultOf(pods, nowMs, failureOf)) } };
+  }
   if (cluster.spec.security?.access !== undefined) return {};
   return { backupRules: rulesIn(pods.map(outcomeOf).find(({ report }) => report !== undefined)?.report) };
 }
 
-/** A quota or an admission policy refuses the pod. Only the job's events say which. */
-function missingPod({ metadata }: V1Job, pods: readonly V1Pod[], nowMs: number): string | undefined {
-  if (pods.length > 0 || nowMs - Date.parse(String(metadata?.creationTimestamp)) < UNSTARTED_MS) return undefined;
-  return `The job has no pod. "kubectl describe job -n ${metadata?.namespace} ${metadata?.name}" says why.`;
+type FailureOf = (subject: Subject) => Promise<string | undefined>;
+
+/** The failure that keeps a pod pending. A slow image, volume or scheduler is none. */
+async function obstacleOf(pod: V1Pod, failureOf: FailureOf): Promise<string | undefined> {
+  const { obstacle } = outcomeOf(pod);
+  if (unscheduled(pod.status)?.reason === "SchedulingGated") return undefined;
+  if (obstacle !== undefined && !obstacle.includes(UNBOUND_VOLUME)) return obstacle;
+  if (pod.spec?.nodeName !== undefined) return failureOf(["Pod", pod.metadata?.name ?? ""]);
+  const claims = (pod.spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []);
+  return (await Promise.all(claims.map((claim) => failureOf(["PersistentVolumeClaim", claim])))).find(Boolean);
 }
 
 /** Why the newest pod fails. */
-function faultOf(pods: readonly V1Pod[], nowMs: number): string | undefined {
+async function faultOf(pods: readonly V1Pod[], nowMs: number, failureOf: FailureOf): Promise<string | undefined> {
   const ageMs = ({ metadata }: V1Pod): number => nowMs - Date.parse(String(metadata?.creationTimestamp));
   const [pod] = pods.toSorted((one, other) => ageMs(one) - ageMs(other));
   if (pod === undefined || pod.metadata?.deletionTimestamp !== undefined) return undefined;
-  const { error, crash, obstacle = "The pod does not start." } = outcomeOf(pod);
-  const fault = crash ?? (pod.status?.phase === "Pending" && ageMs(pod) >= UNSTARTED_MS ? obstacle : undefined);
+  const { error, crash } = outcomeOf(pod);
+  const fault =
+    crash ??
+    (pod.status?.phase === "Pending" && ageMs(pod) >= UNSTARTED_MS ? await obstacleOf(pod, failureOf) : undefined);
   const see = `"kubectl describe pod -n ${pod.metadata?.namespace} ${pod.metadata?.name}" says more.`;
   return error ?? (fault && `${asSentence(fault)} ${see}`);
 }

@@ -35,7 +35,7 @@ import { recordIn } from "../manifests/claim-metadata.ts";
 import { ERRORS } from "../../base/errors/table.ts";
 
 /** Part of the scheduler's message about a pod whose volume was not bound when it last tried. */
-const UNBOUND_VOLUME = "unbound immediate PersistentVolumeClaims";
+export const UNBOUND_VOLUME = "unbound immediate PersistentVolumeClaims";
 
 /** The scheduler's annotation on a claim whose volume waited for its first pod. */
 const SELECTED_NODE = "volume.kubernetes.io/selected-node";

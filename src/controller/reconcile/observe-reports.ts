@@ -2,7 +2,7 @@ import type { KubernetesObject } from "@kubernetes/client-node";
 import type { KubeClient } from "../kube/client.ts";
 import type { Observed } from "../plan/observed.ts";
 import { ordinalsBelow, unreadyMs } from "../plan/situation.ts";
-import { claimName, namesOf } from "../resource/names.ts";
+import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 
 /** How long a cluster must be unready before the events are read. Usually its pods just need time to start. */
@@ -10,9 +10,15 @@ const PATIENCE_MS = 20_000;
 /** Maximum length of a report. */
 const MAX_CHARS = 500;
 
-type Subject = readonly [kind: "StatefulSet" | "Pod" | "PersistentVolumeClaim", name: string];
+export type Subject = readonly [
+  kind: "StatefulSet" | "Job" | "Pod" | "PersistentVolumeClaim",
+  name: string,
+  uid?: string | undefined,
+];
 
 interface Event extends KubernetesObject {
+  readonly type?: string;
+  readonly reason?: string;
   readonly note?: string;
   readonly eventTime?: string | null;
   readonly deprecatedLastTimestamp?: string | null;
@@ -28,13 +34,13 @@ export async function observeReports(
   cluster: PaxosCluster,
   observed: Pick<Observed, "statefulSet" | "pods" | "claims">,
   nowMs: number,
-): Promise<ReadonlyMap<string, string>> {
+): Promise<Observed["reports"]> {
   if (unreadyMs({ cluster, nowMs }) < PATIENCE_MS) return new Map();
   const { namespace } = cluster.metadata;
   const reports = await Promise.all(
-    stuck(cluster, observed).map(async ([kind, name]) => {
-      const note = await latestNote(client, namespace, [kind, name]);
-      return note === null ? [] : [[`${kind}/${name}`, note] as const];
+    stuck(cluster, observed).map(async ([kind, name, uid]) => {
+      const report = await reportOn(client, namespace, [kind, name, uid]);
+      return report === null ? [] : [[`${kind}/${name}`, report] as const];
     }),
   );
   return new Map(reports.flat());
@@ -53,21 +59,25 @@ function stuck(
   );
   return [
     ...(missing ? ([["StatefulSet", namesOf(name).statefulSet]] as const) : []),
-    ...idle.map((pod) => ["Pod", pod.name] as const),
-    ...unbound.map(({ ordinal }) => ["PersistentVolumeClaim", claimName(name, ordinal)] as const),
+    ...idle.map((pod) => ["Pod", pod.name, pod.uid] as const),
+    ...unbound.map((claim) => ["PersistentVolumeClaim", claim.name, claim.uid] as const),
   ];
 }
 
-async function latestNote(
-  client: Pick<KubeClient, "list">,
-  namespace: string,
-  [kind, name]: Subject,
-): Promise<string | null> {
-  const fieldSelector = `regarding.kind=${kind},regarding.name=${name}`;
-  const events = await client.list<Event>({ kind: "Event", namespace }, { fieldSelector });
-  const latest = events.items.toSorted((one, other) => timeOf(other) - timeOf(one))[0];
+export async function reportOn(client: Pick<KubeClient, "list">, namespace: string, [kind, name, uid]: Subject) {
+  const fieldSelector = `regarding.kind=${kind},regarding.name=${name}${uid ? `,regarding.uid=${uid}` : ""}`;
+  const { items } = await client.list<Event>({ kind: "Event", namespace }, { fieldSelector });
+  const events = items.toSorted((one, other) => timeOf(other) - timeOf(one));
+  // A claim without a storage class gets only a normal event.
+  const isFailure = ({ type, reason }: Event): boolean => type === "Warning" || reason === "FailedBinding";
+  // A provisioner announces each new attempt, which must not hide its failure.
+  const event = (kind === "PersistentVolumeClaim" ? events.find(isFailure) : undefined) ?? events[0];
+  if (event?.note === undefined) return null;
   // Strip the prefix from notes such as "create Pod demo-0 in StatefulSet demo failed error: …".
-  return latest?.note?.replace(/^create \w+ .* failed error: /, "").slice(0, MAX_CHARS) ?? null;
+  return {
+    note: event.note.replace(/^create \w+ .* failed error: /, "").slice(0, MAX_CHARS),
+    failed: isFailure(event),
+  };
 }
 
 function timeOf({ series, deprecatedLastTimestamp, eventTime, metadata }: Event): number {

@@ -23,8 +23,6 @@ import { NodeReader } from "./observe-nodes.ts";
 import { type Reader, ReadMemory } from "./read-cache.ts";
 import type { Installation } from "../resource/installation.ts";
 
-const MAX_NOTICED_CLUSTERS = 1_000;
-
 /** Identifies a cluster: "namespace/name". */
 export type ClusterKey = string;
 
@@ -43,6 +41,7 @@ export interface ReconcilerOptions {
   readonly onAction?: (action: Action["type"], outcome: "ok" | "failed") => void;
   /** Called when a condition has got another status or reason, or Degraded another message. */
   readonly onCondition?: (key: ClusterKey, condition: Condition) => void;
+  readonly onWarning?: (key: ClusterKey, notice: Notice) => void;
   readonly resyncMs?: number;
   /** The DNS domain of the Kubernetes cluster; absent or null if this machine does not know it. */
   readonly clusterDomain?: string | null;
@@ -67,7 +66,8 @@ export class Reconciler {
   readonly #nodeReader: NodeReader;
   readonly #reads: ReadMemory;
   readonly #claims = new Map<ClusterKey, ClaimContents>();
-  readonly #notices = new NoticeMemory();
+  /** The reasons of the notices of the last pass, by uid. */
+  readonly #reported = new Map<string, readonly string[]>();
   /** The API server's message for the last action that it rejected permanently, and the spec's generation, by uid. */
   readonly #rejections = new Map<string, { readonly message: string; readonly generation: number | undefined }>();
   /** Clusters that another controller manages. */
@@ -136,7 +136,8 @@ export class Reconciler {
     if (cluster === null) return this.#forget(key);
     const lastUid = this.#uids.get(key);
     // No pass sees the deletion if the PaxosCluster is created again at once.
-    if (lastUid !== undefined && lastUid !== cluster.metadata.uid) this.#rejections.delete(lastUid);
+    if (lastUid !== undefined && lastUid !== cluster.metadata.uid)
+      for (const memory of [this.#rejections, this.#reported]) memory.delete(lastUid);
     this.#uids.set(key, cluster.metadata.uid);
     if (await this.#leaveAlone(key, cluster)) return resyncMs;
     const { observed: seen, ...secrets } = await this.#observe(cluster, reader, false);
@@ -224,10 +225,18 @@ export class Reconciler {
     return adoptedVolumes(before, now);
   }
 
-  /** Reports each notice once, and again only if it clears and then recurs. */
+  /** Reports each reason once, until it clears. A fault changes its message as it reaches one pod after another. */
   #report(cluster: PaxosCluster, notices: readonly Notice[]): void {
-    for (const notice of this.#notices.newOnes(cluster.metadata.uid, notices))
-      this.#record(cluster, { ...notice, action: "Reconcile" });
+    const before = this.#reported.get(cluster.metadata.uid) ?? [];
+    const now = Map.groupBy(notices, ({ reason }) => reason);
+    this.#reported.set(cluster.metadata.uid, [...now.keys()]);
+    for (const [reason, same] of now) {
+      if (before.includes(reason)) continue;
+      const type = same.some((each) => each.type === "Warning") ? "Warning" : "Normal";
+      const message = [...new Set(same.map((each) => each.message))].join(" ");
+      this.#record(cluster, { type, reason, message, action: "Reconcile" });
+      if (type === "Warning") this.#options.onWarning?.(keyOf(cluster.metadata), { type, reason, message });
+    }
   }
 
   /**
@@ -261,14 +270,7 @@ export class Reconciler {
   #noteFailure(cluster: PaxosCluster, action: Action, error: unknown): void {
     const { uid, generation } = cluster.metadata;
     if (isRejection(error)) return void this.#rejections.set(uid, { message: error.serverMessage, generation });
-    if (!(error instanceof SynodError) || isOutcome(error, "conflict", "unavailable")) return;
-    const retryable = error.kind.retryable && error.code !== "SYNOD_ERR_KUBERNETES";
-    // SYNOD_ERR_UNTRUSTED: the member has not read the new key yet. The Progressing condition reports this.
-    if (
-      retryable ||
-      ["SYNOD_ERR_STALE_CONFIGURATION", "SYNOD_ERR_STOPPING", "SYNOD_ERR_UNTRUSTED"].includes(error.code)
-    )
-      return;
+    if (!(error instanceof SynodError) || isOutcome(error, "conflict", "unavailable") || isPassing(error)) return;
     this.#record(cluster, {
       type: "Warning",
       reason: "ActionFailed",
@@ -323,7 +325,7 @@ export class Reconciler {
     this.#reads.forget(key);
     this.#leftAlone.delete(key);
     if (uid !== undefined) {
-      this.#notices.forget(uid);
+      this.#reported.delete(uid);
       this.#rejections.delete(uid);
       this.#keyMemory.forget(uid);
     }
@@ -338,6 +340,13 @@ function isIdle(observed: Pick<Observed, "cluster" | "nowMs">, { actions, status
 /** The reason of Degraded names only the first of its problems. */
 function gistOf({ type, status, reason, message }: Condition): string {
   return [type, status, type === "Degraded" ? message : reason].join();
+}
+
+/** A member is not ready for a call, or has not read the new key yet. Progressing reports that. */
+export function isPassing(error: unknown): boolean {
+  if (!(error instanceof SynodError) || error.code === "SYNOD_ERR_KUBERNETES") return false;
+  const passing = ["SYNOD_ERR_STALE_CONFIGURATION", "SYNOD_ERR_STOPPING", "SYNOD_ERR_UNTRUSTED"];
+  return error.kind.retryable || passing.includes(error.code);
 }
 
 function isRejection(error: unknown): error is KubeError {
@@ -363,30 +372,4 @@ export function keyOf({ namespace, name }: { readonly namespace: string; readonl
 export function splitKey(key: ClusterKey): { readonly namespace: string; readonly name: string } {
   const [namespace = "", name = ""] = key.split("/", 2);
   return { namespace, name };
-}
-
-/**
- * Remembers the notices of each cluster's last pass, so that a persistent problem is reported once. It is reported
- * again only if it went away in between.
- */
-class NoticeMemory {
-  readonly #reported = new Map<string, ReadonlySet<string>>();
-
-  /** The notices that were not part of the last pass. */
-  newOnes(uid: string, notices: readonly Notice[]): readonly Notice[] {
-    const before = this.#reported.get(uid) ?? new Set();
-    this.#reported.delete(uid);
-    if (notices.length > 0) this.#reported.set(uid, new Set(notices.map(textOf)));
-    const [oldest] = this.#reported.keys();
-    if (this.#reported.size > MAX_NOTICED_CLUSTERS && oldest !== undefined) this.#reported.delete(oldest);
-    return notices.filter((notice) => !before.has(textOf(notice)));
-  }
-
-  forget(uid: string): void {
-    this.#reported.delete(uid);
-  }
-}
-
-function textOf({ type, reason, message }: Notice): string {
-  return JSON.stringify([type, reason, message]);
 }

@@ -113,6 +113,7 @@ export function createTransport(parts: {
   const { storage, bootstrap, member, codec, log, gate, keys, tls, names, addresses } = parts;
   const verifiesPeers = keys !== null || tls?.verifiesPeers === true;
   const boot = randomBytes(8).toString("hex");
+  const earlierPeers = new Set(member.appliedSlot > 0 ? member.peers.map(({ id }) => id) : []);
   const isDue = repeatFilter(() => systemClock.nowMs());
   const nameOf = (peer: MemberId | null): string | null => member.peers.find(({ id }) => id === peer)?.name ?? peer;
   return new Transport({
@@ -149,8 +150,10 @@ export function createTransport(parts: {
         member.linkDown(peer);
       },
       onUnreachable: ({ peer, name, address, connects }, cause) => {
+        // A new peer may take any time to start, and to appear in DNS.
+        const level = connects > 0 || earlierPeers.has(peer) ? "warn" : "info";
         // After each link, a failure is news again.
-        if (isDue([peer, connects, cause].join())) log.warn({ peer: name, address, cause }, "cannot reach a peer");
+        if (isDue([peer, connects, cause].join())) log[level]({ peer: name, address, cause }, "cannot reach a peer");
       },
       onRefused: (refusal) => {
         // Anybody can cause these refusals, so they go to the audit log, which limits its lines.

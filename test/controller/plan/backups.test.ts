@@ -52,7 +52,7 @@ describe("the condition BackedUp", () => {
     ["False Contested", "c.2? id", archiving({ choose: `${choose}; id` })],
     ["Unknown CannotTell", "No member", { ...archiving({}), members: [] }],
     ["False BackupFailing", "older than 10 minutes", archiving({ unarchivedMs: 700_000 })],
-    ["False BackupFailing", "older than 30 seconds", archiving({ unarchivedMs: 31_000, revision: null }, {})],
+    ["False InProgress", "older than 30 seconds", archiving({ unarchivedMs: 31_000, revision: null }, {})],
     ["False BackupFailing", "HTTP 403", archiving({ error: "SYNOD_ERR_BUCKET: HTTP 403" })],
     ["False BackupFailing", "exceeded quota", archiving({}, overQuota)],
     ["False BackupFailing", "OOMKilled", { ...archiving({}, {}), backupFaults: { archiver: "OOMKilled" } }],

@@ -48,25 +48,27 @@ describe("the condition Degraded says why pods do not start", () => {
 
   it("there is no storage class", () => {
     const why = "no persistent volumes available for this claim and no storage class is set";
-    const reports = new Map([0, 1, 2].map((at) => [`PersistentVolumeClaim/data-demo-${at}`, why]));
+    const reports = new Map(
+      [0, 1, 2].map((at) => [`PersistentVolumeClaim/data-demo-${at}`, { note: why, failed: true }]),
+    );
     const explanation = "pod has unbound immediate PersistentVolumeClaims";
     expect(degraded({ waiting: "Unschedulable", explanation }, { reports })).toContain(`${why}.`);
   });
 
   it("the kubelet cannot mount something", () => {
     const why = "Multi-Attach error for volume pvc-1";
-    const reports = new Map([0, 1, 2].map((at) => [`Pod/demo-${at}`, why]));
+    const reports = new Map([0, 1, 2].map((at) => [`Pod/demo-${at}`, { note: why, failed: true }]));
     expect(degraded({ waiting: "ContainerCreating" }, { reports })).toContain(why);
   });
 
   it("a quota refuses them", () => {
     const why = 'pods "demo-0" is forbidden: exceeded quota: small, requested: pods=1, used: pods=0, limited: pods=0';
-    const message = degraded({}, { pods: [], reports: new Map([["StatefulSet/demo", why]]) });
+    const message = degraded({}, { pods: [], reports: new Map([["StatefulSet/demo", { note: why, failed: true }]]) });
     expect(message).toBe(`Kubernetes has not created demo-0, demo-1, demo-2. ${why}.`);
   });
 
-  it("nobody reports a reason", () => {
-    expect(degraded({ waiting: "ContainerCreating" })).toContain('"kubectl describe pod demo-0"');
+  it("nobody reports a failure, so only Ready says where to look", () => {
+    expect(degraded({ waiting: "ContainerCreating" }, {}, "Ready")).toContain('"kubectl describe pod demo-0"');
   });
 });
 

@@ -11,18 +11,19 @@ function placed(zones: string, places: string): Observed {
 
 describe("the condition Spread", () => {
   it.each([
-    ["aaabc", "034", "True AsExpected"],
-    ["aaabc", "013", "False PoorlySpread"],
-    ["aaabc", "01234", "False PoorlySpread"],
-    ["aaabc", "01334", "True AsExpected"],
-    ["aab", "012", "True AsExpected"],
-    ["aab", "002", "False PoorlySpread"],
-    ["abc", "0012", "True AsExpected"],
-    ["abc", "0", "True AsExpected"],
-    ["---", "012", "True AsExpected"],
-    ["---", "001", "False PoorlySpread"],
-    ["-", "000", "True AsExpected"],
-  ])("with nodes in the zones %s and members on the nodes %s is %s", (zones, places, expected) => {
+    ["aaabc", "034", "True AsExpected", "survives"],
+    ["aaabc", "013", "False PoorlySpread", "the zone"],
+    ["aaabc", "01234", "False PoorlySpread", "the zone"],
+    ["aaabc", "01334", "True AsExpected", "survives"],
+    ["aab", "012", "True AsExpected", "too few"],
+    ["aab", "002", "False PoorlySpread", "the node"],
+    ["abc", "0012", "True AsExpected", "too few"],
+    ["abc", "0", "True AsExpected", "too few"],
+    ["---", "012", "True AsExpected", "survives"],
+    ["---", "001", "False PoorlySpread", "the node"],
+    ["-", "000", "True AsExpected", "too few"],
+  ])("with nodes in the zones %s and members on the nodes %s is %s", (zones, places, expected, text) => {
+    expect(message(placed(zones, places), "Spread")).toContain(text);
     expect(condition(placed(zones, places), "Spread")).toBe(expected);
   });
 

@@ -26,12 +26,12 @@ it.each<[RegExp, Partial<PaxosClusterSpec>, Partial<Observed>]>([
   expect(degraded({ ...observe({ spec }), ...changes })).toMatch(expected);
 });
 
-it("gives a load balancer five minutes", () => {
+it("names a load balancer without an address, but gives it any time", () => {
   const observed = observe({ spec: { service: { type: "LoadBalancer" } } });
   const managedFields = [{ manager: "synod-controller", time: new Date(NOW_MS).toISOString() }];
   Object.assign(observed.objects.get("Service/demo")?.metadata ?? {}, { managedFields });
   expect(degraded(observed)).toMatch(/^False: No load balancer/);
-  expect(degraded({ ...observed, nowMs: NOW_MS + 300_000 })).toMatch(/^True: No load balancer/);
+  expect(degraded({ ...observed, nowMs: NOW_MS + 3_600_000 })).toMatch(/^False: No load balancer/);
 });
 
 it("restores a backup on a node where the first member may run", () => {

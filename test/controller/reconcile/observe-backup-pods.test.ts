@@ -14,8 +14,6 @@ it.each([
   ["has passed its first container at last", 1, [{ initContainerStatuses: [mended] }], /^$/],
   ["logs a secret", 1, [{ containerStatuses: [{ state: failed("sesame") }] }], /^(?!.*sesame).*exit code 1/],
   ["is about to start", 1, [{ phase: "Pending" }], /^$/],
-  ["does not start", 61, [{ phase: "Pending" }], /describe pod/],
-  ["gets no pod", 61, [], /describe job/],
 ])("describes a restore that %s", async (_, seconds, statuses, expected) => {
   const creationTimestamp = new Date(0);
   const job = restoreJob(resource(), { claimName: "backups" }, false);

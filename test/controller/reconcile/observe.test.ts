@@ -51,7 +51,7 @@ describe("the observation of a cluster", () => {
     unready(5);
     expect((await observe()).reports).toEqual(new Map());
     unready(30);
-    expect((await observe()).reports).toEqual(new Map([["StatefulSet/x", refusal]]));
+    expect((await observe()).reports).toEqual(new Map([["StatefulSet/x", expect.objectContaining({ note: refusal })]]));
     const asked = fixture.server.requests.filter(({ path }) => path === EVENTS).at(-1);
     expect(asked?.query.get("fieldSelector")).toBe("regarding.kind=StatefulSet,regarding.name=x");
   });
