@@ -138,7 +138,7 @@ cluster:
   name: ""
   labels: {}
   annotations: {}
-  # How long a job waits for the cluster after an install, upgrade or rollback. Helm's --timeout applies too. 0: no job.
+  # How long a job waits for the cluster after an install or upgrade. Helm's --timeout applies too. 0: no job.
   waitSeconds: 1800
   # Delete the PaxosCluster on `helm uninstall`. If false, it keeps running without a controller, and a later release of
   # the same name adopts it. Its volumes are kept either way, unless storage.whenDeleted is Delete.

@@ -769,7 +769,7 @@ spec:
                                 description: This pod should be co-located (affinity) or not co-located (anti-affinity) with the pods matching the labelSelector in the specified namespaces, where co-located is defined as running on a node whose value of the label with key topologyKey matches that of any node on which any of the selected pods is running. Empty topologyKey is not allowed.
                                 type: string
                 tolerations:
-                  description: Node taints that the members tolerate, as in a pod.
+                  description: Node taints that members, archiver and jobs tolerate, as in a pod.
                   x-kubernetes-list-type: atomic
                   type: array
                   maxItems: 64
@@ -793,7 +793,7 @@ spec:
                         description: Value is the taint value the toleration matches to. If the operator is Exists, the value should be empty, otherwise just a regular string.
                         type: string
                 nodeSelector:
-                  description: Labels that a node must have to run a member, besides kubernetes.io/os=linux.
+                  description: Labels that a node must have to run members, archiver and jobs, besides kubernetes.io/os=linux.
                   type: object
                   maxProperties: 64
                   additionalProperties:
@@ -871,7 +871,7 @@ spec:
                         description: WhenUnsatisfiable indicates how to deal with a pod if it doesn't satisfy the spread constraint. - DoNotSchedule (default) tells the scheduler not to schedule it. - ScheduleAnyway tells the scheduler to schedule the pod in any location,   but giving higher precedence to topologies that would help reduce the   skew. A constraint is considered "Unsatisfiable" for an incoming pod if and only if every possible node assignment for that pod would violate "MaxSkew" on some topology.
                         type: string
                 priorityClassName:
-                  description: The priority class of the members.
+                  description: The priority class of members, archiver and jobs.
                   type: string
                   maxLength: 253
                 podLabels:
@@ -913,7 +913,7 @@ spec:
                   additionalProperties:
                     type: string
                 extraEnv:
-                  description: Additional environment variables for the members, as in a container.
+                  description: Additional environment variables for members, archiver and jobs, as in a container.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1004,7 +1004,7 @@ spec:
                                 description: Specify whether the Secret or its key must be defined
                                 type: boolean
                 extraEnvFrom:
-                  description: ConfigMaps and Secrets whose entries become environment variables of the members, as in a container.
+                  description: ConfigMaps and Secrets whose entries become environment variables of members, archiver and jobs.
                   x-kubernetes-list-type: atomic
                   type: array
                   maxItems: 16
@@ -1037,15 +1037,15 @@ spec:
                             description: Specify whether the Secret must be defined
                             type: boolean
                 extraVolumes:
-                  description: Additional volumes for the members' pods, as in a pod. The condition Degraded reports it if Kubernetes refuses one. Types that reach outside the namespace, such as hostPath, need the chart's controller.allow.
+                  description: Additional volumes for members, archiver and jobs. The condition Degraded reports it if Kubernetes refuses one. Types that reach outside the namespace, such as hostPath, need the chart's controller.allow.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   type: array
                   maxItems: 32
                   x-kubernetes-validations:
-                    - rule: self.all(one, !(one.name in ['data', 'key']))
-                      message: 'extraVolumes must not be named data or key: the members have volumes of these names'
+                    - rule: self.all(one, !(one.name in ['data', 'key']) && !one.name.startsWith('synod'))
+                      message: 'extraVolumes must not be named data or key, or begin with synod: the pods have such volumes'
                   items:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
@@ -1095,7 +1095,7 @@ spec:
                         description: Expanded path within the volume from which the container's volume should be mounted. Behaves similarly to SubPath but environment variable references $(VAR_NAME) are expanded using the container's environment.
                         type: string
                 podSecurityContext:
-                  description: Fields that replace those of the default security context of the members' pods. Privileges need the chart's controller.allow.
+                  description: Fields that replace those of the default security context of all the cluster's pods. Privileges need the chart's controller.allow.
                   type: object
                   properties:
                     appArmorProfile:
@@ -1189,7 +1189,7 @@ spec:
                             description: Value of a property to set
                             type: string
                 securityContext:
-                  description: Fields that replace those of the default security context of the members' container. Privileges need the chart's controller.allow.
+                  description: Fields that replace those of the default security context of all their containers. Privileges need the chart's controller.allow.
                   type: object
                   properties:
                     allowPrivilegeEscalation:

@@ -30,7 +30,7 @@ export function orOnKubernetes(command: Command, ...own: readonly Option[]): Com
     new Option("--without <members>", "give these members new volumes, because theirs cannot be mounted").argParser(
       names,
     ),
-    new Option("--start-over", "make a new plan, although an earlier run has begun or finished"),
+    new Option("--start-over", "make a new plan, although an earlier run is unfinished"),
   ];
   for (const option of remote) command.addOption(option.helpGroup("On Kubernetes:"));
   // Commander checks its own rules before --kubernetes is handed down from the front of the line.

@@ -4,7 +4,7 @@ import { ballotText } from "../paxos/ballot.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { type HealthServer, serveHealth } from "./health-server.ts";
 import { KubeClient, type SentRequest } from "./kube/client.ts";
-import type { Clock } from "../base/time/clock.ts";
+import { type Clock, pause } from "../base/time/clock.ts";
 import { EventRecorder, type EventText } from "./kube/event-recorder.ts";
 import { LeaseElection } from "./kube/lease-election.ts";
 import { isOutcome } from "./kube/kube-error.ts";
@@ -22,7 +22,7 @@ import { OtherControllers } from "./reconcile/other-controllers.ts";
 import type { UrlOf } from "./reconcile/observe-members.ts";
 import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
-import { Informers } from "./informers.ts";
+import { type FinishedHook, Informers } from "./informers.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import type { ElectionReason } from "../paxos/interface.ts";
 import type { Installation } from "./resource/installation.ts";
@@ -58,6 +58,8 @@ export interface ControllerOptions {
 
 /** How many clusters are reconciled at the same time. The slow members of one namespace cannot hold up the others. */
 const WORKERS = { concurrency: 12, perNamespace: 4 };
+/** Helm reads the result and the log of a hook within this time. */
+const KEEP_HOOK_MS = 60_000;
 
 /**
  * One controller process. All replicas watch the API server and follow the members, but only the holder of the Lease
@@ -77,7 +79,7 @@ export class Controller {
   readonly #leaders: LeaderPublisher;
   #health: HealthServer | null = null;
   #synced = false;
-  #stopping = false;
+  readonly #stop = new AbortController();
 
   constructor(options: ControllerOptions) {
     const { config, identity, plan, urlOf = podUrl, clock = systemClock, log, namespace, lease, resyncMs } = options;
@@ -131,6 +133,7 @@ export class Controller {
       namespace,
       onCluster: (key) => this.#changed(key),
       onPod: (pod, change) => this.#followPod(pod, change),
+      onFinishedHook: (pod) => void this.#deleteHook(client, pod).catch(this.#failed("watch")),
       onError: this.#failed("watch"),
     });
     this.#streams = new EventStreams({
@@ -173,7 +176,7 @@ export class Controller {
 
   /** Ends the passes in progress, releases the Lease for another replica, and closes everything. */
   async stop(): Promise<void> {
-    this.#stopping = true;
+    this.#stop.abort();
     this.#streams.stop();
     await Promise.all([this.#informers.stop(), this.#queue.stop()]);
     await Promise.all([this.#recorder.flush(), this.#lease.stop()]);
@@ -200,6 +203,17 @@ export class Controller {
   #end(): void {
     this.#log.warn("lost the Lease, no longer managing clusters");
     void this.#queue.stop();
+  }
+
+  /** Helm leaves the pod of a test, and that of a command that was interrupted. Kubernetes has no TTL for pods. */
+  async #deleteHook(client: KubeClient, { uid, ...place }: FinishedHook): Promise<void> {
+    await pause(this.#clock, KEEP_HOOK_MS, this.#stop.signal);
+    if (!this.#stopping && this.#lease.held && this.#informers.hasPod(uid))
+      await client.delete({ kind: "Pod", ...place }, { uid });
+  }
+
+  get #stopping(): boolean {
+    return this.#stop.signal.aborted;
   }
 
   #changed(key: string): void {

@@ -24,6 +24,9 @@ const TRIGGERING_KINDS: readonly Kind[] = [
   "Deployment",
 ];
 
+/** A pod that Helm has started for the chart, and that has ended. */
+export type FinishedHook = Readonly<Record<"namespace" | "name" | "uid", string>>;
+
 export interface InformersOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -32,16 +35,17 @@ export interface InformersOptions {
   /** Called when something changes in the cluster with this key. */
   readonly onCluster: (key: string) => void;
   readonly onPod: (pod: WatchedPod, change: "set" | "deleted") => void;
+  readonly onFinishedHook: (pod: FinishedHook) => void;
   readonly onError: (error: unknown) => void;
 }
 
 /** All watches on the API server. They only trigger passes; each pass reads the current state itself. */
 export class Informers {
   readonly #clusters: Informer<PaxosCluster>;
-  readonly #pods: Informer<WatchedPod | null>;
+  readonly #pods: Informer<WatchedPod | FinishedHook | null>;
   readonly #others: readonly Informer<string | null>[];
 
-  constructor({ client, clock, namespace, onCluster, onPod, onError }: InformersOptions) {
+  constructor({ client, clock, namespace, onCluster, onPod, onFinishedHook, onError }: InformersOptions) {
     const shared = { client, clock, onError };
     const query = { labelSelector: applicationSelectorText() };
     this.#clusters = new Informer({
@@ -54,9 +58,10 @@ export class Informers {
       ...shared,
       place: { kind: "Pod", namespace },
       query,
-      keep: watchedPod,
+      keep: (pod) => watchedPod(pod) ?? finishedHook(pod),
       onChange: (pod, change) => {
         if (pod === null) return;
+        if (!("key" in pod)) return change === "set" ? onFinishedHook(pod) : undefined;
         onPod(pod, change);
         onCluster(pod.key);
       },
@@ -99,7 +104,11 @@ export class Informers {
   pods(key?: string): readonly WatchedPod[] {
     return this.#pods
       .values()
-      .filter((pod) => pod !== null && (key === undefined || pod.key === key)) as readonly WatchedPod[];
+      .filter((pod): pod is WatchedPod => pod !== null && "key" in pod && (key === undefined || pod.key === key));
+  }
+
+  hasPod(uid: string): boolean {
+    return this.#pods.values().some((pod) => pod?.uid === uid);
   }
 
   #all(): readonly Pick<Informer<unknown>, "start" | "stop" | "synced">[] {
@@ -117,6 +126,12 @@ function clusterKey({ metadata }: KubernetesObject): string | null {
   return name === undefined || metadata?.namespace === undefined
     ? null
     : keyOf({ namespace: metadata.namespace, name });
+}
+
+function finishedHook({ metadata, status }: V1Pod): FinishedHook | null {
+  const { namespace = "", name = "", uid = "", annotations } = metadata ?? {};
+  const hasEnded = status?.phase === "Succeeded" || status?.phase === "Failed";
+  return hasEnded && annotations?.["helm.sh/hook"] !== undefined ? { namespace, name, uid } : null;
 }
 
 /** Null for pods that do not run a member, such as the chart's own. */

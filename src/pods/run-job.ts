@@ -1,8 +1,9 @@
-import type { V1Job, V1Pod } from "@kubernetes/client-node";
-import { SynodError } from "../base/errors/synod-error.ts";
+import type { V1Job, V1Pod, V1PodTemplateSpec } from "@kubernetes/client-node";
+import { asSentence, SynodError } from "../base/errors/synod-error.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import { unpackMessage } from "../base/system/termination-message.ts";
 import type { Report } from "../base/text/progress.ts";
+import { isOutcome } from "../controller/kube/kube-error.ts";
 import { objectLabels } from "../controller/manifests/labels.ts";
 import { taskJob, type Work } from "../controller/manifests/task-job.ts";
 import { outcomeOf } from "../controller/reconcile/observe-backup-pods.ts";
@@ -12,11 +13,16 @@ import { STEP_MS, type Target } from "./target.ts";
 export const JOB_LABEL = "synod.dev/recovery";
 /** Time for a pod to get its node, its image and its volumes. */
 const START_MS = 180_000;
+/** Time for a quota to get room again, when other pods have just ended. */
+const REFUSED_MS = 30_000;
+const MAKE_ROOM =
+  "A job needs as much room as a member. Raise the quota. Or set spec.replicas to 0 for this command, which stops the members.";
 /** Kubernetes deletes the jobs of an interrupted command after this time. Until then, their pods hold the claims. */
 const KEEP_SECONDS = 120;
 
 interface Job<Result> extends Work {
   readonly id: string;
+  /** What to do if the member's volume may be the cause of a failure. */
   readonly advice?: string;
   /** For a task that answers while its pod runs. Undefined means not yet. */
   readonly ask?: (pod: string) => Promise<Result | undefined>;
@@ -36,7 +42,7 @@ export async function runJob<Result extends object>(target: Target, job: Job<Res
     const { metadata, status } =
       (await client.get<V1Job>(target.at("Job", name))) ?? (await client.create<V1Job>(wanted));
     const [pod = {}] = await target.list<V1Pod>("Pod", { "batch.kubernetes.io/controller-uid": metadata?.uid ?? "" });
-    const { report: packed, error, crash, obstacle } = outcomeOf(pod);
+    const { report: packed, obstacle } = outcomeOf(pod);
     const [phase, node] = [pod.status?.phase, pod.spec?.nodeName ?? null];
     if (phase === "Succeeded" && packed) return { ...(unpackMessage(packed) as Result), node };
     const ended = phase === "Succeeded" || phase === "Failed" || (status?.failed ?? 0) > 0;
@@ -44,12 +50,34 @@ export async function runJob<Result extends object>(target: Target, job: Job<Res
       const result = await job.ask?.(pod.metadata?.name ?? "");
       return result === undefined ? `the job ${name} runs` : { ...result, node };
     }
-    if (!ended && performance.now() - startMs < START_MS) return `the job ${name} starts. ${obstacle ?? ""}`;
+    const refusal = ended || phase !== undefined ? undefined : await refusalOf(target, name, wanted.spec.template);
+    if (!ended && performance.now() - startMs < (refusal ? REFUSED_MS : START_MS))
+      return `the job ${name} starts. ${refusal ?? obstacle ?? ""}`;
     await client.delete(target.at("Job", name));
-    const [, code = "SYNOD_ERR_KUBERNETES", said] = /^(\w+): (.*)/.exec(error ?? "") ?? [];
-    const why = `${said ?? crash ?? obstacle ?? "The Events of the namespace say why."} ${job.advice ?? ""}`.trim();
-    throw new SynodError(code as ErrorCode, `The job ${name} ${ended ? "failed" : "did not start"}. ${why}`);
+    throw failureOf(`The job ${name} ${ended ? "failed" : "did not start"}.`, pod, refusal, job.advice);
   });
+}
+
+/** A job waits in silence if a quota or a policy refuses its pod. A dry run gets that answer. */
+async function refusalOf({ client, namespace }: Target, name: string, { metadata, spec }: V1PodTemplateSpec) {
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name, namespace }, spec };
+  return client.apply(pod, { dryRun: true }).then(
+    () => undefined,
+    (error: Error) => (isOutcome(error, "forbidden", "invalid") ? error.message : Promise.reject(error)),
+  );
+}
+
+/** Nobody must hear the advice to give up a volume if Kubernetes blames a quota, an image, a node or memory. */
+export function failureOf(what: string, pod: V1Pod, refusal?: string, advice = ""): SynodError {
+  const { error = "", crash, obstacle = refusal } = outcomeOf(pod);
+  const [, code = "SYNOD_ERR_KUBERNETES", said] = /^(\w+): (.*)/.exec(error) ?? [];
+  // A pod that cannot mount its volume has a node, but no message.
+  const mayBeVolume = crash
+    ? code === "SYNOD_ERR_DISK" || (!said && !crash.includes("OOMKilled"))
+    : !refusal && (obstacle ? /volume/i.test(obstacle) : pod.spec?.nodeName !== undefined);
+  const why = said ?? crash ?? obstacle ?? "The Events of the namespace say why.";
+  const next = mayBeVolume ? advice : refusal?.includes("exceeded quota") ? MAKE_ROOM : "";
+  return new SynodError(code as ErrorCode, `${what} ${asSentence(why)} ${next}`.trim());
 }
 
 export async function deleteJobs(target: Target, matches: (id: string) => boolean): Promise<void> {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { KubeConfig, KubernetesObject, V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { badRequest } from "../base/input/checks.ts";
@@ -29,8 +30,8 @@ export class Target {
   readonly client: KubeClient;
   readonly namespace: string;
   readonly name: string;
-  /** The record that this command acts on, as JSON. Undefined before the first read. */
-  #record: string | undefined;
+  /** The record that this command acts on. Undefined before the first read. */
+  #record: Recovery | null | undefined;
 
   static async open(flags: KubernetesFlags): Promise<Target> {
     const { config, namespace } = await connectionFromEnvironment(flags.context);
@@ -65,8 +66,10 @@ export class Target {
     if (cluster === null)
       throw badRequest(`There is no PaxosCluster ${this.name} in the namespace ${this.namespace}. Create it first.`);
     const recovery = recoveryOf(cluster);
-    this.#record ??= JSON.stringify(recovery);
-    if (this.#record === JSON.stringify(recovery)) return cluster;
+    if (this.#record === undefined) this.#record = recovery;
+    // Whoever first sees the new cluster serve removes the record.
+    const isFinished = recovery === null && this.#record?.written && cluster.status?.clusterId === this.#record.cluster;
+    if (isFinished || isDeepStrictEqual(this.#record, recovery)) return cluster;
     throw stopped(
       recovery === null
         ? "Somebody has removed the plan of this recovery. The condition Ready says how to go on."
@@ -75,13 +78,16 @@ export class Target {
   }
 
   /** A compare-and-set: of two people who confirm at once, one gets the error of `read`. */
-  async record(recovery: Recovery): Promise<void> {
+  async record(recovery: Recovery | null): Promise<void> {
     await this.until(
       () => {},
       async ({ metadata: { resourceVersion } }) => {
-        const metadata = { resourceVersion, annotations: { [RECOVERY_ANNOTATION]: JSON.stringify(recovery) } };
+        const metadata = {
+          resourceVersion,
+          annotations: { [RECOVERY_ANNOTATION]: recovery && JSON.stringify(recovery) },
+        };
         const changed = await this.client.patch<PaxosCluster>(this.at(KIND), { metadata }, "synod-recovery");
-        this.#record = JSON.stringify(recoveryOf(changed));
+        this.#record = recoveryOf(changed);
         return null;
       },
     );

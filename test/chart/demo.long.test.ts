@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { inTemporaryFolder } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
-import { demoLabels } from "../../src/controller/manifests/labels.ts";
+import { chartLabels } from "../../src/controller/manifests/labels.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
 import { byKind, HAS_HELM, type Manifest, only, render, run, template } from "./helm.ts";
 
@@ -20,7 +20,9 @@ describe.skipIf(!HAS_HELM)("the demo (needs helm)", () => {
     "changes no other object, and the members admit its pods, with %j",
     (values) => {
       expect(withDemo(values).filter((object) => !isDemo(object))).toEqual(render({ values }));
-      expect(podsOf(values)).toMatchObject(Array.from({ length: 3 }, () => ({ metadata: { labels: demoLabels() } })));
+      expect(podsOf(values)).toMatchObject(
+        Array.from({ length: 3 }, () => ({ metadata: { labels: chartLabels("demo") } })),
+      );
     },
   );
 

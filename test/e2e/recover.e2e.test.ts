@@ -31,6 +31,8 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
   let keys: Keys;
   /** The controller's node. */
   let home: string;
+  /** The name under which the last command has kept the old data. */
+  let kept: string;
 
   /** Runs the command without kubectl on its PATH. */
   function start(line: string, name = "synod", env: object = {}) {
@@ -65,16 +67,7 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
   const reported = (reason: string): Promise<void> =>
     expect.poll(() => cluster.condition("Degraded")?.reason).toBe(reason);
   const keptKeys = (pod: string): Promise<string> =>
-    cluster.kubectl(
-      "exec",
-      pod,
-      "--",
-      "synod",
-      "fork",
-      "export",
-      "--data",
-      `/var/lib/synod/${recoveryOf(cluster.resource)?.kept}`,
-    );
+    cluster.kubectl("exec", pod, "--", "synod", "fork", "export", "--data", `/var/lib/synod/${kept}`);
 
   async function archived(key: string, value: string): Promise<number> {
     await keys.put(key, value);
@@ -104,6 +97,7 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
   beforeAll(async () => {
     const { api, view, namespace } = here().place;
     cluster = new PaxosUnderTest(api, view, namespace, "synod");
+    view.onChange(() => (kept = view.clusters.all.map(recoveryOf).find(Boolean)?.kept ?? kept));
     keys = new Keys(cluster);
     [home = ""] = await nodeNames();
     await upgrade("helm4");
@@ -121,14 +115,15 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
     expect(podUids()).toEqual(before);
 
     // This pod never ends, like an archiver on a dead node.
-    const { metadata, spec } = backupPod(cluster.resource, {
-      restartPolicy: "Never",
-      args: [],
-      place: undefined,
-      volumes: [],
-      mounts: [],
-      assignsUsers: false,
-    });
+    const { metadata, spec } = backupPod(
+      cluster.resource,
+      {
+        restartPolicy: "Never",
+        place: undefined,
+        container: {},
+      },
+      false,
+    );
     const stuck = {
       apiVersion: "v1",
       kind: "Pod",
@@ -174,7 +169,7 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
     await cluster.untilFullStrength(BOUND_MS);
     expect([await keys.get("treasure"), await keys.get("since")]).toEqual(["gold", "recovery"]);
     await expect
-      .poll(() => cluster.view.claims.named(`${claim}-${recoveryOf(cluster.resource)?.kept}`))
+      .poll(() => cluster.view.claims.named(`${claim}-${kept}`))
       .toMatchObject({ spec: { volumeName }, status: { phase: "Bound" } });
   });
 
@@ -193,9 +188,7 @@ describe("the commands for a disaster", { timeout: 600_000 }, () => {
     expect(both).toContain("exit 0");
     expect(await keys.get("treasure")).toBe("silver");
     for (const pod of ["synod-0", "synod-1", "synod-2"]) expect(await keptKeys(pod)).toContain("lead");
-    await keys.put("treasure", "copper");
-    expect(await synod(line)).toMatch(/already.*exit 0$/s);
-    expect(await keys.get("treasure")).toBe("copper");
+    expect(recoveryOf(cluster.resource)).toBeNull();
   });
 
   test("restore brings back a cluster that has lost all volumes, and Helm 3 can upgrade it", async () => {

@@ -14,7 +14,7 @@ const SIDE_BY_SIDE = [
 ].map((name) => `test/e2e/${name}.e2e.test.ts`);
 
 /** The faults come last, because they can leave the cluster in disorder. */
-const CHAOS = "test/e2e/chaos/*.e2e.test.ts";
+const CHAOS = "test/e2e/{chaos,month}/*.e2e.test.ts";
 
 /** Keeps the order of the list, so that no long file starts last. */
 class AsListed extends BaseSequencer {

@@ -124,7 +124,7 @@ The labels and annotations of a pod. `root` is the chart's scope, `section` the 
 nothing overrides, and `annotations` are those of the pod's kind.
 
 Istio and Linkerd are told to keep their sidecars away: a job with a sidecar never ends, and `helm install` would wait for it until its timeout. The
-members have the same labels (src/controller/manifests/outside-meshes.ts).
+members have the same labels (src/controller/manifests/pod-template.ts).
 */}}
 {{- define "synod.podMetadata" -}}
 {{- $common := .root.Values -}}

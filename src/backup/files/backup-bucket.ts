@@ -1,7 +1,10 @@
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
+import { createReadStream, existsSync, readFileSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { createSecureContext, getCACertificates } from "node:tls";
 import { S3 } from "@aws-sdk/client-s3";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { nameTaken } from "./backup-folder.ts";
@@ -19,10 +22,10 @@ const PRECONDITION_FAILED = 412;
 
 /** Backups in a folder of an S3 bucket. Endpoint, region and credentials come from the usual AWS settings. */
 export class BackupBucket implements BackupStore {
-  readonly #s3 = connect();
   readonly #bucket: string;
   readonly #prefix: string;
   readonly #limits: BucketLimits;
+  #client: { readonly credentials: string; readonly s3: S3 } | null = null;
 
   /** `prefix` is empty or ends with a slash. */
   constructor(bucket: string, prefix: string, limits: BucketLimits = BUCKET_LIMITS) {
@@ -123,6 +126,13 @@ export class BackupBucket implements BackupStore {
     });
   }
 
+  /** Each request reads the credentials again, so new ones need no restart. */
+  get #s3(): S3 {
+    const files = readCredentials();
+    if (this.#client?.credentials !== files.join()) this.#client = { credentials: files.join(), s3: connect(files) };
+    return this.#client.s3;
+  }
+
   #object(name: string): { readonly Bucket: string; readonly Key: string } {
     return { Bucket: this.#bucket, Key: this.#prefix + name };
   }
@@ -132,9 +142,20 @@ export class BackupBucket implements BackupStore {
   }
 }
 
-function connect(): S3 {
+/** The files in the folder `SYNOD_BUCKET_CREDENTIALS`. A missing one is empty, and the usual settings apply. */
+function readCredentials(): string[] {
+  const folder = process.env["SYNOD_BUCKET_CREDENTIALS"];
+  if (!folder) return [];
+  const paths = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "ca.crt"].map((name) => join(folder, name));
+  return paths.map((path) => (existsSync(path) ? readFileSync(path, "utf8").trim() : ""));
+}
+
+function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[]): S3 {
   const { env } = process;
   const ignore = (): void => {};
+  const agent = { keepAlive: true, proxyEnv: env };
+  // The bucket's CA may be an intermediate one.
+  const trust = { allowPartialTrustChain: true, ...(ca && { ca: [...getCACertificates(), ca] }) };
   return new S3({
     region: env["AWS_REGION"] || env["AWS_DEFAULT_REGION"] || "us-east-1",
     // Non-AWS servers rarely have a host name for each bucket, and many reject the SDK's default checksums.
@@ -142,8 +163,12 @@ function connect(): S3 {
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     maxAttempts: 1,
-    // NODE_EXTRA_CA_CERTS may hold only an intermediate CA.
-    requestHandler: { httpsAgent: { allowPartialTrustChain: true } },
+    ...(accessKeyId && { credentials: { accessKeyId, secretAccessKey } }),
+    // If the SDK made the agents, it would ignore their options for large uploads.
+    requestHandler: {
+      httpAgent: new http.Agent(agent),
+      httpsAgent: new https.Agent({ ...agent, secureContext: createSecureContext(trust) }),
+    },
     // The SDK would print that it cannot retry an upload, just before we retry it.
     logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
   });

@@ -1,9 +1,15 @@
+import type { V1Pod } from "@kubernetes/client-node";
+import { selectorText } from "../manifests/labels.ts";
+import { podUrl } from "../member-api/member-calls.ts";
+import { podName } from "../resource/names.ts";
 import { KIND, type PaxosCluster } from "../resource/paxos-cluster.ts";
 import { missedChanges } from "./missed-changes.ts";
 import { type Job, poll } from "./poll.ts";
 
+const ANSWER_MS = 5_000;
+
 /** Waits until a cluster has rolled out its spec. With the chart's `spec`, first makes the changes that Helm missed. */
-export function awaitCluster(job: Job, namespace: string, name: string, spec?: string): Promise<void> {
+export function awaitCluster(job: Job, namespace: string, name: string, spec?: string, urlOf = podUrl): Promise<void> {
   const place = { kind: KIND, namespace, name } as const;
   let unchecked = spec;
   return poll(job, async () => {
@@ -14,13 +20,29 @@ export function awaitCluster(job: Job, namespace: string, name: string, spec?: s
     if (patch !== null) cluster = await job.client.patch<PaxosCluster>(place, patch, "helm");
     // A job can outlive an interrupted Helm. It must not undo the next upgrade.
     unchecked = undefined;
-    return obstacleOf(cluster);
+    if (cluster.spec.replicas === 0 || cluster.spec.paused === true) return null;
+    return obstacleOf(cluster) ?? unreadyMember(job, cluster, urlOf);
   });
 }
 
-/** Why the cluster has not rolled out its spec. Null if it has, or if it is stopped or paused. */
-function obstacleOf({ metadata, spec, status }: PaxosCluster): string | null {
-  if (spec.replicas === 0 || spec.paused === true) return null;
+/** The status stands still while no controller runs, so the members have the last word. */
+async function unreadyMember({ client }: Job, { metadata, spec }: PaxosCluster, urlOf: typeof podUrl) {
+  const query = { labelSelector: selectorText(metadata.name) };
+  const { items } = await client.list<V1Pod>({ kind: "Pod", namespace: metadata.namespace }, query);
+  for (let ordinal = 0; ordinal < spec.replicas; ordinal++) {
+    const name = podName(metadata.name, ordinal);
+    const ip = items.find((pod) => pod.metadata?.name === name)?.status?.podIP;
+    if (ip === undefined) return `${name} does not run.`;
+    const signal = AbortSignal.timeout(ANSWER_MS);
+    const answer = await fetch(`${urlOf({ name, ip })}/readyz`, { signal }).catch(() => null);
+    if (answer === null) return `${name} does not answer. Check its node, and that no NetworkPolicy blocks this job.`;
+    if (!answer.ok) return `${name} is not ready.`;
+  }
+  return null;
+}
+
+/** Why the controller has not rolled out the spec. Null if it has. */
+function obstacleOf({ metadata, status }: PaxosCluster): string | null {
   const [ready, progressing, degraded] = ["Ready", "Progressing", "Degraded"].map((wanted) =>
     status?.conditions?.find((one) => one.type === wanted && one.observedGeneration === metadata.generation),
   );

@@ -2,7 +2,7 @@ import type { V1EnvVar, V1Volume, V1VolumeMount } from "@kubernetes/client-node"
 import type { BackupPlace, BucketSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 
 const VOLUME_PATH = "/var/lib/synod-backups";
-const CA_PATH = "/etc/synod/bucket-ca";
+const BUCKET_MOUNT = { name: "synod-bucket", mountPath: "/etc/synod/bucket", readOnly: true };
 
 /** The variables and volumes that connect a pod to its backups or to the members. */
 export interface PodAccess {
@@ -27,28 +27,26 @@ export function accessTo({ claimName = "", s3 }: BackupPlace, readOnly: boolean)
   if (s3 !== undefined) return accessToBucket(s3);
   return {
     env: [],
-    volumes: [{ name: "backups", persistentVolumeClaim: { claimName } }],
-    mounts: [{ name: "backups", mountPath: VOLUME_PATH, ...(readOnly && { readOnly }) }],
+    volumes: [{ name: "synod-backups", persistentVolumeClaim: { claimName } }],
+    mounts: [{ name: "synod-backups", mountPath: VOLUME_PATH, ...(readOnly && { readOnly }) }],
   };
 }
 
+/** The keys are files, because the kubelet keeps those up to date. A variable would need a restart. */
 function accessToBucket({ endpoint, region, credentialsSecret, caConfigMap }: BucketSpec): PodAccess {
+  const files = (name: string, ...keys: string[]) => ({ name, items: keys.map((key) => ({ key, path: key })) });
+  const sources = [
+    ...(credentialsSecret ? [{ secret: files(credentialsSecret, "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY") }] : []),
+    ...(caConfigMap ? [{ configMap: files(caConfigMap, "ca.crt") }] : []),
+  ];
   const env = [
     ...(endpoint === undefined ? [] : [{ name: "AWS_ENDPOINT_URL_S3", value: endpoint }]),
     ...(region === undefined ? [] : [{ name: "AWS_REGION", value: region }]),
-    ...(credentialsSecret === undefined ? [] : credentialsIn(credentialsSecret)),
   ];
-  if (caConfigMap === undefined) return { env, volumes: [], mounts: [] };
+  if (sources.length === 0) return { env, volumes: [], mounts: [] };
   return {
-    env: [...env, { name: "NODE_EXTRA_CA_CERTS", value: `${CA_PATH}/ca.crt` }],
-    volumes: [{ name: "bucket-ca", configMap: { name: caConfigMap } }],
-    mounts: [{ name: "bucket-ca", mountPath: CA_PATH, readOnly: true }],
+    env: [...env, { name: "SYNOD_BUCKET_CREDENTIALS", value: BUCKET_MOUNT.mountPath }],
+    volumes: [{ name: BUCKET_MOUNT.name, projected: { sources } }],
+    mounts: [BUCKET_MOUNT],
   };
-}
-
-function credentialsIn(secret: string): V1EnvVar[] {
-  return ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map((key) => ({
-    name: key,
-    valueFrom: { secretKeyRef: { name: secret, key } },
-  }));
 }

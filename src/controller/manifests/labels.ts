@@ -5,8 +5,6 @@ export const MANAGER = "synod-controller";
 const APPLICATION = "synod";
 const MEMBER = "member";
 const CONTROLLER = "controller";
-const TEST = "test";
-const DEMO = "demo";
 const BACKUP = "backup";
 
 type Labels = Record<string, string>;
@@ -21,14 +19,9 @@ export function controllerLabels(): Labels {
   return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: CONTROLLER };
 }
 
-/** The labels of the pod that `helm test` starts, regardless of the release. */
-export function testLabels(): Labels {
-  return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: TEST };
-}
-
-/** The labels of the pods of the chart's demo, regardless of the release. */
-export function demoLabels(): Labels {
-  return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: DEMO };
+/** The labels of the chart's other pods, regardless of the release. */
+export function chartLabels(component: string): Labels {
+  return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: component };
 }
 
 /** The labels of the pods that archive or restore a cluster. */

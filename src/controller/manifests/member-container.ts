@@ -2,10 +2,13 @@ import type { V1Container, V1Probe } from "@kubernetes/client-node";
 import { ETCD_PORT, MEMBER_PORT } from "../../base/defaults.ts";
 import { DATA_CLAIM, ETCD_PORT_NAME, MEMBER_PORT_NAME, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { containerSecurity, imageOf, KEY_MOUNT, ROOT_PASSWORD_FILE, resourcesOf } from "./pod-parts.ts";
+import { KEY_VOLUME } from "./pod-template.ts";
 
 export const CONTAINER = "synod";
 export const DATA_MOUNT = { name: DATA_CLAIM, mountPath: "/var/lib/synod" } as const;
+export const KEY_MOUNT = { name: KEY_VOLUME, mountPath: "/etc/synod/key", readOnly: true } as const;
+/** A file in the key folder. */
+export const ROOT_PASSWORD_FILE = "etcd-root-password";
 /** A subfolder, because the root of a new file system contains lost+found. */
 export const DATA_FOLDER = `${DATA_MOUNT.mountPath}/data`;
 /** How long a member waits for the lock on its data folder. After a forced deletion, the old process may hold it. */
@@ -13,40 +16,32 @@ const FOLDER_WAIT_SECONDS = 120;
 /** Time for a member to start, including the wait for the lock and reading a large log. */
 const STARTUP_SECONDS = 600;
 
-/** The member's container. It complies with the restricted Pod Security Standard. */
+/** The fields of the container that only members have. */
 export function memberContainer(cluster: PaxosCluster): V1Container {
   const { spec } = cluster;
   // Members allow every IP address, so a new one need not restart them.
   const hosts = (spec.security?.allowedHosts ?? []).filter((host) => !/^[\d.]+$|:/.test(host));
   return {
     name: CONTAINER,
-    ...imageOf(cluster),
     args: [
       ...memberArguments(spec),
       ...(spec.security?.clients === "Accept" ? [] : ["--secure"]),
       ...etcdArguments(cluster),
     ],
     env: [
-      { name: "POD_NAME", valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: "metadata.name" } } },
       // For commands that run with `kubectl exec`.
       { name: "SYNOD_KEY_FOLDER", value: KEY_MOUNT.mountPath },
       ...(spec.holdStateVersion === undefined
         ? []
         : [{ name: "SYNOD_HOLD_STATE_VERSION", value: String(spec.holdStateVersion) }]),
       ...(hosts.length === 0 ? [] : [{ name: "SYNOD_ALLOW_HOST", value: hosts.join(",") }]),
-      ...(spec.extraEnv ?? []),
     ],
-    ...(spec.extraEnvFrom === undefined ? {} : { envFrom: [...spec.extraEnvFrom] }),
     ports: [
       { name: MEMBER_PORT_NAME, containerPort: MEMBER_PORT, protocol: "TCP" },
       ...(spec.etcd === undefined ? [] : [{ name: ETCD_PORT_NAME, containerPort: ETCD_PORT, protocol: "TCP" }]),
     ],
-    resources: resourcesOf(cluster),
     ...probes(),
-    // Makes the pod's status show why a member crashed.
-    terminationMessagePolicy: "FallbackToLogsOnError",
-    securityContext: containerSecurity(cluster),
-    volumeMounts: [DATA_MOUNT, KEY_MOUNT, ...(spec.extraVolumeMounts ?? [])],
+    volumeMounts: [DATA_MOUNT, KEY_MOUNT],
   };
 }
 

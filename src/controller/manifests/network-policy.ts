@@ -9,7 +9,7 @@ import { ETCD_PORT, MEMBER_PORT } from "../../base/defaults.ts";
 import { clientNamespacesOf } from "../resource/access.ts";
 import { NAME_LABEL, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { backupLabels, controllerLabels, demoLabels, memberLabels, testLabels } from "./labels.ts";
+import { backupLabels, chartLabels, controllerLabels, memberLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";
 import type { Installation } from "../resource/installation.ts";
 
@@ -121,9 +121,9 @@ function allOf(namespace: string): V1NetworkPolicyPeer {
   return { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } } };
 }
 
-/** The chart's test and demo, in the cluster's namespace. They must connect regardless of the allowed clients. */
+/** The chart's pods, in the cluster's namespace. They must connect regardless of the allowed clients. */
 function chartPods(): V1NetworkPolicyPeer[] {
-  return [testLabels(), demoLabels()].map((matchLabels) => ({ podSelector: { matchLabels } }));
+  return ["test", "demo", "jobs"].map((component) => ({ podSelector: { matchLabels: chartLabels(component) } }));
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { V1Job, V1PersistentVolumeClaim, V1PodTemplateSpec } from "@kubernetes/client-node";
+import type { V1Job, V1PersistentVolumeClaim, V1PodSpec } from "@kubernetes/client-node";
 import { claimName, memberAddress, namesOf, podName } from "../resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../resource/paxos-cluster.ts";
 import { accessTo, locationIn } from "./backup-place.ts";
@@ -41,9 +41,8 @@ export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUs
   const task = { step: "restore", ...pointIn(cluster, source), ...member, ...options } as const;
   const limits = { backoffLimit: ATTEMPTS, ttlSecondsAfterFinished: KEEP_SECONDS };
   const work = { name: namesOf(name).restoreJob, task, ordinal: 0, place: source, limits };
-  const job = taskJob(cluster, work, assignsUsers);
+  const job = taskJob(cluster, { ...work, ...staleCheck(cluster, source) }, assignsUsers);
   job.metadata.annotations = { ...job.metadata.annotations, [SOURCE_ANNOTATION]: sourceText(cluster, source) };
-  job.spec.template = withStaleCheck(job.spec.template, cluster, source);
   return withFingerprint(job);
 }
 
@@ -51,25 +50,22 @@ export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUs
  * Unless the source is the end of the cluster's own archive, the pod first looks there for later data. That takes its
  * own container, because the two places can have different credentials.
  */
-function withStaleCheck(template: V1PodTemplateSpec, cluster: PaxosCluster, source: RestoreSpec): V1PodTemplateSpec {
+function staleCheck(cluster: PaxosCluster, source: RestoreSpec): Pick<V1PodSpec, "initContainers" | "volumes"> {
   const { backup } = cluster.spec;
-  const { spec } = template;
-  if (backup === undefined || spec === undefined) return template;
+  if (backup === undefined) return {};
   const archive = locationIn(backup, cluster);
   const sameServer = source.claimName === backup.claimName && source.s3?.endpoint === backup.s3?.endpoint;
   const isOwn = sameServer && locationIn(source, cluster, source.path?.replace(/\/+$/, "")) === archive;
-  if (isOwn && pointFlags(source).length === 0) return template;
+  if (isOwn && pointFlags(source).length === 0) return {};
   const { env, volumes, mounts } = accessTo(backup, true);
   // A pod cannot have the same claim twice.
   const sameClaim = sameServer && backup.claimName !== undefined;
-  const renamed = <T extends { name: string }>(each: T): T => ({ ...each, name: `own-${each.name}` });
+  const renamed = <T extends { name: string }>(each: T): T => ({ ...each, name: `${each.name}-own` });
   const check = {
-    ...spec.containers[0],
     name: "refuse-stale",
     args: argsOf({ step: "refuse-stale", location: archive, point: isOwn ? pointIn(cluster, source).point : {} }),
     env: [...env],
     volumeMounts: sameClaim ? [...mounts] : mounts.map(renamed),
   };
-  const all = [...(spec.volumes ?? []), ...(sameClaim ? [] : volumes.map(renamed))];
-  return { ...template, spec: { ...spec, initContainers: [check], volumes: all } };
+  return { initContainers: [check], volumes: sameClaim ? [] : volumes.map(renamed) };
 }

@@ -1,13 +1,11 @@
-import type { V1PersistentVolumeClaim, V1PodSpec, V1PodTemplateSpec, V1StatefulSet } from "@kubernetes/client-node";
+import type { V1PersistentVolumeClaim, V1PodSpec, V1StatefulSet, V1Volume } from "@kubernetes/client-node";
 import { MEMBER_PORT } from "../../base/defaults.ts";
-import { DATA_CLAIM, namesOf } from "../resource/names.ts";
+import { DATA_CLAIM, namesOf, ZONE_LABEL } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { memberLabels } from "./labels.ts";
-import { memberContainer } from "./member-container.ts";
-import { OUTSIDE_MESHES } from "./outside-meshes.ts";
+import { memberContainer, ROOT_PASSWORD_FILE } from "./member-container.ts";
 import { ownedMetadata } from "./owner.ts";
-import { placement } from "./placement.ts";
-import { keyVolume, podSecurity } from "./pod-parts.ts";
+import { KEY_VOLUME, podTemplate, type Role } from "./pod-template.ts";
 import type { Installation } from "../resource/installation.ts";
 import { claimMetadata } from "./claim-metadata.ts";
 
@@ -15,6 +13,10 @@ import { claimMetadata } from "./claim-metadata.ts";
 const RESTARTED_ANNOTATION = "synod.dev/restarted-at";
 /** Time for a member to hand over leadership and sync its data before it exits. */
 const GRACE_SECONDS = 30;
+/** Readable by the owner and the group. The pod's user belongs to that group. */
+const KEY_MODE = 0o440;
+/** A zone weighs more than a node, because its loss takes all of its nodes. */
+const WEIGHTS = { [ZONE_LABEL]: 100, "kubernetes.io/hostname": 30 };
 
 /** Inputs other than the spec that the objects depend on. */
 export interface Given {
@@ -51,13 +53,13 @@ export function statefulSet(
       persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain", whenScaled: "Retain" },
       revisionHistoryLimit: 10,
       selector: { matchLabels: memberLabels(metadata.name) },
-      template: podTemplate(cluster, assignsUsers),
+      template: podTemplate(cluster, memberRole(cluster), assignsUsers),
       volumeClaimTemplates: claims,
     },
   };
 }
 
-function podTemplate(cluster: PaxosCluster, assignsUsers: boolean): V1PodTemplateSpec {
+function memberRole(cluster: PaxosCluster): Role {
   const { metadata, spec } = cluster;
   const scrape = {
     "prometheus.io/scrape": "true",
@@ -66,38 +68,40 @@ function podTemplate(cluster: PaxosCluster, assignsUsers: boolean): V1PodTemplat
   };
   const restarted = spec.restartedAt === undefined ? {} : { [RESTARTED_ANNOTATION]: spec.restartedAt };
   return {
-    metadata: {
-      labels: {
-        ...OUTSIDE_MESHES.labels,
-        ...spec.commonLabels,
-        ...spec.podLabels,
-        ...memberLabels(metadata.name),
-      },
-      annotations: {
-        ...OUTSIDE_MESHES.annotations,
-        ...scrape,
-        ...spec.commonAnnotations,
-        ...spec.podAnnotations,
-        ...restarted,
-      },
-    },
-    spec: podSpec(cluster, assignsUsers),
+    labels: { ...spec.podLabels, ...memberLabels(metadata.name) },
+    annotations: { ...scrape, ...spec.commonAnnotations, ...spec.podAnnotations, ...restarted },
+    serviceAccountName: namesOf(metadata.name).serviceAccount,
+    terminationGracePeriodSeconds: GRACE_SECONDS,
+    containers: [memberContainer(cluster)],
+    volumes: [keyVolume(cluster)],
+    ...spreading(cluster),
   };
 }
 
-function podSpec(cluster: PaxosCluster, assignsUsers: boolean): V1PodSpec {
-  const { metadata, spec } = cluster;
-  const { serviceAccount } = namesOf(metadata.name);
-  return {
-    serviceAccountName: serviceAccount,
-    automountServiceAccountToken: false,
-    enableServiceLinks: false,
-    terminationGracePeriodSeconds: GRACE_SECONDS,
-    securityContext: podSecurity(cluster, assignsUsers),
-    containers: [memberContainer(cluster)],
-    volumes: [keyVolume(cluster), ...(spec.extraVolumes ?? [])],
-    ...placement(cluster),
-  };
+/**
+ * By default, members prefer to be apart. A spread constraint for zones cannot say that: on nodes without a zone, it
+ * makes the scheduler ignore the constraint for nodes too.
+ */
+function spreading({ metadata, spec: { affinity, topologySpreadConstraints } }: PaxosCluster): Partial<V1PodSpec> {
+  // Without a selector, a rule would match no pods and have no effect.
+  const members = { labelSelector: { matchLabels: memberLabels(metadata.name) } };
+  const spread = topologySpreadConstraints?.map((constraint) => ({ ...members, ...constraint }));
+  if (spread !== undefined) return { ...(affinity && { affinity }), topologySpreadConstraints: spread };
+  const terms = Object.entries(WEIGHTS).map(([topologyKey, weight]) => ({
+    weight,
+    podAffinityTerm: { ...members, topologyKey },
+  }));
+  return { affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms }, ...affinity } };
+}
+
+function keyVolume({ metadata, spec }: PaxosCluster): V1Volume {
+  const secretName = namesOf(metadata.name).keySecret;
+  const password = spec.etcd?.rootPasswordSecret;
+  if (password === undefined) return { name: KEY_VOLUME, secret: { secretName, defaultMode: KEY_MODE } };
+  const items = [{ key: password.key ?? "password", path: ROOT_PASSWORD_FILE }];
+  // Optional, so that a missing password closes only the etcd port, and the member can say why.
+  const sources = [{ secret: { name: secretName } }, { secret: { name: password.name, items, optional: true } }];
+  return { name: KEY_VOLUME, projected: { sources, defaultMode: KEY_MODE } };
 }
 
 /** The claim template is immutable, so the controller recreates the StatefulSet when it changes. */

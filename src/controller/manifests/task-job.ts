@@ -1,4 +1,4 @@
-import type { V1Job, V1JobSpec } from "@kubernetes/client-node";
+import type { V1Job, V1JobSpec, V1PodSpec } from "@kubernetes/client-node";
 import type { ArchivePoint, Task } from "../../backup/jobs/tasks.ts";
 import { claimName, DATA_CLAIM } from "../resource/names.ts";
 import type { BackupPlace, PaxosCluster, RestoreSpec } from "../resource/paxos-cluster.ts";
@@ -16,7 +16,7 @@ export interface Work {
   readonly node?: string | undefined;
 }
 
-interface TaskJob extends Work {
+interface TaskJob extends Work, Pick<V1PodSpec, "initContainers" | "volumes"> {
   readonly name: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly limits: Omit<V1JobSpec, "template">;
@@ -24,18 +24,19 @@ interface TaskJob extends Work {
 
 /** Builds every job on an archive or a member's volume, for the controller and for the command line. */
 export function taskJob(cluster: PaxosCluster, job: TaskJob, assignsUsers: boolean) {
-  const { name, task, ordinal, place, node, labels = {}, limits } = job;
+  const { name, task, ordinal, place, node, labels = {}, limits, initContainers, volumes = [] } = job;
   const claims = ordinal === undefined ? [] : [claimName(cluster.metadata.name, ordinal)];
-  const template = backupPod(cluster, {
-    args: argsOf(task),
+  const data = claims.map((claim) => ({ name: DATA_CLAIM, persistentVolumeClaim: { claimName: claim } }));
+  const pod = {
+    container: { args: argsOf(task), volumeMounts: claims.map(() => DATA_MOUNT) },
+    ...(initContainers && { initContainers }),
+    ...(node && { nodeName: node }),
     restartPolicy: limits.backoffLimit === 0 ? "Never" : "OnFailure",
     labels,
     place,
-    volumes: claims.map((claim) => ({ name: DATA_CLAIM, persistentVolumeClaim: { claimName: claim } })),
-    mounts: claims.map(() => DATA_MOUNT),
-    assignsUsers,
-  });
-  if (node !== undefined && template.spec !== undefined) template.spec.nodeName = node;
+    volumes: [...data, ...volumes],
+  };
+  const template = backupPod(cluster, pod, assignsUsers);
   const owned = ownedMetadata(cluster, name);
   const metadata = { ...owned, labels: { ...owned.labels, ...labels } };
   return { apiVersion: "batch/v1", kind: "Job", metadata, spec: { ...limits, template } } satisfies V1Job;

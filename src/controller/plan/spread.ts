@@ -1,7 +1,7 @@
 import type { V1NodeSelectorRequirement, V1Taint, V1Toleration } from "@kubernetes/client-node";
 import { majorityOf } from "../../paxos/configuration.ts";
 import { podName, ZONE_LABEL } from "../resource/names.ts";
-import { placement } from "../manifests/placement.ts";
+import { podTemplate } from "../manifests/pod-template.ts";
 import { nodeOf } from "./nodes.ts";
 import type { Observed, ObservedNode } from "./observed.ts";
 import { ordinalsBelow } from "./situation.ts";
@@ -81,7 +81,7 @@ function weakSpots(layout: Layout): readonly WeakSpot[] {
 
 /** The nodes that the spec allows for a new pod. Only the scheduler knows whether they have room. */
 function eligibleNodes({ cluster, nodes }: Pick<Observed, "cluster" | "nodes">): readonly ObservedNode[] {
-  const { nodeSelector = {}, tolerations = [], affinity } = placement(cluster);
+  const { nodeSelector = {}, tolerations = [], affinity } = podTemplate(cluster, { containers: [] }, false).spec;
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];
   return [...(nodes?.values() ?? [])].filter(
     ({ name, labels, taints, ready, cordoned }) =>

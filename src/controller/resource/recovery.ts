@@ -2,7 +2,7 @@ import { anyObject, boolean, type Check, integer, listOf, object, text, textLike
 import { readId, readSeenArchive, type SeenArchive } from "../../engine/storage/folder/origin.ts";
 import type { AccessRuleSpec, PaxosCluster, RestoreSpec } from "./paxos-cluster.ts";
 
-/** On a PaxosCluster: its last `Recovery`, as JSON. Helm and Argo CD would undo a change of the spec. */
+/** On a PaxosCluster: its unfinished `Recovery`, as JSON. Helm and Argo CD would undo a change of the spec. */
 export const RECOVERY_ANNOTATION = "synod.dev/recovery";
 
 /** A confirmed plan to replace the state of a PaxosCluster. The command carries it out; see `src/pods/recovery`. */
@@ -64,7 +64,7 @@ export function recoveryOf({ metadata }: PaxosCluster): Recovery | null {
   }
 }
 
-/** The recovery from which the present cluster began, if there was one. */
+/** The recovery from which the present cluster began, until its command has finished. */
 export function writtenRecovery(cluster: PaxosCluster): Recovery | null {
   const recovery = recoveryOf(cluster);
   return recovery?.written === true ? recovery : null;

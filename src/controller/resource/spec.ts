@@ -420,19 +420,23 @@ export const spec = object(
       nodes. A podAntiAffinity replaces that default.`,
     ),
     tolerations: list(
-      "Node taints that the members tolerate, as in a pod.",
+      "Node taints that members, archiver and jobs tolerate, as in a pod.",
       kubernetes<k8s.V1Toleration>("Toleration"),
       { maxItems: 64 },
     ),
-    nodeSelector: map("Labels that a node must have to run a member, besides kubernetes.io/os=linux.", string(), {
-      maxProperties: 64,
-    }),
+    nodeSelector: map(
+      "Labels that a node must have to run members, archiver and jobs, besides kubernetes.io/os=linux.",
+      string(),
+      {
+        maxProperties: 64,
+      },
+    ),
     topologySpreadConstraints: list(
       "How to spread the members, as in a pod. It replaces the default of affinity.",
       kubernetes<k8s.V1TopologySpreadConstraint>("TopologySpreadConstraint"),
       { maxItems: 16 },
     ),
-    priorityClassName: string("The priority class of the members.", { maxLength: 253 }),
+    priorityClassName: string("The priority class of members, archiver and jobs.", { maxLength: 253 }),
     podLabels: labels("podLabels", "Additional labels for the members' pods."),
     podAnnotations: map("Additional annotations for the members' pods.", string(), { maxProperties: 64 }),
     commonLabels: labels(
@@ -446,7 +450,7 @@ export const spec = object(
       { maxProperties: 64 },
     ),
     extraEnv: list(
-      "Additional environment variables for the members, as in a container.",
+      "Additional environment variables for members, archiver and jobs, as in a container.",
       kubernetes<k8s.V1EnvVar>("EnvVar"),
       {
         maxItems: 64,
@@ -462,12 +466,12 @@ export const spec = object(
       },
     ),
     extraEnvFrom: list(
-      "ConfigMaps and Secrets whose entries become environment variables of the members, as in a container.",
+      "ConfigMaps and Secrets whose entries become environment variables of members, archiver and jobs.",
       kubernetes<k8s.V1EnvFromSource>("EnvFromSource"),
       { maxItems: 16 },
     ),
     extraVolumes: list(
-      `Additional volumes for the members' pods, as in a pod. The condition Degraded reports it if Kubernetes refuses
+      `Additional volumes for members, archiver and jobs. The condition Degraded reports it if Kubernetes refuses
       one. Types that reach outside the namespace, such as hostPath, need the chart's controller.allow.`,
       kubernetes<k8s.V1Volume>("Volume"),
       {
@@ -475,8 +479,8 @@ export const spec = object(
         key: "name",
         rules: [
           {
-            rule: "self.all(one, !(one.name in ['data', 'key']))",
-            message: "extraVolumes must not be named data or key: the members have volumes of these names",
+            rule: "self.all(one, !(one.name in ['data', 'key']) && !one.name.startsWith('synod'))",
+            message: "extraVolumes must not be named data or key, or begin with synod: the pods have such volumes",
           },
         ],
       },
@@ -499,12 +503,12 @@ export const spec = object(
     ),
     podSecurityContext: kubernetes<k8s.V1PodSecurityContext>(
       "PodSecurityContext",
-      `Fields that replace those of the default security context of the members' pods. Privileges need the chart's
+      `Fields that replace those of the default security context of all the cluster's pods. Privileges need the chart's
       controller.allow.`,
     ),
     securityContext: kubernetes<k8s.V1SecurityContext>(
       "SecurityContext",
-      `Fields that replace those of the default security context of the members' container. Privileges need the
+      `Fields that replace those of the default security context of all their containers. Privileges need the
       chart's controller.allow.`,
     ),
     clusterDomain: string("The DNS domain of the Kubernetes cluster. By default, the controller detects it.", {

@@ -97,14 +97,3 @@ async function rebind(
   const claimRef = { name, uid: keeper.metadata?.uid, resourceVersion: null };
   await client.patch({ kind: "PersistentVolume", name: spec.volumeName }, { spec: { claimRef } });
 }
-
-/** The progress of the new cluster, or null once it has all its members. */
-export function growth({ spec, status }: PaxosCluster, { cluster }: Recovery): string | null {
-  if (status?.clusterId !== cluster) return "waiting for the controller";
-  const ready = status.conditions?.find(({ type }) => type === "Ready");
-  if (spec.replicas === 0 || ready?.status === "True") return null;
-  const note = ["Degraded", "Progressing"].flatMap(
-    (type) => status.conditions?.filter((each) => each.type === type && each.status === "True") ?? [],
-  );
-  return `${status.ready} ready. ${note[0]?.message ?? ""}`;
-}

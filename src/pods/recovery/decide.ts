@@ -59,13 +59,36 @@ export function repeated({ cluster, bootstrap, pods, nodes, answers }: Survey, r
   if (recovery.written && followsSpec && restoreFrom && recovery.restoreFrom !== sourceText(cluster, restoreFrom))
     return null;
   const isStarting = bootstrap?.cluster !== recovery.cluster;
-  // A cluster that only elects a leader, or that no tunnel reaches, has had no second disaster.
+  // A cluster that only elects a leader has had no second disaster.
   const own = answers.filter((answer) => answer.cluster === recovery.cluster && isSound(answer));
   const lives = own.some(
     ({ health, configuration }) => health.ready || own.length >= majorityOf(configuration.voters.length),
   );
-  const mayLive = pods.some(({ name, ready }) => ready && answers.every((answer) => answer.name !== name));
-  return isSame && (isStarting || lives || mayLive) ? recovery : null;
+  if (!isSame) return null;
+  if (isStarting || lives) return recovery;
+  const silent = pods.filter(({ name, ready }) => ready && answers.every((answer) => answer.name !== name));
+  if (silent.length === 0) return null;
+  throw badRequest(
+    `An interrupted run has replaced the state, but these pods do not answer now: ${silent.map(({ name }) => name).join(", ")}. ` +
+      "Check your right to pods/portforward. If their nodes are off, try again in a minute.",
+  );
+}
+
+/** What the controller says about the new cluster, or null once it calls it ready. */
+export function growth({ spec, status }: PaxosCluster, { cluster }: Recovery): string | null {
+  if (status?.clusterId !== cluster) return "waiting for the controller";
+  const [ready, degraded, progressing] = ["Ready", "Degraded", "Progressing"].map((type) =>
+    status.conditions?.find((each) => each.type === type && each.status === "True"),
+  );
+  return spec.replicas === 0 || ready ? null : `${status.ready} ready. ${(degraded ?? progressing)?.message ?? ""}`;
+}
+
+/** The status outlives a dead controller. So this is null only if each member says now that it serves. */
+export function unconfirmed({ cluster: { metadata, spec }, answers }: Survey, { cluster }: Recovery): string | null {
+  const missing = ordinalsBelow(spec.replicas)
+    .map((ordinal) => podName(metadata.name, ordinal))
+    .filter((name) => !answers.some((each) => each.name === name && each.cluster === cluster && each.health.ready));
+  return missing.length === 0 ? null : `waiting for ${missing.join(", ")} to answer as ready, through pods/portforward`;
 }
 
 function isSound({ cluster, fence, role }: Answer): boolean {

@@ -4,8 +4,8 @@ import type { Narrator } from "../../base/text/progress.ts";
 import { DATA_MOUNT } from "../../controller/manifests/member-container.ts";
 import type { Recovery } from "../../controller/resource/recovery.ts";
 import type { KubernetesFlags } from "../connect-to-pods.ts";
-import { carryOut, growth } from "./carry-out.ts";
-import { isUnchanged, repeated, type Request, requireLostQuorum, sortVolumes } from "./decide.ts";
+import { carryOut } from "./carry-out.ts";
+import { growth, isUnchanged, repeated, type Request, requireLostQuorum, sortVolumes, unconfirmed } from "./decide.ts";
 import { deleteJobs } from "../run-job.ts";
 import { preview } from "./preview.ts";
 import { type Survey, survey } from "./survey.ts";
@@ -17,7 +17,7 @@ export interface Person extends Narrator {
   readonly confirmOff: (nodes: readonly string[]) => Promise<void>;
 }
 
-/** Gives a PaxosCluster a new cluster, with the state of its best volume or of its archive. Safe to repeat. */
+/** Gives a PaxosCluster a new cluster, with the state of its best volume or of its archive. A repeat resumes it. */
 export async function replaceState(request: Request & KubernetesFlags, person: Person): Promise<void> {
   const target = await Target.open(request);
   const { say, progress } = person;
@@ -25,7 +25,7 @@ export async function replaceState(request: Request & KubernetesFlags, person: P
   const found = await progress("asking the members", () => survey(target));
   requireController(found.cluster);
   const earlier = repeated(found, request);
-  if (earlier?.written === true) say("This command has replaced the state already. To do it again, add --start-over.");
+  if (earlier?.written === true) say("An interrupted run has replaced the state already. This one only finishes it.");
   if (earlier?.written === false) {
     say(
       `This command has begun before, and keeps its plan. Nodes that must be off: ${earlier.nodesOff.join(", ") || "none"}.`,
@@ -38,7 +38,11 @@ export async function replaceState(request: Request & KubernetesFlags, person: P
   say(
     `The volumes hold the new cluster ${recovery.cluster}. Any old data is in ${DATA_MOUNT.mountPath}/${recovery.kept}.`,
   );
-  await progress("growing the cluster", (report) => target.until(report, async (now) => growth(now, recovery)));
+  await progress("growing the cluster", (report) =>
+    target.until(report, async (now) => growth(now, recovery) ?? unconfirmed(await survey(target), recovery)),
+  );
+  // The status now has all that lasts. The next disaster must not find this plan.
+  await target.record(null);
   say((await target.read()).spec.replicas === 0 ? "Raise spec.replicas to start it." : "All members are ready.");
 }
 

@@ -1,12 +1,6 @@
 import type { V1NetworkPolicyPeer } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
-import {
-  backupLabels,
-  controllerLabels,
-  demoLabels,
-  memberLabels,
-  testLabels,
-} from "../../../src/controller/manifests/labels.ts";
+import { backupLabels, controllerLabels, chartLabels, memberLabels } from "../../../src/controller/manifests/labels.ts";
 import {
   backupNetworkPolicy,
   networkPolicy,
@@ -38,10 +32,10 @@ const PLACES: Readonly<Record<string, Place>> = {
   "a stranger with the controller's labels": { namespace: "other", labels: controllerLabels() },
   "a stranger with the label of Prometheus": { namespace: "other", labels: { "app.kubernetes.io/name": "prometheus" } },
   "the controller": { namespace: "synod", labels: controllerLabels() },
-  "the chart's demo": { namespace: "prod", labels: demoLabels() },
-  "the chart's test": { namespace: "prod", labels: testLabels() },
+  "the chart's demo": { namespace: "prod", labels: chartLabels("demo") },
+  "the chart's test": { namespace: "prod", labels: chartLabels("test") },
   "a job that saves a backup": { namespace: "prod", labels: backupLabels("demo") },
-  "a test in another namespace": { namespace: "other", labels: testLabels() },
+  "a test in another namespace": { namespace: "other", labels: chartLabels("test") },
   Prometheus: { namespace: "monitoring", labels: { "app.kubernetes.io/name": "prometheus" } },
   "another agent for metrics": { namespace: "monitoring", labels: { app: "agent" } },
   "the API server": { namespace: "kube-system", labels: { component: "kube-apiserver" } },

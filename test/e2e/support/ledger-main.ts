@@ -13,9 +13,8 @@ export interface Write {
   atMs: number;
 }
 
-const PAUSE_MS = 50;
 const WRITES_PER_LOCK = 10;
-const { endpoints, prefix } = JSON.parse(process.env["LOAD"] ?? "") as LoadSettings;
+const { endpoints, prefix, restMs } = JSON.parse(process.env["LOAD"] ?? "") as LoadSettings;
 const client = new SynodClient({ endpoints, timeoutMs: 3_000 });
 const writes: Write[] = [];
 
@@ -39,11 +38,11 @@ async function writeSome({ token }: { readonly token: number }): Promise<void> {
     writes.push(write);
     write.revision = (await client.put(write.key, String(token))).revision;
     write.atMs = Date.now();
-    await sleep(PAUSE_MS);
+    await sleep(restMs);
   }
 }
 
 for (;;) {
   await client.withLock("ledger-lock", writeSome).catch((error: unknown) => console.error(new Date(), String(error)));
-  await sleep(PAUSE_MS);
+  await sleep(restMs);
 }

@@ -27,6 +27,8 @@ metadata:
   {{- .metadata | nindent 2 }}
 spec:
   activeDeadlineSeconds: {{ int .seconds }}
+  # An interrupted Helm leaves the job behind.
+  ttlSecondsAfterFinished: 60
   # The commands retry by themselves. Only an evicted pod is replaced.
   backoffLimit: 0
   podFailurePolicy:

@@ -1,4 +1,4 @@
-{{- /* One job runs before Helm changes anything. It shows that the nodes have the image, and it upgrades the CRD, which Helm only installs. */}}
+{{- /* Two jobs run before Helm changes anything. One shows that the nodes have the image. The other upgrades the CRD, which Helm only installs. */}}
 {{- if include "synod.hasHooks" . }}
 
 {{- /* A missing Secret may be part of this release. Then no pod can start before Helm has installed it. */}}
@@ -11,6 +11,18 @@
 {{- $job := dict "root" . "section" dict "args" (list "--version") "token" false "account" "default" }}
 {{- if not .Values.serviceAccount.create }}{{ $_ := set $job "account" .Values.serviceAccount.name }}{{ end }}
 
+{{- $image := include "synod.image" . }}
+{{- $local := regexMatch "^(localhost/)?[^/]+$" $image }}
+{{- $short := regexReplaceAll "@sha256:([0-9a-f]{12}).*" $image "-$1" | lower | replace "localhost/" "" }}
+{{- $label := regexReplaceAll "[^a-z0-9]+" $short "-" | trunc -30 | trimAll "-" }}
+{{- /* Without the image, nothing of synod runs that could say so, and Helm may report only the name. So the name says what to do. Its end tells releases apart. */}}
+{{- $name := printf "%s-%s" (printf ($local | ternary "load-image-%s-or-see-events" "pull-image-%s-or-see-events") $label) (include "synod.fullname" . | sha256sum | trunc 5) }}
+{{- $_ := set $job "metadata" (include "synod.hookMetadata" (dict "root" . "name" $name "events" $events "weight" -103)) }}
+{{- /* An image without a registry cannot be pulled, so there is no need to wait long. */}}
+---
+{{ include "synod.job" (set $job "seconds" (.Values.image.timeoutSeconds | default (ternary 60 240 $local))) }}
+
+{{- /* If a quota or a policy refuses a pod, Helm leaves all earlier hooks behind. So these rights come after the first job. */}}
 {{- if and .Values.crds.upgrade .Values.rbac.create .Values.rbac.clusterRole }}
 {{- $name := printf "%s-upgrade-crd" (include "synod.fullname" .) }}
 {{- $role := printf "%s:%s" .Release.Namespace $name }}
@@ -65,16 +77,7 @@ metadata:
 spec:
   {{- include "synod.networkPolicy" . | nindent 2 }}
 {{- end }}
-{{- end }}
-
-{{- $image := include "synod.image" . }}
-{{- $local := regexMatch "^(localhost/)?[^/]+$" $image }}
-{{- $short := regexReplaceAll "@sha256:([0-9a-f]{12}).*" $image "-$1" | lower | replace "localhost/" "" }}
-{{- $label := regexReplaceAll "[^a-z0-9]+" $short "-" | trunc -30 | trimAll "-" }}
-{{- /* Without the image, nothing of synod runs that could say so, and Helm may report only the name. So the name says what to do. Its end tells releases apart. */}}
-{{- $name := printf "%s-%s" (printf ($local | ternary "load-image-%s-or-see-events" "pull-image-%s-or-see-events") $label) (include "synod.fullname" . | sha256sum | trunc 5) }}
-{{- $_ := set $job "metadata" (include "synod.hookMetadata" (dict "root" . "name" $name "events" $events "weight" -101)) }}
-{{- /* An image without a registry cannot be pulled, so there is no need to wait long. */}}
 ---
-{{ include "synod.job" (set $job "seconds" (.Values.image.timeoutSeconds | default (ternary 60 240 $local))) }}
+{{ include "synod.job" (set $job "metadata" (include "synod.hookMetadata" (dict "root" . "name" $name "events" $events "weight" -101))) }}
+{{- end }}
 {{- end }}

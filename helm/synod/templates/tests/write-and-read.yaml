@@ -1,6 +1,6 @@
 {{- if and .Values.cluster.enabled (include "synod.hasHooks" .) }}
 {{- $jobs := .Values.jobs | default dict }}
-{{- $annotations := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
+{{- $annotations := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" "helm.sh/hook-output-log-policy" "hook-failed" }}
 {{- $object := include "synod.metadata" (dict "root" . "name" (printf "%s-test" (include "synod.fullname" .)) "component" "test" "labels" (dict "synod.dev/cluster" (include "synod.clusterName" .)) "annotations" $annotations) | fromYaml }}
 {{- $pod := include "synod.podMetadata" (dict "root" . "section" $jobs "fixed" $object.labels "annotations" $annotations) | fromYaml }}
 {{- $client := merge (dict "root" . "section" $jobs) (include "synod.client" . | fromYaml) }}

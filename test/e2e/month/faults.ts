@@ -1,0 +1,122 @@
+// The procedures for pods, volumes, nodes and sizes. None of them may lose a write.
+import { expect } from "vitest";
+import { testCluster } from "../../../tools/harness/kubernetes/cluster/chosen.ts";
+import { BOUND_MS, POLL, printed, setBucketKey, type Site, untilArchived } from "./site.ts";
+
+const TUTORIAL = "docs/tutorials/kubernetes.md";
+const NODES = "docs/how-to/nodes.md";
+const OPERATIONS = "docs/how-to/operations.md";
+export const MEMBERS = ["synod-0", "synod-1", "synod-2"];
+const ARCHIVER = "-l synod.dev/role=archiver";
+const HELPERS = "-l 'app.kubernetes.io/component in (controller,backup)'";
+const MAX_UNARCHIVED_MS = 90_000;
+
+export function memberOn({ cluster }: Site, node: string): string {
+  return cluster.pods.find(({ spec }) => spec?.nodeName === node)?.metadata?.name ?? expect.fail(`${node} is empty`);
+}
+
+/** Moves the controller and the archiver to a node. */
+export async function gatherOn(site: Site, node: string): Promise<void> {
+  const rest = [site.home, ...site.others].filter((each) => each !== node).join(" ");
+  await site.terminal.type(
+    `trap 'kubectl uncordon ${rest}' EXIT; kubectl cordon ${rest}; kubectl delete pod ${HELPERS}`,
+  );
+  await site.terminal.type(`kubectl wait --for=condition=Ready pod ${HELPERS} --timeout=120s`);
+  await untilArchived(site);
+}
+
+export async function withoutPower(site: Site, nodes: readonly string[], meanwhile: () => Promise<unknown>) {
+  try {
+    for (const node of nodes) await testCluster.stopNode(node);
+    await meanwhile();
+  } finally {
+    for (const node of nodes) await testCluster.bootNode(node);
+  }
+  for (const state of ["create", "condition=Ready"])
+    for (const node of nodes) await site.terminal.type(`kubectl wait --for=${state} node/${node} --timeout=120s`);
+}
+
+export async function whileDrained(site: Site, meanwhile: () => Promise<unknown>): Promise<void> {
+  const node = site.random.pick(site.others);
+  const [drain = "", uncordon = ""] = printed(NODES, "Drain a node", { "worker-2": node }).split("\n");
+  await site.terminal
+    .type(drain)
+    .then(meanwhile)
+    .finally(() => site.terminal.type(uncordon));
+}
+
+/** Moves members until each has its own node, so that the next procedure can take one node away. */
+export async function spreadMembers(site: Site): Promise<void> {
+  const { cluster } = site;
+  for (const _ of MEMBERS) {
+    const nodes = cluster.pods.map(({ spec }) => spec?.nodeName);
+    const crowded = nodes.findIndex((node, ordinal) => nodes.indexOf(node) < ordinal);
+    if (crowded === -1) return;
+    await move(site, `synod-${crowded}`);
+    await cluster.untilFullStrength(BOUND_MS);
+  }
+  expect.fail("The members still share a node.");
+}
+
+const move = ({ terminal }: Site, member: string) =>
+  terminal.type(printed(NODES, "Move a member", { "synod-1": member }));
+const scale = ({ terminal }: Site, size: number) => terminal.type(printed(OPERATIONS, "Scale", { "=5": `=${size}` }));
+
+export const FAULTS = {
+  "delete the leader's pod": ({ terminal }) =>
+    terminal.type(printed(TUTORIAL, "Kill the leader of the cluster").replace(/.*--watch.*/, "")),
+  "delete a pod by force": ({ terminal, random }) =>
+    terminal.type(`kubectl delete pod ${random.pick(MEMBERS)} --force --grace-period=0`),
+  "delete all pods": ({ terminal }) => terminal.type("kubectl delete pod --all"),
+  "delete all pods by force": ({ terminal }) => terminal.type("kubectl delete pod --all --force --grace-period=0"),
+
+  async "lose each disk in turn"({ terminal }) {
+    for (const member of MEMBERS) await terminal.type(printed(TUTORIAL, "Lose a disk", { "synod-1": member }));
+  },
+  async "replace the first claim, and delete another pod"(site) {
+    await move(site, "synod-0");
+    await site.terminal.type("kubectl delete pod synod-1");
+  },
+
+  "drain a node": (site) => whileDrained(site, () => untilArchived(site)),
+  async "lose the power of the archiver's node"(site) {
+    const node = site.random.pick(site.others);
+    await gatherOn(site, node);
+    const startMs = performance.now();
+    await withoutPower(site, [node], async () => {
+      await untilArchived(site);
+      process.stdout.write(`Archiving resumed after ${Math.round(performance.now() - startMs)} ms.\n`);
+      expect(performance.now() - startMs).toBeLessThan(MAX_UNARCHIVED_MS);
+    });
+  },
+  async "lose a node for good"(site) {
+    const node = site.random.pick(site.others);
+    const names = { "worker-2": node, "synod-1": memberOn(site, node) };
+    await withoutPower(site, [node], async () => {
+      await site.terminal.type(printed(NODES, "A node is lost for good", names));
+      await site.cluster.untilFullStrength(BOUND_MS);
+    });
+  },
+
+  "grow to five and back": (site) => scale(site, 5).then(() => scale(site, 3)),
+  "shrink to one and back": (site) => scale(site, 1).then(() => scale(site, 3)),
+  async "grow, and turn back halfway"(site) {
+    await site.cluster.scale(5);
+    await expect.poll(() => site.cluster.resource.status?.members?.length).toBeGreaterThan(3);
+    await scale(site, 3);
+  },
+  async "stop and start"({ terminal, cluster }) {
+    const [stop = "", ...start] = printed(OPERATIONS, "Stop and start").split("\n");
+    await terminal.type(stop);
+    await expect.poll(() => cluster.pods.length).toBe(0);
+    await terminal.type(start.join("\n"));
+  },
+
+  async "change the bucket's key"(site) {
+    // Any change of a pod makes the kubelet deliver its files at once.
+    const deliver = () => site.terminal.type(`kubectl annotate --overwrite pod ${ARCHIVER} test=${Date.now()}`);
+    await setBucketKey(site, "revoked").then(deliver);
+    await expect.poll(() => site.cluster.condition("BackedUp")?.message, POLL).toContain("SignatureDoesNotMatch");
+    await setBucketKey(site).then(deliver);
+  },
+} satisfies Record<string, (site: Site) => Promise<unknown>>;
