@@ -85,7 +85,7 @@ describe("a cluster whose namespace is deleted", { timeout: 600_000 }, () => {
     ledger = await Ledger.prepare(outside().place, namespace);
     await createSecret();
     await install();
-    expect(cluster.condition("Restored")?.reason).toBe("ArchiveEmpty");
+    expect(cluster.condition("Restored")?.message).toContain("The archive was empty");
     await ledger.start(cluster, 50);
   });
 
