@@ -73,8 +73,9 @@ RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sou
   && ln -s /opt/synod/bin/synod.mjs /usr/local/bin/synod \
   && ln -s /opt/synod/bin/etcd.mjs /usr/local/bin/etcd
 COPY --from=installed /opt/synod /opt/synod
-# For `kubectl exec` and `docker exec`: commands ask the member in the same container.
-ENV NODE_ENV=production SYNOD_ENDPOINT=http://localhost:7400
+# For `kubectl exec` and `docker exec`: commands ask the member in the same container. A member's pod can write
+# only to its volume, which it has at /var/lib/synod.
+ENV NODE_ENV=production SYNOD_ENDPOINT=http://localhost:7400 SYNOD_REVERT_FOLDER=/var/lib/synod/reverts
 USER 65532:65532
 WORKDIR /opt/synod
 EXPOSE 7400
@@ -92,7 +93,7 @@ RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sou
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/log/apt /var/log/dpkg.log \
   && ln -s /usr/bin/etcdctl /usr/local/bin/etcdctl \
   && install -d -o synod -g 0 -m 0775 /var/lib/etcd /bitnami/etcd
-ENV SYNOD_ENDPOINT=http://localhost:2380
+ENV SYNOD_ENDPOINT=http://localhost:2380 SYNOD_REVERT_FOLDER=.synod/reverts
 WORKDIR /var/lib/etcd
 EXPOSE 2379 2380
 ENTRYPOINT ["/usr/bin/tini", "--"]

@@ -5,6 +5,8 @@ x-peers: &peers --peers=a=a:7400,b=b:7400,c=c:7400
 x-key: &key ./key:/key:ro,z
 x-member: &member
   build: ..
+  # Commands under `docker compose exec` get these too.
+  environment: { SYNOD_KEY_FOLDER: /key, SYNOD_REVERT_FOLDER: /data/reverts }
   restart: unless-stopped
   # Without a limit, each member would plan with all of the machine's memory.
   mem_limit: 1g
@@ -17,17 +19,17 @@ x-member: &member
 services:
   a:
     <<: *member
-    command: [node, --name=a, --data=/data/member, --key-folder=/key, *peers]
+    command: [node, --name=a, --data=/data/member, *peers]
     volumes: ["data-a:/data", *key]
     ports: ["127.0.0.1:7400:7400"]
   b:
     <<: *member
-    command: [node, --name=b, --data=/data/member, --key-folder=/key, *peers]
+    command: [node, --name=b, --data=/data/member, *peers]
     volumes: ["data-b:/data", *key]
     ports: ["127.0.0.1:7401:7400"]
   c:
     <<: *member
-    command: [node, --name=c, --data=/data/member, --key-folder=/key, *peers]
+    command: [node, --name=c, --data=/data/member, *peers]
     volumes: ["data-c:/data", *key]
     ports: ["127.0.0.1:7402:7400"]
 

@@ -17,6 +17,7 @@ import { installRules, type NewMember, restoreMember } from "../backup/restore/r
 import { chooseInArchive, listArchive } from "./backup-list.ts";
 import { type PointFlags, pointOf } from "../backup/restore/point-flags.ts";
 import { parseHistoryId, withPoint } from "./restore-point.ts";
+import { orAdvise } from "../backup/files/local-files.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
 import { forgetCommand, runCommand } from "./backup-run-command.ts";
@@ -26,6 +27,9 @@ import { yesOption } from "./question.ts";
 /** How long to wait for the next part of a backup. */
 const PART_MS = 30_000;
 const SOURCE = "path or s3:// URL of an archive or of one backup, or - for standard input";
+const SAVE_FROM_CONTAINER = `To get a backup out of a container, run one of these on your own machine:
+  kubectl exec POD -- synod backup save - > synod.backup
+  docker compose exec -T SERVICE synod backup save - > synod.backup`;
 const BUCKETS = `
 Buckets:
   Write s3://BUCKET/PATH in place of a file or folder. Set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
@@ -135,7 +139,7 @@ async function save(file: string, { scratch, ...flags }: SaveFlags): Promise<voi
   const { facts } = await saveChecked(
     { parts: await requestBackup(flags), store, nameFor: () => name, scratch },
     withProgress,
-  );
+  ).catch(orAdvise(SAVE_FROM_CONTAINER));
   process.stdout.write(`Saved and checked ${describe(facts)}.\n`);
 }
 
@@ -157,7 +161,7 @@ async function saveToOutput(parts: AsyncIterable<Uint8Array>): Promise<void> {
       size += part.length;
     }
   });
-  process.stderr.write(`Wrote ${size} bytes. Check the file with \`synod backup check\`.\n`);
+  process.stderr.write(`Wrote ${size} bytes. Run \`synod backup check FILE\` on the machine that has the file.\n`);
 }
 
 async function check(file: string, flags: ScratchFlags & PointFlags): Promise<void> {

@@ -87,7 +87,11 @@ function revertCommand(): Command {
     .option("--only-deleted", "only bring back keys that are missing now")
     .option("--all-keys", "allow the empty prefix")
     .option("--limit <count>", "show this many keys for each kind of difference", parsePositive, 10)
-    .option("--folder <folder>", "where to keep the replaced values", ".synod/reverts")
+    .addOption(
+      new Option("--folder <folder>", "where to keep the replaced values")
+        .default(".synod/reverts")
+        .env("SYNOD_REVERT_FOLDER"),
+    )
     .addOption(yesOption())
     .action(async (text, flags, command) => (await import("./kv/revert.ts")).revert(text, flags, command));
 }

@@ -28,6 +28,6 @@ export async function confirm(question: string, { yes }: { readonly yes?: boolea
   );
 }
 
-function hasTerminal(): boolean {
+export function hasTerminal(): boolean {
   return process.stdin.isTTY && process.stderr.isTTY;
 }

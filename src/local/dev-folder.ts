@@ -189,7 +189,10 @@ function makeFolder(path: string): void {
   try {
     mkdirSync(path, 0o700);
   } catch (error) {
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot create the folder ${path}: ${(error as Error).message}`);
+    throw new SynodError(
+      "SYNOD_ERR_BAD_REQUEST",
+      `Cannot create the folder ${path}: ${(error as Error).message}. Name another one with --data.`,
+    );
   }
 }
 

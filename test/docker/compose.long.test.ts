@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { undoLines } from "../backup/revert/person.ts";
 import { BLOCKS } from "../docs/snippets/blocks.ts";
 import { INSTALL_MS, privateClone } from "../support/private-clone.ts";
 import { HAS_DOCKER } from "./has-docker.ts";
@@ -28,6 +29,41 @@ describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () =>
   it("serves clients on the three ports of the machine", async () => {
     const get = "docker run --rm --network host synod-test-a kv get greeting --endpoint http://127.0.0.1:$port";
     expect(await type(`for port in 7400 7401 7402; do ${get}; done`)).toMatch(/^(hello\s*){3}$/);
+  });
+
+  /** As in a member's pod, only the volume can be written. */
+  const LIKE_A_POD = `docker run --rm -i --read-only --network container:synod-test-a-1 -e SYNOD_KEY_FOLDER=/key \
+    -v "$PWD/key:/key:ro" -v synod-test_data-a:/var/lib/synod --entrypoint env synod-test-a`;
+
+  it.each([
+    ["Compose", "docker compose exec -T a"],
+    ["a read-only root", LIKE_A_POD],
+  ])("runs the undo that a delete prints, and the undo of that, under %s", async (_, exec) => {
+    const run = (line = "false"): Promise<string> => inDeploy(`${exec} ${line} 2>&1 </dev/null`);
+    await run("synod kv put p/a 1");
+    const reverted = await run(undoLines(await run("synod kv del --prefix p/"))[0]);
+    expect(reverted).toMatch(/brings back 1 key.*Reverted 1 key/s);
+    expect(await run(undoLines(reverted)[0])).toMatch(/deletes 1 key.*Reverted 1 key/s);
+  });
+
+  it("answers a backup to a file with a command that works", async () => {
+    const refusal = await inDeploy("! docker compose exec a synod backup save x.backup 2>&1");
+    await inDeploy(/docker compose .*/.exec(refusal)?.[0].replace("SERVICE", "a"));
+    expect(await inDeploy("docker run --rm -i synod-test-a backup check - < synod.backup")).toContain("is complete");
+  });
+
+  it.each([
+    ["backup save x.backup", "kubectl exec POD -- synod backup save - >"],
+    ["backup check -", "(see --scratch)"],
+    ["backup restore - --name a --data d --peers a=a:1", "Choose a folder"],
+    ["import --from-etcd /dev/null --name a --data d --peers a=a:1", "Choose a folder"],
+    ["kv import", "with --kubernetes NAME"],
+    ["kv revert p/ --revision 1 --folder d", "with --kubernetes NAME"],
+    ["chaos --yes", "with --report"],
+    ["dev", "with --data"],
+  ])("says what to do if `synod %s` meets a read-only root", async (words, cure) => {
+    const refusal = await inDeploy(`! ${LIKE_A_POD} synod ${words} < synod.backup 2>&1`);
+    expect(refusal).toContain(cure);
   });
 
   it("serves while a member is killed, and takes it back", async () => {

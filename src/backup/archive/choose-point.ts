@@ -11,6 +11,13 @@ import { loggedAt, readSegment } from "./segment.ts";
 /** A refusal must fit into a condition. `synod backup list` shows all problems. */
 const MAX_PROBLEMS = 2;
 
+const NOT_COVERED = "The archive does not cover";
+
+/** Whether the archive lacks the point, which differs from having it twice. A job passes on only an error's text. */
+export function isNotCovered(error: unknown): boolean {
+  return error instanceof SynodError && error.message.includes(NOT_COVERED);
+}
+
 /** The point that a person asks for. Without a revision or a time, it is the end. */
 export interface Point {
   readonly revision?: number | undefined;
@@ -135,7 +142,7 @@ async function unreachable(catalog: Catalog, lineage: readonly History[], point:
     .filter((edge) => edge !== undefined)
     .map((edge) => `revision ${edge.revision} (${timeOf(edge)})`);
   const what = timeMs === undefined ? `revision ${revision}` : `the time ${timeOf({ latestMs: timeMs })}`;
-  const sentences = [`The archive does not cover ${what}.`];
+  const sentences = [`${NOT_COVERED} ${what}.`];
   if (nearest.length > 0) sentences.push(`The nearest that it can restore: ${nearest.join(" and ")}.`);
   for (const other of catalog.histories.filter((each) => each !== lineage[0]))
     if (await findGoal(catalog, other, timeMs === undefined ? { revision } : point).catch(() => null))

@@ -33,8 +33,18 @@ export async function writing<T>(path: string, work: () => Promise<T>): Promise<
   } catch (error) {
     if (!isSystemError(error)) throw error;
     const code = isNoSpace(error) ? "SYNOD_ERR_NO_SPACE" : "SYNOD_ERR_DISK";
-    throw new SynodError(code, `Cannot write ${path}: ${error.message}`);
+    const denied = ["EROFS", "EACCES", "EPERM"].includes(error.code ?? "");
+    const cure = denied ? ". Choose a folder that this user can write to." : "";
+    throw new SynodError(code, `Cannot write ${path}: ${error.message}${cure}`, { denied });
   }
+}
+
+/** A container may have no folder to choose. This adds a way without one to an error of `writing`. */
+export function orAdvise(advice: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof SynodError && error.details?.["denied"] === true)) throw error;
+    throw new SynodError(error.code, `${error.message}\n${advice}`);
+  };
 }
 
 /** Turns file system errors into `SYNOD_ERR_BAD_REQUEST`, with the path. */

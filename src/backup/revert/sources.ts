@@ -5,6 +5,7 @@ import type { Narrator, Report } from "../../base/text/progress.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { pagesOf } from "../../client/values/pages.ts";
 import { readBackup } from "../archive/backup-location.ts";
+import { isNotCovered } from "../archive/choose-point.ts";
 import { type PointFlags, pointOf } from "../restore/point-flags.ts";
 import type { StoreState } from "../../store/store-state.ts";
 import { ALL_KEYS, type KeyRange, rangeAfter } from "../../store/key-range.ts";
@@ -50,12 +51,20 @@ interface Sources {
   readonly inJob: ((point: PointFlags, report: Report) => Keys) | undefined;
 }
 
-/** Copies the old keys to a file: from the history if it has them, and else from an archive. */
+/**
+ * Copies the old keys to a file: from the history if it has them, and else from an archive. An earlier copy serves only
+ * if the source has lost the point, because volumes that go back in time give a revision a new meaning.
+ */
 export async function savePast(path: string, sources: Sources, asked: PointFlags, narrator: Narrator): Promise<void> {
   const { client, cluster, range, archive, inJob } = sources;
   const { revision, time } = asked;
   const point = { revision, time, cluster: asked.cluster ?? cluster };
-  if (archive !== undefined) return saveKeys(path, keysInState(await readPast(archive, point, narrator), range));
+  const keepCopy = (error: unknown): void => {
+    if (!isNotCovered(error) || !existsSync(path)) throw error;
+    narrator.say("The archive no longer has that point. An earlier run has copied its keys.");
+  };
+  if (archive !== undefined)
+    return readPast(archive, point, narrator).then((state) => saveKeys(path, keysInState(state, range)), keepCopy);
   if (revision !== undefined && point.cluster === cluster) {
     try {
       return await narrator.progress("reading the history", (report) =>
@@ -64,7 +73,6 @@ export async function savePast(path: string, sources: Sources, asked: PointFlags
     } catch (error) {
       if (!(error instanceof SynodError && error.code === "SYNOD_ERR_COMPACTED")) throw error;
       const gone = `The cluster's history no longer has revision ${revision}.`;
-      // The copy comes second, because volumes that go back in time give a revision a new meaning.
       if (existsSync(path)) return narrator.say(`${gone} An earlier run has copied its keys.`);
       if (inJob === undefined)
         throw new SynodError(error.code, `${gone} Name an archive with --archive. Nothing was changed.`);
@@ -73,5 +81,5 @@ export async function savePast(path: string, sources: Sources, asked: PointFlags
   }
   if (inJob === undefined)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--time and --cluster need --archive or --kubernetes.");
-  await narrator.progress("reading the archive", (report) => saveKeys(path, inJob(point, report)));
+  await narrator.progress("reading the archive", (report) => saveKeys(path, inJob(point, report))).catch(keepCopy);
 }

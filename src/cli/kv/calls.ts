@@ -57,3 +57,5 @@ export function keyPath(key: string): string {
     );
   return `/v1/kv/${encodeURIComponent(key)}`;
 }
+
+export const OUTSIDE_THE_POD = "If this is a pod, run the command on your own machine instead, with --kubernetes NAME.";

@@ -1,9 +1,9 @@
-import { reading } from "../../backup/files/local-files.ts";
+import { orAdvise, reading } from "../../backup/files/local-files.ts";
 import { connect } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
 import { withProgress } from "../progress.ts";
-import { type GuardFlags, guardOf } from "./calls.ts";
+import { type GuardFlags, guardOf, OUTSIDE_THE_POD } from "./calls.ts";
 import { count } from "../../base/text/printable.ts";
 import { checkExport, copyOf, inBatches, openExport, pairsIn } from "../../backup/export/batches.ts";
 import { standardInput } from "./input.ts";
@@ -15,7 +15,7 @@ export async function importKeys(path: string, flags: GuardFlags): Promise<void>
   const writer = (guard === null ? client : client.fenced(guard)).bytes();
   await using file = await reading(path, () =>
     path === "-" ? copyOf(standardInput("the export"), withProgress) : openExport(path, withProgress),
-  );
+  ).catch(orAdvise(OUTSIDE_THE_POD));
   const total = await reading(path, () => checkExport(file, withProgress));
   let written = 0;
   try {

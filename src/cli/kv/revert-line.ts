@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { shellWord } from "../../base/text/printable.ts";
+import { hasTerminal } from "../question.ts";
 
 /** The options that say which cluster a command talks to, and as whom. */
 const CONNECTION = new Set(["kubernetes", "namespace", "context", "serviceAccount", "endpoint", "credentials"]);
@@ -17,4 +18,9 @@ export function revertLine(command: Command, prefix: string, ...options: readonl
   const flags = [...options, ...(prefix === "" ? ["--all-keys"] : []), ...[...connection].flat()];
   const words = prefix.startsWith("-") ? [...flags, "--", prefix] : [prefix, ...flags];
   return `synod kv revert ${words.map(shellWord).join(" ")}`;
+}
+
+/** The revert that undoes this command. Without a terminal, as under `kubectl exec`, it could not ask its question. */
+export function undoLine(command: Command, prefix: string, ...options: readonly string[]): string {
+  return revertLine(command, prefix, ...options, ...(hasTerminal() ? [] : ["--yes"]));
 }

@@ -6,6 +6,7 @@ import type { Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
+import { orAdvise } from "../../backup/files/local-files.ts";
 import { keysToReplace } from "../../backup/revert/difference.ts";
 import { readKeys, saveKeys } from "../../backup/revert/key-file.ts";
 import { Preview } from "../../backup/revert/preview.ts";
@@ -21,8 +22,8 @@ import { clientEndpoints } from "../endpoint.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
 import { narrator, withProgress } from "../progress.ts";
 import { confirm } from "../question.ts";
-import { type GuardFlags, guardOf } from "./calls.ts";
-import { revertLine } from "./revert-line.ts";
+import { type GuardFlags, guardOf, OUTSIDE_THE_POD } from "./calls.ts";
+import { undoLine } from "./revert-line.ts";
 
 const { say } = narrator;
 
@@ -47,7 +48,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   const { clusterLeft } = client;
   const cluster = ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
   const request = [cluster, prefix, revision, time, archive, flags.cluster, undo];
-  await using folder = await RevertFolder.open(flags.folder, request);
+  await using folder = await RevertFolder.open(flags.folder, request).catch(orAdvise(OUTSIDE_THE_POD));
   if (undo === undefined) {
     if (archive !== undefined) collectUnderPressure(availableBytes());
     const inJob =
@@ -73,7 +74,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
     const folderFlag = command.getOptionValueSource("folder") === "cli" ? ["--folder", flags.folder] : [];
     for (const file of await folder.replaced())
       say(
-        `To undo ${file === replaced ? "this" : "an earlier run"}: ${revertLine(command, prefix, "--undo", file, ...folderFlag)}`,
+        `To undo ${file === replaced ? "this" : "an earlier run"}: ${undoLine(command, prefix, "--undo", file, ...folderFlag)}`,
       );
     if (!(await write(client, { past, replaced }, { total: preview.writes, guards, clusterLeft }))) return;
   }

@@ -9,7 +9,7 @@ import { count } from "../../base/text/printable.ts";
 import { toMs } from "../../base/time/clock.ts";
 import { callForJson, guardOf, keyPath, type WriteFlags } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
-import { revertLine } from "./revert-line.ts";
+import { undoLine } from "./revert-line.ts";
 import { sendTransaction } from "./transaction.ts";
 
 interface KeyFlags extends WriteFlags {
@@ -62,7 +62,7 @@ async function deletePrefix(prefix: string, flags: WriteFlags, command: Command)
   print({ revision, deleted }, flags, ` (deleted ${count(deleted, "key")})`);
   if (deleted === 0 || flags.json === true) return;
   process.stderr.write(
-    `To undo this: ${revertLine(command, prefix, "--revision", String(revision - 1), "--only-deleted")}\n`,
+    `To undo this: ${undoLine(command, prefix, "--revision", String(revision - 1), "--only-deleted")}\n`,
   );
 }
 

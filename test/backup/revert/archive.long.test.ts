@@ -1,3 +1,4 @@
+import { renameSync, rmSync } from "node:fs";
 import { expect, it } from "vitest";
 import { startCluster } from "../../../src/testing/index.ts";
 import { end, startArchiver, withArchiving } from "../archiver/archiving.ts";
@@ -46,4 +47,33 @@ it("finds a time at which the archiver was down, although another archive worked
     await site.until(({ unarchivedMs }) => unarchivedMs === 0);
     expect(await person.run(line)).toContain("Chose revision 3 ");
     expect((await site.client.range("p/")).items).toMatchObject([{ key: "p/good" }]);
+  }));
+
+it("goes on with its copy once the archive has lost the point", () =>
+  withArchiving({}, async (site) => {
+    const { client, archive } = site;
+    const person = new Person({ SYNOD_ENDPOINT: site.cluster.urls.join() });
+    const first = site.start();
+    await site.roundTrip();
+    const { revision } = await client.put("p/a", "old");
+    const lines = [`--revision ${revision}`, `--time ${new Date().toISOString()}`].map(
+      (point) => `synod kv revert p/ ${point} --archive ${archive}`,
+    );
+    await site.roundTrip();
+    await client.delete("p/a");
+    await site.roundTrip();
+    for (const line of lines) await person.answer(line, () => client.put("p/a", "theirs"), 21);
+    await end(first);
+    // A new archive begins after the point, as a pruned one does.
+    const second = startArchiver(`${archive}-2`, site.cluster.urls);
+    await second.says(/Saved/);
+    await end(second);
+    rmSync(archive, { recursive: true });
+    renameSync(`${archive}-2`, archive);
+    for (const line of lines) {
+      await client.delete("p/a");
+      expect(await person.run(`${line} --yes`)).toContain("An earlier run has copied its keys.");
+      expect((await client.get("p/a"))?.value).toBe("old");
+      expect(await person.run(`${line} --yes`, 1)).toContain("does not cover");
+    }
   }));

@@ -50,7 +50,5 @@ async function outputOf(program: Program, code: number): Promise<string> {
 
 /** The commands that an output offers to undo its work. */
 export function undoLines(output: string): string[] {
-  return Array.from(output.matchAll(/To undo [\w ]+: (.*)/g), ([, line]) =>
-    `${line}`.replace("revert", "revert --yes"),
-  );
+  return Array.from(output.matchAll(/To undo [\w ]+: (.*)/g), ([, line]) => `${line}`);
 }

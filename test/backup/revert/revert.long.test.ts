@@ -123,6 +123,7 @@ it.each([
   await client.put("p/10148", "");
   const output = await person.answer(line, () => write().then(compact), 21);
   expect(output).toContain(`Somebody ${verb} "${key}" after the preview`);
+  expect(undoLines(output)).toEqual([expect.not.stringContaining("--yes")]);
   expect(output).toContain("stopped after 100 of 150 keys");
   expect((await client.get(key))?.value).toBe(verb === "deleted" ? undefined : "theirs");
   expect(await person.run(`${line} --yes`)).toContain("Reverted 50 keys.");
