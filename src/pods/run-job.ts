@@ -71,10 +71,11 @@ async function refusalOf({ client, namespace }: Target, name: string, { metadata
 export function failureOf(what: string, pod: V1Pod, refusal?: string, advice = ""): SynodError {
   const { error = "", crash, obstacle = refusal } = outcomeOf(pod);
   const [, code = "SYNOD_ERR_KUBERNETES", said] = /^(\w+): (.*)/.exec(error) ?? [];
-  // A pod that cannot mount its volume has a node, but no message.
+  // A pod that cannot mount its volume has a node, but no message. The scheduler lists the causes for all nodes.
   const mayBeVolume = crash
     ? code === "SYNOD_ERR_DISK" || (!said && !crash.includes("OOMKilled"))
-    : !refusal && (obstacle ? /volume/i.test(obstacle) : pod.spec?.nodeName !== undefined);
+    : !refusal &&
+      (obstacle ? obstacle.split(", ").every((cause) => /volume/i.test(cause)) : pod.spec?.nodeName !== undefined);
   const why = said ?? crash ?? obstacle ?? "The Events of the namespace say why.";
   const next = mayBeVolume ? advice : refusal?.includes("exceeded quota") ? MAKE_ROOM : "";
   return new SynodError(code as ErrorCode, `${what} ${asSentence(why)} ${next}`.trim());

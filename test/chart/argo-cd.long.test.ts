@@ -11,10 +11,10 @@ describe.skipIf(!HAS_HELM)("the chart as an Application of Argo CD (needs helm)"
     expect(hooks["Pod/synod-await-cluster"]).toEqual(["PostSync"]);
   });
 
-  it("has everything that its first job needs before the first sync", () => {
+  it("has everything that the upgrade of the CRD needs before the first sync", () => {
     const objects = render();
     const { hooks } = asArgoCd(objects);
-    const job = byKind(objects, "Pod").find(({ metadata }) => hooks[`Pod/${metadata.name}`]?.includes("PreSync"));
+    const job = byKind(objects, "Pod").findLast(({ metadata }) => hooks[`Pod/${metadata.name}`]?.includes("PreSync"));
     const { serviceAccountName, volumes } = job?.["spec"] ?? {};
     expect(hooks).toMatchObject({
       [`ServiceAccount/${serviceAccountName}`]: ["PreSync"],

@@ -165,9 +165,9 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
   });
 
   it.each([
-    [{}, ["upgrade-crd", "await-cluster"]],
-    [{ cluster: { deleteOnUninstall: true } }, ["upgrade-crd", "await-cluster"]],
-    [{ cluster: { waitSeconds: 0 } }, ["upgrade-crd"]],
+    [{}, ["--version", "upgrade-crd", "await-cluster"]],
+    [{ cluster: { deleteOnUninstall: true } }, ["--version", "upgrade-crd", "await-cluster"]],
+    [{ cluster: { waitSeconds: 0 } }, ["--version", "upgrade-crd"]],
     [{ cluster: { enabled: false }, crds: { upgrade: false } }, ["--version"]],
   ])("with %j, has the jobs %j", (values, commands) => {
     const jobs = podsOf(jobsOf(render({ values })));
@@ -217,8 +217,9 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
       Number(annotations?.["helm.sh/hook-weight"] ?? 0),
     ]);
     expect(hooks).toEqual([
-      [expect.stringContaining("pull-image-a-example-synod-0-0-1"), "post-install,post-upgrade", -101],
-      ["synod-await-cluster", "post-install,post-upgrade,post-rollback", -100],
+      [expect.stringContaining("pull-image-a-example-synod-0-0-1"), "post-install,post-upgrade", -103],
+      ["synod-upgrade-crd", "post-install,post-upgrade", -101],
+      ["synod-await-cluster", "post-install,post-upgrade", -100],
     ]);
   });
 

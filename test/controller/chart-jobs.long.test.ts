@@ -16,6 +16,7 @@ import { plan } from "../../src/controller/plan/plan.ts";
 import { VERSION_LABEL } from "../../src/controller/resource/names.ts";
 import { CHART, clusterOf, HAS_HELM, only, render } from "../chart/helm.ts";
 import { FakeApiServer } from "../support/fake-api-server.ts";
+import { serve } from "../support/serve.ts";
 import { observe, pod } from "./plan/observation.ts";
 
 let server: FakeApiServer;
@@ -28,13 +29,21 @@ afterEach(() => server.close());
 
 describe("the job that waits for a cluster", () => {
   /** Waits for a cluster with the status that the controller writes. `later` changes the spec after that. */
-  function waitFor(changes: Partial<Observed>, later?: object): Promise<void> {
+  async function waitFor(changes: Partial<Observed>, later?: object, answers = [200, 200, 200]): Promise<void> {
     const observed = observe({}, changes);
     const { metadata, spec } = observed.cluster;
     const generation = metadata.generation + (later === undefined ? 0 : 1);
     const body = { metadata: { ...metadata, generation }, spec: { ...spec, ...later }, status: plan(observed).status };
-    server.fault = () => ({ status: 200, body });
-    return awaitCluster(job, "n", "demo");
+    const items = answers.map((code, ordinal) => ({
+      metadata: { name: `demo-${ordinal}` },
+      status: { podIP: `${code}` },
+    }));
+    server.fault = () => ({ status: 200, body: { ...body, items } });
+    const url = await serve(({ url: path = "" }, response) => {
+      const code = Number.parseInt(path.slice(1));
+      return code === 0 ? response.destroy() : response.writeHead(code).end();
+    });
+    return awaitCluster(job, "n", "demo", undefined, ({ ip }) => `${url}/${ip}`);
   }
   const unseen = { uid: "x", replicas: 3, updateRevision: "r1", specObserved: false };
   const broken = { running: false, ready: false, waiting: "ErrImagePull", image: "synod:7" };
@@ -43,6 +52,14 @@ describe("the job that waits for a cluster", () => {
 
   it.each([{ replicas: 0 }, { paused: true }])("ends at once with %j", (later) =>
     expect(waitFor({}, later)).resolves.toBeUndefined(),
+  );
+
+  it.each([
+    [[200, 200], "demo-2 does not run"],
+    [[200, 0, 200], "demo-1 does not answer"],
+    [[503, 200, 200], "demo-0 is not ready"],
+  ])("does not trust a good status while the members answer %j", (answers, reason) =>
+    expect(waitFor({}, undefined, answers)).rejects.toThrow(reason),
   );
 
   it("does not trust the status of the previous spec", () =>

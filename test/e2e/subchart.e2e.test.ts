@@ -73,6 +73,7 @@ describe.each(HELMS)("%s, with synod as a dependency of an application", (progra
     const upgrade = deploy({ image: MISSING_IMAGE, waitSeconds: 25 }, rollBack, "--timeout=90s");
     await expect(upgrade).rejects.toThrow(`The nodes do not have the image ${MISSING_IMAGE}`);
     await expect(upgrade).rejects.toThrow("has been rolled back");
+    await kubectl("wait", "--for=condition=Progressing=false", `synod/${NAME}`, "--timeout=120s");
     expect(await resource()).toMatchObject({ spec: { image: IMAGE }, status: { ready: "3/3" } });
   });
 

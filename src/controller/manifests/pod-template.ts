@@ -27,7 +27,7 @@ export function podTemplate(cluster: PaxosCluster, { labels, annotations, ...rol
   const { spec } = cluster;
   const { priorityClassName, imagePullSecrets, affinity: { nodeAffinity } = {} } = spec;
   const tolerations = [...(role.tolerations ?? []), ...(spec.tolerations ?? [])];
-  const complete = (container: V1Container): V1Container => completeContainer(cluster, container, role);
+  const complete = (container: V1Container): V1Container => completeContainer(cluster, container);
   const pod: V1PodSpec = {
     ...role,
     automountServiceAccountToken: false,
@@ -54,10 +54,10 @@ export function podTemplate(cluster: PaxosCluster, { labels, annotations, ...rol
   return { metadata, spec: pod };
 }
 
-function completeContainer(cluster: PaxosCluster, own: V1Container, { volumes = [] }: V1PodSpec): V1Container {
+function completeContainer(cluster: PaxosCluster, own: V1Container): V1Container {
   const { image, imagePullPolicy, extraEnv, extraEnvFrom, extraVolumeMounts, securityContext } = cluster.spec;
   // A mount may name one of the members' own volumes, which other pods lack.
-  const lacking = [DATA_CLAIM, KEY_VOLUME].filter((name) => volumes.every((volume) => volume.name !== name));
+  const lacking = [DATA_CLAIM, KEY_VOLUME].filter((name) => !own.volumeMounts?.some((mount) => mount.name === name));
   const mounts = extraVolumeMounts?.filter(({ name }) => !lacking.includes(name));
   return {
     image,

@@ -84,7 +84,10 @@ export function growth({ spec, status }: PaxosCluster, { cluster }: Recovery): s
 }
 
 /** The status outlives a dead controller. So this is null only if each member says now that it serves. */
-export function unconfirmed({ cluster: { metadata, spec }, answers }: Survey, { cluster }: Recovery): string | null {
+export function unconfirmed(
+  { cluster: { metadata, spec }, answers }: Survey,
+  { cluster }: Pick<Recovery, "cluster">,
+): string | null {
   const missing = ordinalsBelow(spec.replicas)
     .map((ordinal) => podName(metadata.name, ordinal))
     .filter((name) => !answers.some((each) => each.name === name && each.cluster === cluster && each.health.ready));

@@ -1,16 +1,22 @@
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { pipeline } from "node:stream";
+import { TLSSocket } from "node:tls";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BackupBucket } from "../../../src/backup/files/backup-bucket.ts";
 import { isEmptyArchive } from "../../../src/backup/archive/backup-location.ts";
+import { createCa, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
 import { serve } from "../../support/serve.ts";
 import { readParts } from "../../../src/backup/files/backup-reader.ts";
 import { Scratch } from "../../../tools/harness/program.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
-import { BUCKET, type Fault, MINIO, S3Server } from "./s3-server.ts";
+import { BUCKET, CREDENTIALS, type Fault, MINIO, S3Server } from "./s3-server.ts";
 import { ArchivedCluster, namesIn } from "../archive/archived-cluster.ts";
 
 const BACKUP = sampleBackup();
@@ -39,6 +45,37 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     writeFileSync(file, bytes);
     return file;
   };
+
+  it("goes through HTTPS_PROXY, and takes a new CA and new keys without a restart", async () => {
+    const ca = await createCa("company");
+    const { cert, key } = await issueServerCertificate(ca, ["s3.invalid"]);
+    const proxy = createServer().on("connect", (_request, socket) => {
+      socket.write("HTTP/1.1 200 OK\r\n\r\n");
+      const tls = new TLSSocket(socket, { isServer: true, cert, key });
+      pipeline(tls, connect(Number(new URL(server.endpoint).port), "127.0.0.1"), tls, () => {});
+    });
+    await once(proxy.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => {
+      proxy.close();
+      vi.unstubAllEnvs();
+      server.stubEnvironment();
+    });
+    const folder = scratch.folder();
+    vi.stubEnv("SYNOD_BUCKET_CREDENTIALS", folder);
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", "https://s3.invalid");
+    vi.stubEnv("HTTPS_PROXY", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+    vi.stubEnv("https_proxy", undefined);
+    writeFileSync(join(folder, "AWS_ACCESS_KEY_ID"), CREDENTIALS.accessKeyId);
+    writeFileSync(join(folder, "AWS_SECRET_ACCESS_KEY"), "revoked");
+    const store = bucket();
+    await expect(store.list()).rejects.toThrow("certificate");
+    writeFileSync(join(folder, "ca.crt"), ca.cert);
+    await expect(store.list()).rejects.toThrow("SignatureDoesNotMatch");
+    writeFileSync(join(folder, "AWS_SECRET_ACCESS_KEY"), `${CREDENTIALS.secretAccessKey}\n`);
+    // The SDK sends an upload of this size in another way.
+    await store.add(NAME, staged(randomBytes(3_000_000)));
+    expect([...(await store.list())]).toEqual([[NAME, 3_000_000]]);
+  });
 
   it("records a choice and damage in empty objects", async () => {
     const [a, b] = [new ArchivedCluster(bucket()), new ArchivedCluster(bucket(), "b")];

@@ -313,7 +313,10 @@ describe("the archiver", () => {
   it("writes to the cluster's folder on the volume, as a pod that no Service or StatefulSet selects", () => {
     const pod = archiverPod({ resources: { limits: { memory: "512Mi" } } });
     expect(pod?.metadata?.labels).not.toMatchObject(memberLabels("demo"));
-    expect(pod?.spec?.volumes).toContainEqual({ name: "backups", persistentVolumeClaim: { claimName: "backups" } });
+    expect(pod?.spec?.volumes).toContainEqual({
+      name: "synod-backups",
+      persistentVolumeClaim: { claimName: "backups" },
+    });
     expect(pod?.spec?.containers[0]).toMatchObject({
       args: ["backup", "run", "/var/lib/synod-backups/demo"],
       resources: { limits: { memory: "672Mi" } },
@@ -323,7 +326,7 @@ describe("the archiver", () => {
   it.each(["Accept", "Require"] as const)("has a token instead of the cluster key with %s", (clients) => {
     const pod = archiverPod({ security: { clients } })?.spec;
     expect(pod?.serviceAccountName).toBe("demo-backup");
-    expect(pod?.volumes?.map(({ name }) => name)).toEqual(["synod", "scratch", "backups"]);
+    expect(pod?.volumes?.map(({ name }) => name)).toEqual(["synod", "synod-scratch", "synod-backups"]);
     expect(pod?.containers[0]?.args).not.toContain("--key-folder");
   });
 
@@ -340,17 +343,20 @@ describe("the archiver", () => {
     expect(pod?.containers[0]?.env).toEqual(
       expect.arrayContaining([
         { name: "AWS_ENDPOINT_URL_S3", value: "https://s3.test" },
-        { name: "AWS_SECRET_ACCESS_KEY", valueFrom: { secretKeyRef: { name: "s3", key: "AWS_SECRET_ACCESS_KEY" } } },
-        { name: "NODE_EXTRA_CA_CERTS", value: "/etc/synod/bucket-ca/ca.crt" },
+        { name: "SYNOD_BUCKET_CREDENTIALS", value: pod?.containers[0]?.volumeMounts?.at(-1)?.mountPath },
       ]),
     );
+    const sources = [{ secret: { name: "s3" } }, { configMap: { name: "ca", items: [{ path: "ca.crt" }] } }];
+    expect(pod?.volumes?.at(-1)).toMatchObject({ projected: { sources } });
     expect(pod?.volumes?.filter((volume) => "persistentVolumeClaim" in volume)).toEqual([]);
   });
 
-  it("complies with the restricted Pod Security Standard, like the members", () => {
-    const [job, member] = [archiverPod()?.spec, podOf().pod];
-    expect(job?.securityContext).toEqual(member.securityContext);
-    expect(job?.containers[0]?.securityContext).toEqual(member.containers[0]?.securityContext);
+  it("leaves a dead node within seconds, even if the members tolerate everything", () => {
+    expect(archiverPod({ tolerations: [{ operator: "Exists" }] })?.spec?.tolerations).toMatchObject([
+      { key: "node.kubernetes.io/unreachable", tolerationSeconds: 5 },
+      { key: "node.kubernetes.io/not-ready", tolerationSeconds: 5 },
+      { operator: "Exists" },
+    ]);
   });
 });
 

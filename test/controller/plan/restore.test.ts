@@ -70,13 +70,13 @@ describe("a new cluster that starts from a backup", () => {
     [{ path: "demo/" }, undefined, ["backups"]],
     [{ revision: 7 }, { revision: 7 }, ["backups"]],
     [{ path: "etcd.db" }, {}, ["backups"]],
-    [{ claimName: "other", revision: 7 }, {}, ["other", "backups"]],
+    [{ claimName: "other", revision: 7 }, {}, ["backups", "other"]],
   ])("checks %j against its own archive at the point %j", (more, point, claims) => {
     const observed = observe({ spec: { backup: FROM_VOLUME, restoreFrom: { ...FROM_VOLUME, ...more } } }, UNSTARTED);
     const pod = (applied(plan(observed)).find(({ kind }) => kind === "Job") as V1Job).spec?.template.spec;
     const [check] = pod?.initContainers ?? [];
     expect(taskOf(check)).toEqual(point && { step: "refuse-stale", location: ARCHIVE, point });
-    const mount = expect.objectContaining({ name: pod?.volumes?.at(-1)?.name, readOnly: true });
+    const mount = expect.objectContaining({ name: pod?.volumes?.at(1)?.name, readOnly: true });
     expect(check?.volumeMounts).toEqual(point && [mount]);
     expect(pod?.volumes?.map((each) => each.persistentVolumeClaim?.claimName)).toEqual(["data-demo-0", ...claims]);
   });

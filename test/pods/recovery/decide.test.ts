@@ -11,6 +11,7 @@ import {
   rulesToAdopt,
   sortVolumes,
   type Survivor,
+  unconfirmed,
 } from "../../../src/pods/recovery/decide.ts";
 import type { Answer, Survey } from "../../../src/pods/recovery/survey.ts";
 import { claim, CLUSTER, nodes, observe, pod, voter } from "../../controller/plan/observation.ts";
@@ -140,13 +141,22 @@ describe("a second run", () => {
     ["waits for the first start", surveyOf([], { ...done, bootstrap: null }), {}, "same plan"],
     ["leaves a working cluster alone", surveyOf([READY], done), {}, "same plan"],
     ["leaves it alone in an election", surveyOf([{}, {}], done), {}, "same plan"],
-    ["leaves it alone without a tunnel", surveyOf([], { ...done, pods: [pod(0)] }), {}, "same plan"],
+    ["does not trust a ready pod that is silent", surveyOf([], { ...done, pods: [pod(0)] }), {}, "do not answer"],
     ["handles the next disaster", surveyOf([{}, EMPTY, EMPTY], done), {}, "new plan"],
     ["counts no removed member", surveyOf([{ role: "removed" }, { role: "removed" }], done), {}, "new plan"],
     ["handles another request", surveyOf([READY], done), { verb: "backup restore" }, "new plan"],
   ])("%s", (_name, survey, flags, expected) => {
     expect(outcome(() => (repeated(survey, { ...RECOVER, ...flags }) ? "same plan" : "new plan"))).toContain(expected);
   });
+});
+
+it.each([
+  [[READY, READY, READY], "null"],
+  [[READY], "demo-1, demo-2 to answer"],
+  [[READY, {}, READY], "for demo-1 to"],
+  [[READY, READY, { ...READY, cluster: NEW_CLUSTER }], "for demo-2 to"],
+])("succeeds only when each member serves the new cluster: %#", (answers, expected) => {
+  expect(String(unconfirmed(surveyOf(answers), { cluster: CLUSTER }))).toContain(expected);
 });
 
 it("drops a plan if a node has died or a quorum has written since", () => {
