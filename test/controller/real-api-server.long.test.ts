@@ -10,7 +10,7 @@ import { EventRecorder, type EventText } from "../../src/controller/kube/event-r
 import { Informer } from "../../src/controller/kube/informer.ts";
 import { LeaseElection } from "../../src/controller/kube/lease-election.ts";
 import { memberLabels } from "../../src/controller/manifests/labels.ts";
-import { placement } from "../../src/controller/manifests/placement.ts";
+import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { podUrl } from "../../src/controller/member-api/member-calls.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import { LeaderConfigMap } from "../../src/controller/reconcile/leader-config-map.ts";
@@ -334,10 +334,8 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     }
     const cluster = unschedulable(name);
     const only = { nodeSelector: { [name]: "" }, tolerations: [{ operator: "Exists" }] };
-    const spec = {
-      ...placement({ ...cluster, spec: { ...cluster.spec, ...only } }),
-      containers: [{ name, image: "none" }],
-    };
+    const { affinity } = statefulSet(cluster, 3).spec?.template.spec ?? {};
+    const spec = { ...only, affinity, containers: [{ name, image: "none" }] };
     const metadata = { namespace: NAMESPACE, labels: { ...memberLabels(name), [name]: "" } };
     const count = expected.reduce((sum, each) => sum + each);
     const items = Array.from({ length: count }, (_, ordinal) => ({
