@@ -14,7 +14,7 @@ let alarming: Set<string>;
 beforeEach(async () => {
   fixture = await Fixture.start(3);
   // The fake API server gives its objects this creation time.
-  await fixture.clock.advance(Date.parse("2026-01-01T00:00:00Z") - fixture.clock.wallMs());
+  fixture.clock.advance(Date.parse("2026-01-01T00:00:00Z") - fixture.clock.wallMs());
   reconciler = fixture.reconciler();
   alarming = new Set();
 });
@@ -27,7 +27,7 @@ const setSpec = (spec: object) => put(CLUSTERS, { ...fixture.cluster, spec: { ..
 
 async function stallForAnHour(): Promise<void> {
   for (const ms of [0, 3_600_000]) {
-    await fixture.clock.advance(ms);
+    fixture.clock.advance(ms);
     await reconciler.pass("n/x");
     for (const each of fixture.cluster.status?.conditions ?? [])
       if (logLevelOf(each) === "warn" || (each.type === "Degraded" && each.status === "True")) alarming.add(each.type);
