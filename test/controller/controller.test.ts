@@ -12,7 +12,7 @@ const LEASE = "/apis/coordination.k8s.io/v1/namespaces/n/leases";
 describe("the controller", () => {
   let fixture: Fixture;
   let controllers: Controller[];
-  let logged: { readonly condition?: string }[];
+  let logged: { readonly condition?: string; readonly level?: number }[];
   beforeEach(async () => {
     fixture = await Fixture.start(3);
     controllers = [];
