@@ -1,10 +1,9 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
-import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
+import type { Condition, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import type { ExposedClaim } from "./observed.ts";
-import type { Reason } from "./step.ts";
 
 /** A problem to report as an Event of the PaxosCluster. Completed actions are reported when they are done, not here. */
-export interface Notice extends Reason {
+export interface Notice extends Pick<Condition, "reason" | "message"> {
   readonly type: "Normal" | "Warning";
 }
 
