@@ -69,7 +69,7 @@ spec:
               path: /healthz
               port: http
             periodSeconds: 2
-            failureThreshold: 30
+            failureThreshold: 300
           livenessProbe:
             httpGet:
               path: /healthz

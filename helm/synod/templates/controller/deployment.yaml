@@ -49,7 +49,7 @@ spec:
           startupProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 2
-            failureThreshold: 30
+            failureThreshold: 300
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 10
