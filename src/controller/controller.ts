@@ -59,8 +59,8 @@ export interface ControllerOptions {
 
 /** How many clusters are reconciled at the same time. The slow members of one namespace cannot hold up the others. */
 const WORKERS = { concurrency: 12, perNamespace: 4 };
-/** Helm reads the result and the log of a hook within this time. */
-const KEEP_HOOK_MS = 60_000;
+/** Helm 3 reads the log of a test only after all tests of the parent chart. */
+const KEEP_HOOK_MS = 600_000;
 
 /**
  * One controller process. All replicas watch the API server and follow the members, but only the holder of the Lease

@@ -73,10 +73,10 @@ export function failureOf(what: string, pod: V1Pod, refusal?: string, advice = "
   const [, code = "SYNOD_ERR_KUBERNETES", said] = /^(\w+): (.*)/.exec(error) ?? [];
   // A pod that cannot mount its volume has a node, but no message. The scheduler lists the causes for all nodes.
   const mayBeVolume = crash
-    ? code === "SYNOD_ERR_DISK" || (!said && !crash.includes("OOMKilled"))
+    ? code === "SYNOD_ERR_DISK" || (!said && crash.includes("exit code 1 "))
     : !refusal &&
       (obstacle ? obstacle.split(", ").every((cause) => /volume/i.test(cause)) : pod.spec?.nodeName !== undefined);
-  const why = said ?? crash ?? obstacle ?? "The Events of the namespace say why.";
+  const why = said ?? obstacle ?? crash ?? "The Events of the namespace say why.";
   const next = mayBeVolume ? advice : refusal?.includes("exceeded quota") ? MAKE_ROOM : "";
   return new SynodError(code as ErrorCode, `${what} ${asSentence(why)} ${next}`.trim());
 }

@@ -98,9 +98,9 @@ describe("the controller", () => {
     expect(holder()).toBe("b");
   });
 
-  it("deletes the pods of Helm's hooks a minute after they have ended, and no others", async () => {
+  it("deletes the pods of Helm's hooks ten minutes after they have ended, and no others", async () => {
     const due: (() => void)[] = [];
-    const schedule: Clock["schedule"] = (ms, run) => (ms === 60_000 && due.push(run), systemClock.schedule(ms, run));
+    const schedule: Clock["schedule"] = (ms, run) => (ms === 600_000 && due.push(run), systemClock.schedule(ms, run));
     await start("a", { clock: Object.create(systemClock, { schedule: { value: schedule } }) });
     await fixture.server.until(() => fixture.server.get(`${APPS}/statefulsets`, "x") !== undefined);
     due.length = 0;

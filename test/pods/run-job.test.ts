@@ -6,7 +6,8 @@ const onNode = (state: object): object => ({
   spec: { nodeName: "a" },
   status: { containerStatuses: [{ name: "backup", state }] },
 });
-const ended = (reason: string, message = ""): object => onNode({ terminated: { exitCode: 1, reason, message } });
+const ended = (reason: string, message = ""): object =>
+  onNode({ terminated: { exitCode: reason === "Error" ? 1 : 137, reason, message } });
 const unscheduled = (message: string): object => ({
   status: { conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message }] },
 });

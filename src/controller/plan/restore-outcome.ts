@@ -10,7 +10,8 @@ import { writtenRecovery } from "../resource/recovery.ts";
 /** The value for `status.origin`. It stays while no member answers. */
 export function originOf({ members, clusterId, observed }: Situation): PaxosClusterStatus["origin"] {
   const { origin } = [...members.values()].find(({ cluster }) => cluster !== null && cluster === clusterId) ?? {};
-  if (origin === undefined) return observed.cluster.status?.origin;
+  const { status } = observed.cluster;
+  if (origin === undefined) return (status?.clusterId ?? clusterId) === clusterId ? status?.origin : undefined;
   const { how, at, revision, ancestors } = origin;
   return { how, at, revision, ...(ancestors[0] && { cluster: ancestors[0].cluster }) };
 }

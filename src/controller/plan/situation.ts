@@ -115,9 +115,11 @@ export function unreadyMs({ cluster, nowMs }: Pick<Observed, "cluster" | "nowMs"
   return ready?.status === "False" ? nowMs - (parseRfc3339(ready.lastTransitionTime) ?? nowMs) : 0;
 }
 
-/** Whether the condition has never been true. Its reason records that, so a new controller knows it too. */
-export function isStarting({ cluster }: Observed, type: "Ready" | "Quorate" = "Ready"): boolean {
+/** Whether the condition of a new cluster has never been true. Its reason records that for the next controller. */
+export function isStarting({ cluster, bootstrap }: Observed, type: "Ready" | "Quorate" = "Ready"): boolean {
   return (cluster.status?.conditions ?? []).some(
-    (each) => each.reason === "NoController" || (each.type === type && each.reason === "NotBootstrapped"),
+    (each) =>
+      (each.reason === "NoController" && bootstrap === null) ||
+      (each.type === type && each.reason === "NotBootstrapped"),
   );
 }

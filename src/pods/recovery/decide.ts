@@ -14,6 +14,9 @@ import type { Answer, Survey, SurveyedClaim } from "./survey.ts";
 import { repeatCommand, restoreCommand } from "../../controller/plan/disaster-commands.ts";
 import { sourceText } from "../../controller/manifests/restore-job.ts";
 
+/** After this time, nobody can tell whether a command repeats an interrupted one, or asks for a new state. */
+const REPEAT_MS = 3_600_000;
+
 /** The options of the two commands. */
 export interface Request {
   readonly verb: "recover" | "backup restore";
@@ -43,8 +46,16 @@ export function commandFor({ verb, from, source, point }: Request): string {
   return [verb, ...options.map(([name, value]) => `--${name} ${value}`)].join(" ");
 }
 
+export function keptName(timeMs: number): string {
+  return `replaced-${new Date(timeMs).toISOString().replaceAll(/\D/g, "").slice(0, 14)}`;
+}
+
 /** The recovery that this request repeats, or null if it needs a new plan. */
-export function repeated({ cluster, bootstrap, pods, nodes, answers }: Survey, request: Request): Recovery | null {
+export function repeated(
+  { cluster, bootstrap, pods, nodes, answers }: Survey,
+  request: Request,
+  nowMs: number,
+): Recovery | null {
   const recovery = recoveryOf(cluster);
   if (recovery === null || request.startOver === true) return null;
   const followsSpec =
@@ -65,6 +76,8 @@ export function repeated({ cluster, bootstrap, pods, nodes, answers }: Survey, r
     ({ health, configuration }) => health.ready || own.length >= majorityOf(configuration.voters.length),
   );
   if (!isSame) return null;
+  if (!isStarting && lives && recovery.kept < keptName(nowMs - REPEAT_MS))
+    throw badRequest("A run that began over an hour ago has replaced the state. To do it again, add --start-over.");
   if (isStarting || lives) return recovery;
   const silent = pods.filter(({ name, ready }) => ready && answers.every((answer) => answer.name !== name));
   if (silent.length === 0) return null;

@@ -12,6 +12,7 @@ import {
   bestSurvivor,
   commandFor,
   firstOrdinal,
+  keptName,
   presentCluster,
   rulesToAdopt,
   type Request,
@@ -45,7 +46,7 @@ export async function preview(parts: Preview): Promise<Recovery> {
   const lostClaims = lost.map(({ uid }) => uid);
   await requireRightToKeep(target, lostClaims);
   const source = await (request.verb === "recover" ? fromSurvivor : fromArchive)(parts, volumes);
-  const kept = `replaced-${new Date().toISOString().replaceAll(/\D/g, "").slice(0, 14)}`;
+  const kept = keptName(Date.now());
   if (nodesOff.length > 0)
     say(`- Kubernetes cannot stop members on ${nodesOff.join(", ")}. If they still run, two clusters may serve.`);
   for (const { name } of lost.filter(({ terminating }) => terminating))

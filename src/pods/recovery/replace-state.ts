@@ -24,8 +24,9 @@ export async function replaceState(request: Request & KubernetesFlags, person: P
   say(`PaxosCluster ${target.namespace}/${target.name}, in the context ${target.config.getCurrentContext()}.`);
   const found = await progress("asking the members", () => survey(target));
   requireController(found.cluster);
-  const earlier = repeated(found, request);
-  if (earlier?.written === true) say("An interrupted run has replaced the state already. This one only finishes it.");
+  const earlier = repeated(found, request, Date.now());
+  if (earlier?.written === true)
+    say("An interrupted run has replaced the state already. To do it again, add --start-over.");
   if (earlier?.written === false) {
     say(
       `This command has begun before, and keeps its plan. Nodes that must be off: ${earlier.nodesOff.join(", ") || "none"}.`,

@@ -66,6 +66,15 @@ it("forgets the old cluster, and only then starts a pod on every volume", () => 
   expect(status?.clusterId).toBe(NEW_CLUSTER);
 });
 
+it("does not show the origin of the old cluster for the new one", () => {
+  const status = { clusterId: CLUSTER, origin: { how: "founded", at: "", revision: 0 } } as const;
+  const old = { ...stopped, bootstrap: null, cluster: { ...stopped.cluster, status } };
+  expect([old, during(old, { written: true })].map((each) => plan(each).status?.origin)).toEqual([
+    status.origin,
+    undefined,
+  ]);
+});
+
 it("applies the archive's rules before a member starts, and keeps them in the status", () => {
   const rules = [{ namespace: "shop", may: "read" }] as const;
   const written = during(stopped, { written: true, rules });

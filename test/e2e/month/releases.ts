@@ -64,6 +64,8 @@ export const RELEASES = {
 
   async "run helm test"({ terminal }) {
     expect(await terminal.type("helm test synod --logs")).toMatch(/Phase:\s+Succeeded/);
+    // The controller would do this only after ten minutes.
+    await terminal.type("kubectl delete pod synod-test");
   },
   async "uninstall and install"(site) {
     await site.terminal.type(printed(CHART_PAGE, "Uninstall"));

@@ -52,7 +52,7 @@ export async function openSite(place: Place, clients: Place, helm: string, rando
   const terminal = await Terminal.open(namespace, helm);
   const ledger = await Ledger.prepare(clients, namespace);
   const s3 = { bucket: BUCKET, endpoint: bucket.endpoint, credentialsSecret: "s3" };
-  const security = { access: [{ namespace: clients.namespace, may: "write" }] };
+  const security = { access: [namespace, clients.namespace].map((each) => ({ namespace: each, may: "write" })) };
   const values = {
     ...imageValues(IMAGE),
     cluster: { security, backup: { s3 }, restoreFrom: { s3, allowEmpty: true } },

@@ -5,6 +5,7 @@ import {
   bestSurvivor,
   firstOrdinal,
   isUnchanged,
+  keptName,
   repeated,
   type Request,
   requireLostQuorum,
@@ -125,6 +126,7 @@ it.each<[string, Partial<Survivor>[], string, string?]>([
 
 describe("a second run", () => {
   const begun = { cluster: withRecovery(resource(), {}) };
+  const old = { cluster: withRecovery(resource(), { cluster: CLUSTER, written: true, kept: keptName(-7_200_000) }) };
   const done = { cluster: withRecovery(resource(), { cluster: CLUSTER, written: true }) };
 
   it.each<[string, Survey, Partial<Request>, string]>([
@@ -140,13 +142,17 @@ describe("a second run", () => {
     ],
     ["waits for the first start", surveyOf([], { ...done, bootstrap: null }), {}, "same plan"],
     ["leaves a working cluster alone", surveyOf([READY], done), {}, "same plan"],
+    ["does not report an old run as its own", surveyOf([READY], old), {}, "over an hour ago"],
+    ["handles the next disaster after an old run", surveyOf([{}, EMPTY, EMPTY], old), {}, "new plan"],
     ["leaves it alone in an election", surveyOf([{}, {}], done), {}, "same plan"],
     ["does not trust a ready pod that is silent", surveyOf([], { ...done, pods: [pod(0)] }), {}, "do not answer"],
     ["handles the next disaster", surveyOf([{}, EMPTY, EMPTY], done), {}, "new plan"],
     ["counts no removed member", surveyOf([{ role: "removed" }, { role: "removed" }], done), {}, "new plan"],
     ["handles another request", surveyOf([READY], done), { verb: "backup restore" }, "new plan"],
   ])("%s", (_name, survey, flags, expected) => {
-    expect(outcome(() => (repeated(survey, { ...RECOVER, ...flags }) ? "same plan" : "new plan"))).toContain(expected);
+    expect(outcome(() => (repeated(survey, { ...RECOVER, ...flags }, 0) ? "same plan" : "new plan"))).toContain(
+      expected,
+    );
   });
 });
 
