@@ -42,10 +42,11 @@ FROM ${NODE_IMAGE} AS installed
 WORKDIR /opt/synod
 COPY package.json package-lock.json ./
 # No package of synod needs its install script. Two thirds of what is installed are types, source maps, tests and
-# documentation, so these are deleted.
+# documentation, so these are deleted. Licenses stay.
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/secrets/ca \
   NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) npm install --omit=dev --ignore-scripts --no-audit --no-fund \
-  && find node_modules -type f \( -name '*.ts' -o -name '*.[cm]ts' -o -name '*.map' -o -iname '*.md' -o -name '*.bare' \) -delete \
+  && find node_modules -type f \( -name '*.ts' -o -name '*.[cm]ts' -o -name '*.map' -o -iname '*.md' -o -name '*.bare' \) \
+    ! -iname '*licen[cs]e*' ! -iname '*notice*' ! -iname 'copying*' -delete \
   && find node_modules -type d \( -name test -o -name tests -o -name benchmark -o -name benchmarks -o -name .github \) -prune -exec rm -r {} + \
   && rm -r node_modules/@types node_modules/.package-lock.json \
   && find node_modules -type d -empty -delete
@@ -62,10 +63,12 @@ LABEL org.opencontainers.image.title="synod" \
 # A new named volume gets the owner and the mode of the folder that it is mounted on. Platforms that choose the user id,
 # such as OpenShift, run it in group 0.
 # tini reaps and passes signals on as process 1. Package managers have no business in a running member.
-RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sources \
-  apt-get update \
-  && apt-get install -y --no-install-recommends tini \
-  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/log/apt /var/log/dpkg.log \
+# The base image has no CAs, so apt gets those of Node.js for a mirror with HTTPS.
+RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sources --mount=type=secret,id=ca,target=/run/secrets/ca \
+  NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) node --use-system-ca -p 'tls.getCACertificates().join("\n")' > /tmp/ca.pem \
+  && apt-get -o Acquire::https::CaInfo=/tmp/ca.pem update \
+  && apt-get -o Acquire::https::CaInfo=/tmp/ca.pem install -y --no-install-recommends tini \
+  && rm -rf /tmp/ca.pem /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/log/apt /var/log/dpkg.log \
     /usr/local/lib/node_modules /usr/local/bin/npm /usr/local/bin/npx /usr/local/bin/corepack /opt/yarn* /usr/local/bin/yarn* \
   && groupadd --gid 65532 synod \
   && useradd --uid 65532 --gid 65532 --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin synod \
@@ -87,10 +90,11 @@ CMD ["--help"]
 FROM synod AS etcd
 LABEL org.opencontainers.image.description="synod in the place of etcd's image"
 USER 0:0
-RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sources \
-  apt-get update \
-  && apt-get install -y --no-install-recommends etcd-client \
-  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/log/apt /var/log/dpkg.log \
+RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sources --mount=type=secret,id=ca,target=/run/secrets/ca \
+  NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) node --use-system-ca -p 'tls.getCACertificates().join("\n")' > /tmp/ca.pem \
+  && apt-get -o Acquire::https::CaInfo=/tmp/ca.pem update \
+  && apt-get -o Acquire::https::CaInfo=/tmp/ca.pem install -y --no-install-recommends etcd-client \
+  && rm -rf /tmp/ca.pem /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/log/apt /var/log/dpkg.log \
   && ln -s /usr/bin/etcdctl /usr/local/bin/etcdctl \
   && install -d -o synod -g 0 -m 0775 /var/lib/etcd /bitnami/etcd
 ENV SYNOD_ENDPOINT=http://localhost:2380 SYNOD_REVERT_FOLDER=.synod/reverts

@@ -3,7 +3,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
@@ -22,17 +22,31 @@ const KUBECONFIG = join(homedir(), ".kube", NAME);
 /** The manifests of the examples name this image. */
 const EXAMPLES_IMAGE = `synod:${JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")).version}`;
 
+/** A node knows an image by its full name. */
+const inNode = (image) => `docker.io/library/${image}`;
+const KIND_IMAGES = `docker exec ${NAME}-control-plane ctr --namespace=k8s.io images`;
+
 const PLATFORMS = {
   kind: {
     async start() {
       const exists = (await read("kind get clusters")).split("\n").includes(NAME);
       await run(`kind ${exists ? "export kubeconfig" : "create cluster"} --name ${NAME}`);
     },
+    images: () => read(`${KIND_IMAGES} list --quiet`),
+    tag: (image, name) => run(`${KIND_IMAGES} tag --force ${image} ${name}`),
     load: (image) => run(`kind load docker-image ${image} --name ${NAME}`),
     remove: () => run(`kind delete cluster --name ${NAME}`),
   },
   minikube: {
-    start: () => run(`minikube start --profile ${NAME}`),
+    async start() {
+      // `minikube start` would restart every pod of a running cluster. `status` fails if the kubeconfig is stale.
+      const runs =
+        (await succeeds(`minikube update-context --profile ${NAME}`)) &&
+        (await succeeds(`minikube status --profile ${NAME}`));
+      if (!runs) await run(`minikube start --profile ${NAME}`);
+    },
+    images: () => read(`minikube image ls --profile ${NAME}`),
+    tag: (image, name) => run(`minikube image tag ${image} ${name} --profile ${NAME}`),
     load: (image) => run(`minikube image load ${image} --profile ${NAME}`),
     remove: () => run(`minikube delete --profile ${NAME}`),
   },
@@ -59,12 +73,13 @@ async function run(command, stdout = "inherit") {
 }
 
 const read = (command) => run(command, "pipe");
+const succeeds = async (command) => (await once(start(command, "ignore"), "close"))[0] === 0;
 
 /** The tag follows the content, so a repeated run replaces the pods only if the code has changed. */
 async function buildImage() {
   await run(`docker build -t ${NAME} .`);
-  const layers = await read(`docker image inspect --format '{{.RootFS.Layers}}' ${NAME}`);
-  return `build-${createHash("sha256").update(layers).digest("hex").slice(0, 12)}`;
+  const content = await read(`docker image inspect --format '{{.RootFS.Layers}} {{json .Config}}' ${NAME}`);
+  return `build-${createHash("sha256").update(content).digest("hex").slice(0, 12)}`;
 }
 
 function isFree(port) {
@@ -85,13 +100,16 @@ async function forward(service, port) {
 async function install(platform, helmOptions) {
   const tag = await buildImage();
   await platform.start();
-  for (const image of [`${NAME}:${tag}`, EXAMPLES_IMAGE]) {
+  const image = `${NAME}:${tag}`;
+  if (!(await platform.images()).split("\n").includes(inNode(image))) {
     await run(`docker tag ${NAME} ${image}`);
     await platform.load(image);
   }
+  // Only the node gets this name. On this machine, it belongs to the user.
+  await platform.tag(inNode(image), inNode(EXAMPLES_IMAGE));
   const values = `--reset-then-reuse-values --set demo.enabled=true,image.repository=${NAME},image.tag=${tag}`;
   // The first run downloads the images of Prometheus and Grafana.
-  const helm = `helm upgrade --install synod ./helm/synod ${values} --wait --timeout 10m --hide-notes`;
+  const helm = `helm upgrade --install synod ./helm/synod ${values} --timeout 10m --hide-notes`;
   await run([helm, ...helmOptions.map(quote)].join(" "));
   const grafana = await forward("synod-demo-grafana", 3000);
   const prometheus = await forward("synod-demo-prometheus", 9090);
@@ -104,15 +122,26 @@ In a second terminal, delete the leader. The writer then logs its pause, and whe
   ${kubectl} delete pod -l synod.dev/role=leader
   ${kubectl} logs deployment/synod-demo-writer --tail 5 --follow
 
+Or run the chaos test on this cluster, after \`npm install\`:
+  KUBECONFIG=${quote(KUBECONFIG)} npx synod chaos --kubernetes synod
+
 Ctrl-C ends the port-forwards, and leaves the cluster running. \`npm run demo remove\` deletes it.`);
 }
 
 async function remove(platforms) {
   for (const platform of platforms) await platform.remove();
   rmSync(KUBECONFIG, { force: true });
-  // By id, so the image of the examples goes only if it is a build of the demo.
-  const ids = await read(`docker image ls --quiet '${NAME}:*'`);
-  if (ids !== "") await run(`docker image rm -f ${[...new Set(ids.split("\n"))].join(" ")}`);
+  // By name, because the user may have other tags of the same image.
+  const names = (await read(`docker image ls --format '{{.Repository}}:{{.Tag}}' ${NAME}`)).split("\n");
+  const own = names.filter((name) => /:(latest|build-[\da-f]{12})$/.test(name));
+  if (own.length > 0) await run(`docker image rm ${own.join(" ")}`);
+}
+
+/** The platform of the last run comes first, so that a repeated run makes no second cluster. */
+function platformsInOrder() {
+  // kind's contexts begin with "kind-".
+  const onMinikube = existsSync(KUBECONFIG) && readFileSync(KUBECONFIG, "utf8").includes(`current-context: ${NAME}\n`);
+  return onMinikube ? ["minikube", "kind"] : ["kind", "minikube"];
 }
 
 async function main(args) {
@@ -123,7 +152,7 @@ async function main(args) {
   const known = word === undefined || word === "remove" || Object.hasOwn(PLATFORMS, word);
   if (!known || (args.length > 0 && (word === "remove" || !args[0].startsWith("-")))) throw new Error(USAGE);
 
-  const wanted = Object.hasOwn(PLATFORMS, word) ? [word] : Object.keys(PLATFORMS);
+  const wanted = Object.hasOwn(PLATFORMS, word) ? [word] : platformsInOrder();
   const platforms = wanted.filter(isInstalled).map((name) => PLATFORMS[name]);
   const missing = (word === "remove" ? ["docker"] : ["docker", "helm", "kubectl"]).filter((tool) => !isInstalled(tool));
   if (platforms.length === 0) missing.push(wanted.join(" or "));

@@ -8,6 +8,7 @@ interface Flags {
   readonly timeout: number;
   readonly namespace?: string;
   readonly spec?: string;
+  readonly demo?: string;
 }
 
 export function upgradeCrdCommand(): Command {
@@ -28,6 +29,7 @@ export function awaitClusterCommand(): Command {
     .argument("<name>", "name of the PaxosCluster", parseKubernetesName)
     .option("-n, --namespace <name>", "namespace of the cluster (default: the current namespace)", parseKubernetesName)
     .option("--timeout <duration>", "how long to wait", parseSeconds, 300)
+    .option("--demo <release>", "for the Helm chart: also wait for the demo of this release")
     .option(
       "--spec <json>",
       "for the Helm chart: first apply the parts of this spec that Helm 3 has missed",
@@ -36,7 +38,7 @@ export function awaitClusterCommand(): Command {
     .action(async (name: string, flags: Flags) => {
       const { awaitCluster } = await import("../controller/chart-jobs/await-cluster.ts");
       const { job, namespace } = await connect(flags);
-      await awaitCluster(job, namespace, name, flags.spec);
+      await awaitCluster(job, namespace, name, flags);
     });
 }
 

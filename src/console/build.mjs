@@ -1,8 +1,8 @@
 // Builds the console as one HTML file, `dist/console.html`. The server allows its one style and its one script by their
 // hashes. This is plain JavaScript, so that it works on whichever Node.js version runs npm.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "vite";
+import { writePage } from "../../tools/bundle/licenses.mjs";
 
 const [{ output }] = await build({
   root: import.meta.dirname,
@@ -18,17 +18,11 @@ const [{ output }] = await build({
     rolldownOptions: { output: { minify: true } },
   },
 });
-const { code } = output.find(({ name }) => name === "main");
+const { code, moduleIds } = output.find(({ name }) => name === "main");
 const { source: css } = output.find(({ fileName }) => fileName.endsWith(".css"));
 
-/** Their licenses ask that the notice travels with each copy. */
-const BUNDLED = ["preact", "diff", "@tanstack/virtual-core", "@fontsource/young-serif", "@fontsource-variable/figtree"];
-const notices = BUNDLED.map((name) => readFileSync(join(import.meta.dirname, "../../node_modules", name, "LICENSE")));
-
-const folder = join(import.meta.dirname, "../../dist");
-mkdirSync(folder, { recursive: true });
-writeFileSync(
-  join(folder, "console.html"),
+writePage(
+  join(import.meta.dirname, "../../dist/console.html"),
   `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -38,7 +32,7 @@ writeFileSync(
 <style>${css}</style>
 <body><noscript>The console needs JavaScript.</noscript>
 <script type="module">${code.replaceAll(/<\/(script)/gi, "<\\/$1")}</script>
-<!-- ${notices.join("\n")} -->
 </html>
 `,
+  moduleIds,
 );

@@ -1,13 +1,15 @@
 // Builds the page and the talk: two self-contained HTML files. They work from disk, from any web server and
 // from a member, and load nothing else. `node src/page/build.mjs [FOLDER]` writes them, by default to `dist`.
 // This is plain JavaScript, so that it works on whichever Node.js version runs npm.
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build, runnerImport } from "vite";
+import { writePage } from "../../tools/bundle/licenses.mjs";
 import { slides } from "./talk/slides.mjs";
 
 const PAGE = import.meta.dirname;
 const ROOT = join(PAGE, "../..");
+const FOLDER = process.argv[2] ?? join(ROOT, "dist");
 /** The public URL of the page, or empty if it has none. */
 const ADDRESS = (process.env.SYNOD_PAGE_URL ?? "").replaceAll('"', "%22").replaceAll("<", "%3C");
 
@@ -34,7 +36,7 @@ async function compile(entry, { minify = true, plugins = [] } = {}) {
       rolldownOptions: { output: { minify } },
     },
   });
-  return output[0].code;
+  return output[0];
 }
 
 /** Keeps all names, so that an engine with a disabled rule differs from the real one in only a few places. */
@@ -45,7 +47,7 @@ async function compileEngines(missions) {
   const plants = join(ROOT, "tools/plants");
   const { module: bugs } = await runnerImport(join(plants, "plants.ts"));
   const { module: patches } = await runnerImport(join(plants, "patched.ts"));
-  const code = await compile("engine/engine.ts", { minify: KEEP_NAMES });
+  const { code, moduleIds } = await compile("engine/engine.ts", { minify: KEEP_NAMES });
   const variants = {};
   for (const [, name] of missions.matchAll(/^# Without it: (.*)$/gm)) {
     const plant = bugs.PLANTS.find((known) => known.name === name);
@@ -54,9 +56,9 @@ async function compileEngines(missions) {
       return here.length === 0 ? null : patches.patched(source, here);
     };
     const plugins = [{ name: "plant", enforce: "pre", transform }];
-    variants[name] = difference(code, await compile("engine/engine.ts", { minify: KEEP_NAMES, plugins }));
+    variants[name] = difference(code, (await compile("engine/engine.ts", { minify: KEEP_NAMES, plugins })).code);
   }
-  return { code, variants };
+  return { code, variants, moduleIds };
 }
 
 /** See `EngineCode` in `load-engine.ts` for the format. */
@@ -79,13 +81,13 @@ const library = {
   missions: scriptsIn("docs/missions"),
   scenarios: scriptsIn("docs/scenarios"),
 };
-const engines = await compileEngines(Object.values(library.missions).join("\n"));
+const { moduleIds: engineModules, ...engines } = await compileEngines(Object.values(library.missions).join("\n"));
 
-/** Embeds a font, because the page loads nothing. Its license asks that the notice travels with it. */
+/** Embeds a font, because the page loads nothing. */
 function fontFace(family, weight, from, file) {
-  const read = (path) => readFileSync(join(ROOT, "node_modules", from, path));
-  const source = `url(data:font/woff2;base64,${read(`files/${file}.woff2`).toString("base64")})`;
-  return `/* ${read("LICENSE")} */ @font-face { font-family: "${family}"; font-weight: ${weight}; src: ${source}; }`;
+  const font = readFileSync(join(ROOT, "node_modules", from, `files/${file}.woff2`));
+  const source = `url(data:font/woff2;base64,${font.toString("base64")})`;
+  return `@font-face { font-family: "${family}"; font-weight: ${weight}; src: ${source}; }`;
 }
 
 const style = [
@@ -98,9 +100,10 @@ const style = [
 
 const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><text y="13" font-size="13">🦉</text></svg>`;
 
-/** One HTML file with styles, data and code inside. */
-function html({ title, css, body, code }) {
-  return `<!doctype html>
+/** Writes one HTML file with styles, data and code inside. */
+async function write(file, { title, css, body, entry }) {
+  const { code, moduleIds } = await compile(entry);
+  const html = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
@@ -115,13 +118,14 @@ ${body}
 <script type="module">${inScript(code)}</script>
 </html>
 `;
+  writePage(join(FOLDER, file), html, [...moduleIds, ...engineModules]);
 }
 
-const page = html({
+await write("page.html", {
   title: "synod: understand Paxos",
   css: style,
   body: `<div id="app"><p>This page plays the real protocol of synod, which needs JavaScript.</p></div>`,
-  code: await compile("app/main.tsx"),
+  entry: "app/main.tsx",
 });
 
 // The last part of reveal.js's style prints the slides as running text. `talk.css` prints them as they look.
@@ -129,15 +133,10 @@ const [reveal] = readFileSync(join(ROOT, "node_modules/reveal.js/dist/reveal.css
 const talkStyles = ["src/page/talk/talk.css", "docs/talk/pictures/looks.css"].map((file) =>
   readFileSync(join(ROOT, file), "utf8"),
 );
-const talk = html({
+await write("talk.html", {
   title: "Paxos: five machines, one answer",
   css: [reveal, style, ...talkStyles].join("\n"),
   body: `<div class="reveal"><div class="slides"><section data-markdown data-separator="^\\n---\\n$"
 data-separator-notes="^Note:"><textarea data-template>${await slides(ADDRESS)}</textarea></section></div></div>`,
-  code: await compile("talk/talk.tsx"),
+  entry: "talk/talk.tsx",
 });
-
-const folder = process.argv[2] ?? join(ROOT, "dist");
-mkdirSync(folder, { recursive: true });
-writeFileSync(join(folder, "page.html"), page);
-writeFileSync(join(folder, "talk.html"), talk);

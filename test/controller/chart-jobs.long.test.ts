@@ -7,6 +7,7 @@ import { CRD } from "../../tools/k8s/crd/definition.ts";
 import { inTemporaryFolder } from "../../tools/programs.ts";
 import { systemClock } from "../../src/base/system/system-clock.ts";
 import { awaitCluster } from "../../src/controller/chart-jobs/await-cluster.ts";
+import { obstacleOfDemo } from "../../src/controller/chart-jobs/await-demo.ts";
 import { missedChanges } from "../../src/controller/chart-jobs/missed-changes.ts";
 import type { Job } from "../../src/controller/chart-jobs/poll.ts";
 import { readCrd, upgradeCrd } from "../../src/controller/chart-jobs/upgrade-crd.ts";
@@ -61,6 +62,23 @@ describe("the job that waits for a cluster", () => {
     await awaitCluster({ ...job, timeoutMs: 60_000, log: (line) => lines.push(line) }, "n", "demo");
     expect(lines).toHaveLength(2);
   });
+});
+
+it.each([
+  [{}, "ErrImagePull", /you can use it.*cannot pull grafana:1: no route/s],
+  [{}, "ImagePullBackOff", /cannot pull grafana:1/],
+  [{}, "InvalidImageName", /cannot pull grafana:1/],
+  [{}, "ContainerCreating", /the Deployment g is not/],
+  [{ observedGeneration: 1, readyReplicas: 1 }, "ErrImagePull", /the Deployment g is not/],
+  [{ updatedReplicas: 0 }, "ErrImagePull", /the Deployment g is not/],
+  [{ readyReplicas: 1 }, "", /^null$/],
+])("with a demo of the status %j, whose pod shows %j, the job says %s", async (status, reason, says) => {
+  const lists = [
+    { metadata: { name: "g", generation: 2 }, status: { observedGeneration: 2, updatedReplicas: 1, ...status } },
+    { status: { containerStatuses: [{ image: "grafana:1", state: { waiting: { reason, message: "no route" } } }] } },
+  ];
+  server.fault = () => ({ status: 200, body: { metadata: { resourceVersion: "1" }, items: [lists.shift()] } });
+  expect(await obstacleOfDemo(job, "n", "synod").then(String, String)).toMatch(says);
 });
 
 describe.skipIf(!HAS_HELM)("the changes that Helm 3 misses (needs helm)", () => {

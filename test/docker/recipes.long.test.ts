@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { ROOT } from "../../tools/harness/paths.ts";
 import { INSTALL_MS, privateClone } from "../support/private-clone.ts";
@@ -15,15 +15,36 @@ const [PLAIN = "false", ETCD = "false", COMPANY = "false"] = RECIPES.map((commen
 );
 const MIRRORED_BASE = /NODE_IMAGE=(\S+)/.exec(COMPANY)?.[1];
 
+/** An apt mirror with HTTPS. It answers /HOST/PATH with that file of that host. */
+const MIRROR_PORT = 10_443;
+const MIRROR = `const [key, cert] = ["key", "crt"].map((end) => fs.readFileSync("/clone/mirror." + end));
+  https.createServer({ key, cert }, ({ url }, response) =>
+    http.get("http:/" + url, (answer) => answer.pipe(response.writeHead(answer.statusCode, answer.headers))),
+  ).listen(${MIRROR_PORT}, "127.0.0.1")`;
+
 describe.runIf(HAS_DOCKER)("the Dockerfile's recipes, as printed (needs Docker)", { timeout: INSTALL_MS }, () => {
   const { type } = privateClone(
-    `docker rm --force --volumes synod-test; docker rmi --force synod-test:dev synod-test:dev-etcd ${MIRRORED_BASE}`,
+    `docker rm --force --volumes synod-test synod-test-mirror; docker rmi --force synod-test:dev synod-test:dev-etcd ${MIRRORED_BASE}`,
   );
 
   it("build an image that any user can start", async () => {
     await type(PLAIN);
     for (const user of ["", "--user 12345:0"])
       expect(await type(`docker run --rm --read-only ${user} synod-test:dev --version`)).toMatch(/\d+\.\d+\.\d+/);
+  });
+
+  it("build an image with the license of each library, whether it is installed or bundled", async () => {
+    const inImage = async (command: string) =>
+      (await type(`docker run --rm --entrypoint env synod-test:dev ${command}`)).split("\n");
+    const files = await inImage("find node_modules dist/licenses -type f");
+    const manifests = files.filter((file) => /(node_modules|licenses)\/(@[^/]+\/)?[^/]+\/package\.json$/.test(file));
+    const licensed = files.filter((file) => /\/(licen[cs]e|readme)[^/]*$/i.test(file)).map(dirname);
+    for (const name of ["fastify", "preact", "reveal.js", "uqr", "diff", "@fontsource+young-serif"])
+      expect(licensed).toContainEqual(expect.stringContaining(`dist/licenses/${name}@`));
+    // Some packages of AWS come without a file. They have synod's own license.
+    const apache = await inImage(`grep -l '"license": "Apache-2.0"' ${manifests.join(" ")}`);
+    expect(manifests.filter((file) => !licensed.includes(dirname(file)) && !apache.includes(file))).toEqual([]);
+    expect((await inImage("cat LICENSE")).join()).toContain("Apache License");
   });
 
   it("build an image that takes the place of etcd's, and keeps its data through a kill", async () => {
@@ -36,8 +57,8 @@ describe.runIf(HAS_DOCKER)("the Dockerfile's recipes, as printed (needs Docker)"
 
   describe("in a company's network", () => {
     const SECRET = "not-for-the-image";
-    const build = (change: string) =>
-      type(`cp secrets/* .; cp npmrc .npmrc; ${change}\n${COMPANY.replace("$HOME", "$PWD")}`);
+    const build = (change: string, options = "") =>
+      type(`cp secrets/* .; cp npmrc .npmrc; ${change}\n${COMPANY.replace("$HOME", "$PWD")} --network host ${options}`);
 
     // The secrets hold the settings of this machine. The new base has none of its own, and shares no cached step.
     beforeAll(async () => {
@@ -47,6 +68,10 @@ describe.runIf(HAS_DOCKER)("the Dockerfile's recipes, as printed (needs Docker)"
         docker run --rm ${BASE} sh -c 'echo registry=$(npm config get registry)' > npmrc
         docker run --rm ${BASE} sh -c 'cat /etc/apt/sources.list.d/debian.sources' > debian.sources
         cat "\${NODE_EXTRA_CA_CERTS:-/etc/ssl/certs/ca-certificates.crt}" > company-ca.pem
+        openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout ../mirror.key -out ../mirror.crt
+        cat ../mirror.crt >> company-ca.pem
+        sed -i -E 's,^URIs: ,URIs: https://localhost:${MIRROR_PORT}/,; s,/http://,/,' debian.sources
+        docker run --detach --name synod-test-mirror --network host -v "$PWD/..:/clone:ro" ${BASE} node -e '${MIRROR}'
         for file in *; do echo "# ${SECRET}" >> $file; done`);
     });
 
@@ -55,11 +80,11 @@ describe.runIf(HAS_DOCKER)("the Dockerfile's recipes, as printed (needs Docker)"
       await expect(build(change)).rejects.toThrow(/ECONNREFUSED/);
     });
 
-    it("build an image without any of the secrets", async () => {
-      await build("");
-      const search = `docker save synod-test:dev | grep --count --binary-files=text -e ${SECRET} || true`;
+    it.each(["", "--target etcd"])("build %j from a mirror with HTTPS, and keep no secret", async (options) => {
+      await build("", options);
+      const search = `docker save synod-test:dev | grep --count --binary-files=text -e ${SECRET} -e "$(sed -n 8p mirror.crt)" || true`;
       expect(await type(search)).toBe("0");
-      expect(await type("docker run --rm synod-test:dev --version")).toMatch(/\d+\.\d+\.\d+/);
+      expect(await type("docker run --rm --entrypoint synod synod-test:dev --version")).toMatch(/\d+\.\d+\.\d+/);
     });
   });
 });

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { DASHBOARD_FILES } from "../../tools/dashboards/files.ts";
@@ -57,7 +57,7 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
     const config = JSON.parse(await kubectl(["config", "view", "--minify", "--flatten", "-o", "json"]));
     config.contexts[0].context.namespace = cluster.namespace;
     writeFileSync(join(HOME, "config"), JSON.stringify(config), { mode: 0o600 });
-    const create = 'case $1 in create|start) mkdir -p ~/.kube && cp ~/config "$KUBECONFIG";; esac';
+    const create = 'case $1 in create|update-context) mkdir -p ~/.kube && cp ~/config "$KUBECONFIG";; esac';
     const PATH = writeStandIns(HOME, { docker: "", [platform]: create }) + delimiter + process.env["PATH"];
     const command = [process.execPath, "tools/demo.mjs", platform, "--set", VALUES];
     const program = new Program(command, { HOME, PATH }, ROOT);
@@ -98,6 +98,15 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
     await cluster.kubectl("create", "quota", "minikube", "--hard=requests.cpu=1,limits.memory=3328Mi");
   });
   afterAll(() => scratch.clean());
+
+  test.each(["helm", "helm4"])("names an image that the README's install with %s cannot pull", async (program) => {
+    const [, words = ""] = /^helm (upgrade .*)/m.exec(readFileSync(join(ROOT, "README.md"), "utf8")) ?? [];
+    const values = `${VALUES},demo.grafana.image=localhost/absent:1`;
+    const install = new Program([program, ...words.split(" "), "-n", cluster.namespace, "--set", values], {}, ROOT);
+    expect(await install.ended).toBe(1);
+    expect(install.output).toMatch(/synod is ready, and you can use it.*cannot pull localhost\/absent:1/s);
+    await cluster.kubectl("exec", "synod-0", "--", "synod", "kv", "put", "greeting", "hello");
+  });
 
   test("starts with restricted pods, and opens on the first dashboard", async () => {
     demo = await startDemo("kind");

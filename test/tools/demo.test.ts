@@ -14,11 +14,12 @@ const NODE = findOldNode() ?? process.execPath;
 const TOOLS = { docker: "echo layers", helm: "", kubectl: "echo Forwarding from 127.0.0.1:1; exec /bin/sleep 600" };
 
 /** Runs the demo on a machine that has only these tools, and stops it once it is up. */
-async function demo(tools: Record<string, string>, ...args: string[]) {
-  const HOME = scratch.folder();
+const demo = (tools: Record<string, string>, ...args: string[]) => demoIn(scratch.folder(), tools, args);
+
+async function demoIn(HOME: string, tools: Record<string, string>, args: string[]) {
   const record = 'echo "$KUBECONFIG$HELM_KUBECONTEXT" >> "$HOME/targets"';
   const scripts = Object.entries(tools).map(([name, script]) => [name, `${record}\n${script}`]);
-  const PATH = writeStandIns(HOME, Object.fromEntries(scripts));
+  const PATH = writeStandIns(scratch.folder(), Object.fromEntries(scripts));
   symlinkSync("/bin/sh", join(PATH, "sh"));
   const env = { HOME, PATH, KUBECONFIG: "production", HELM_KUBECONTEXT: "production" };
   const program = new Program([NODE, "tools/demo.mjs", ...args], env, ROOT);
@@ -34,8 +35,8 @@ it.each([
   [{ kind: "" }, [], "kind create cluster --name synod-demo"],
   [{ kind: "echo synod-demo-2", minikube: "" }, [], "kind create cluster --name synod-demo"],
   [{ kind: "echo synod-demo" }, [], "kind export kubeconfig --name synod-demo"],
-  [{ minikube: "" }, [], "minikube start --profile synod-demo"],
-  [{ kind: "", minikube: "" }, ["minikube"], "minikube start --profile synod-demo"],
+  [{ minikube: "[ $1 != status ]" }, [], "minikube start --profile synod-demo"],
+  [{ kind: "", minikube: "[ $1 != update-context ]" }, ["minikube"], "minikube start --profile synod-demo"],
 ])("with %j and %j, runs %s, and leaves the user's cluster alone", async (platforms, args, command) => {
   const { output, targets } = await demo({ ...TOOLS, ...platforms }, ...args);
   expect(output).toContain(`\n$ ${command}\n`);
@@ -50,11 +51,34 @@ it("gives the image another tag only if its content has changed", async () => {
   expect([same === first, other === first]).toEqual([true, false]);
 });
 
-it("loads the image that the tutorial's example names, and keeps the values of earlier runs", async () => {
+/** These remember their cluster and its images. */
+const REMEMBERING = {
+  ...TOOLS,
+  docker: 'case "$*" in *"images list"*) /bin/cat ~/images;; esac',
+  kind: `case $1 in
+    get) [ ! -f ~/images ] || echo synod-demo;;
+    create) : > ~/images;;
+    load) echo docker.io/library/$3 >> ~/images;;
+  esac`,
+  minikube: `case "$*" in
+    start*) : > ~/images; /bin/mkdir ~/.kube; echo current-context: synod-demo > "$KUBECONFIG";;
+    "image load"*) echo docker.io/library/$3 >> ~/images;;
+    "image ls"*) /bin/cat ~/images;;
+    *) [ -f ~/images ];;
+  esac`,
+};
+
+it.each(["kind", "minikube"])("starts %s and loads the image once, although it runs twice", async (platform) => {
   const image = /image: (\S+)/.exec(readFileSync(join(ROOT, "examples/elect-a-leader/deployment.yaml"), "utf8"))?.[1];
-  const { output } = await demo({ ...TOOLS, kind: "", docker: "" });
-  expect(output).toContain(`$ docker tag synod-demo ${image}\n$ kind load docker-image ${image} `);
-  expect(output).toMatch(/helm upgrade .* --reset-then-reuse-values /);
+  const home = scratch.folder();
+  const runs = [await demoIn(home, REMEMBERING, [platform]), await demoIn(home, REMEMBERING, [])];
+  expect(runs.map(({ output }) => output.match(/ (create|start|load|docker tag) /g)?.length)).toEqual([3, undefined]);
+  for (const { output } of runs) {
+    expect(output).toContain(`$ ${platform} `);
+    expect(output).toMatch(new RegExp(`images? tag .*/synod-demo:build-\\S+ docker.io/library/${image}\\s`));
+    expect(output).toMatch(/helm upgrade .* --reset-then-reuse-values /);
+    expect(output).toContain(`KUBECONFIG=${home}/.kube/synod-demo npx synod chaos --kubernetes synod\n`);
+  }
 });
 
 it("names all missing tools before it runs anything", async () => {
@@ -77,8 +101,13 @@ it.each(["remvoe", "kind remove", "remove --all"])("refuses the arguments %s", a
   expect(result).toMatchObject({ code: 1, output: expect.stringMatching(/^npm run demo/) });
 });
 
-it("removes its cluster from both platforms, and its images", async () => {
-  const { code, output } = await demo({ docker: "echo a1; echo a1; echo b2", kind: "", minikube: "" }, "remove");
-  expect(output).toMatch(/delete cluster --name synod-demo\n.*delete --profile synod-demo\n.*image rm -f a1 b2\n/s);
+it("removes its cluster from both platforms, and only its own tags", async () => {
+  const { code, output } = await demo(
+    { docker: "printf 'synod-demo:%s\\n' latest mine build-0123456789ab", kind: "", minikube: "" },
+    "remove",
+  );
+  expect(output).toMatch(
+    /delete cluster --name synod-demo\n.*delete --profile synod-demo\n.*image rm synod-demo:latest synod-demo:build-0123456789ab\n/s,
+  );
   expect(code).toBe(0);
 });

@@ -1,7 +1,14 @@
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 
 const PACKAGE_FOLDER = /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/;
+/** Some packages contain other libraries without their notices. This folder has those, by the name of the package. */
+const MISSING_NOTICES = join(import.meta.dirname, "notices");
+
+function filesIn(folder, pattern) {
+  const files = existsSync(folder) ? readdirSync(folder) : [];
+  return files.filter((file) => pattern.test(file)).map((file) => join(folder, file));
+}
 
 /**
  * The notices of the libraries that these modules belong to. Their licenses ask that a notice travels with each copy.
@@ -10,13 +17,31 @@ const PACKAGE_FOLDER = /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/;
 export function licenseFiles(moduleIds) {
   const folders = new Set(moduleIds.flatMap((id) => PACKAGE_FOLDER.exec(id)?.[0] ?? []));
   return [...folders].flatMap((folder) => {
-    const read = (file) => readFileSync(join(folder, file), "utf8");
-    const { name, version, license, author, homepage } = JSON.parse(read("package.json"));
+    const { name, version, license, author, homepage } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
     const target = `licenses/${name.replace("/", "+")}@${version}`;
-    const notices = readdirSync(folder).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
+    const notices = [folder, join(MISSING_NOTICES, name)].flatMap((each) =>
+      filesIn(each, /^(licen[cs]e|notice|copying)/i),
+    );
+    // A few libraries state their license only there.
+    if (notices.length === 0) notices.push(...filesIn(folder, /^readme/i));
     return [
       [`${target}/package.json`, `${JSON.stringify({ name, version, license, author, homepage }, null, 2)}\n`],
-      ...notices.map((file) => [`${target}/${file}`, read(file)]),
+      ...notices.map((path) => [`${target}/${basename(path)}`, readFileSync(path, "utf8")]),
     ];
   });
+}
+
+/** Every page embeds these. They are no modules, so the bundler does not name them. */
+const FONTS = ["@fontsource/young-serif", "@fontsource-variable/figtree"];
+
+/** Writes a page, and the notices of its libraries beside it. A page also travels alone, so it ends with them too. */
+export function writePage(path, html, moduleIds) {
+  const fonts = FONTS.map((name) => join(import.meta.dirname, "../../node_modules", name));
+  const files = licenseFiles([...moduleIds, ...fonts]);
+  for (const [name, text] of files) {
+    mkdirSync(join(dirname(path), dirname(name)), { recursive: true });
+    writeFileSync(join(dirname(path), name), text);
+  }
+  const notices = files.filter(([name]) => !name.endsWith(".json")).flat();
+  writeFileSync(path, `${html}<!--\n${notices.join("\n").replaceAll("-->", "")}-->\n`);
 }

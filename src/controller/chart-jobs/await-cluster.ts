@@ -1,9 +1,16 @@
 import { KIND, type PaxosCluster } from "../resource/paxos-cluster.ts";
+import { obstacleOfDemo } from "./await-demo.ts";
 import { missedChanges } from "./missed-changes.ts";
 import { type Job, poll } from "./poll.ts";
 
+interface FromChart {
+  readonly spec?: string;
+  /** The release whose demo must run too. */
+  readonly demo?: string;
+}
+
 /** Waits until a cluster has rolled out its spec. With the chart's `spec`, first makes the changes that Helm missed. */
-export function awaitCluster(job: Job, namespace: string, name: string, spec?: string): Promise<void> {
+export function awaitCluster(job: Job, namespace: string, name: string, { spec, demo }: FromChart = {}): Promise<void> {
   const place = { kind: KIND, namespace, name } as const;
   let unchecked = spec;
   return poll(job, async () => {
@@ -14,13 +21,13 @@ export function awaitCluster(job: Job, namespace: string, name: string, spec?: s
     if (patch !== null) cluster = await job.client.patch<PaxosCluster>(place, patch, "helm");
     // A job can outlive an interrupted Helm. It must not undo the next upgrade.
     unchecked = undefined;
-    return obstacleOf(cluster);
+    if (cluster.spec.replicas === 0 || cluster.spec.paused === true) return null;
+    return obstacleOf(cluster) ?? (demo === undefined ? null : obstacleOfDemo(job, namespace, demo));
   });
 }
 
-/** Why the cluster has not rolled out its spec. Null if it has, or if it is stopped or paused. */
-function obstacleOf({ metadata, spec, status }: PaxosCluster): string | null {
-  if (spec.replicas === 0 || spec.paused === true) return null;
+/** Why the cluster has not rolled out its spec. Null if it has. */
+function obstacleOf({ metadata, status }: PaxosCluster): string | null {
   const [ready, progressing, degraded] = ["Ready", "Progressing", "Degraded"].map((wanted) =>
     status?.conditions?.find((one) => one.type === wanted && one.observedGeneration === metadata.generation),
   );

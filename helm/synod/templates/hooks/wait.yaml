@@ -5,6 +5,7 @@
 {{- /* The weight puts it before the hooks of a parent chart, which may need the cluster. */}}
 {{- $metadata := include "synod.hookMetadata" (dict "root" . "name" $name "events" "post-install,post-upgrade,post-rollback" "weight" -100) }}
 {{- $args := list "await-cluster" (include "synod.clusterName" .) "--timeout" (printf "%ds" $seconds) "--spec" (include "synod.spec" .) }}
+{{- if (.Values.demo).enabled }}{{ $args = concat $args (list "--demo" .Release.Name) }}{{ end }}
 {{- /* A Job's deadline deletes the pod and its log, so the command gives up earlier. */}}
 {{- /* In an upgrade, the first hook has shown that there is room. But the old controller may still occupy it. */}}
 {{ include "synod.job" (dict "root" . "metadata" $metadata "retry" .Release.IsUpgrade "args" $args "seconds" (add $seconds 240) "account" (include "synod.serviceAccountName" .) "token" true "section" (.Values.jobs | default dict)) }}
