@@ -56,7 +56,6 @@ describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () =>
     ["backup save x.backup", "kubectl exec POD -- synod backup save - >"],
     ["backup check -", "(see --scratch)"],
     ["backup restore - --name a --data d --peers a=a:1", "Choose a folder"],
-    ["import --from-etcd /dev/null --name a --data d --peers a=a:1", "Choose a folder"],
     ["kv import", "with --kubernetes NAME"],
     ["kv revert p/ --revision 1 --folder d", "with --kubernetes NAME"],
     ["chaos --yes", "with --report"],

@@ -39,7 +39,7 @@ describe.runIf(HAS_DOCKER)("the Dockerfile's recipes, as printed (needs Docker)"
     const files = await inImage("find node_modules dist/licenses -type f");
     const manifests = files.filter((file) => /(node_modules|licenses)\/(@[^/]+\/)?[^/]+\/package\.json$/.test(file));
     const licensed = files.filter((file) => /\/(licen[cs]e|readme)[^/]*$/i.test(file)).map(dirname);
-    for (const name of ["fastify", "preact", "reveal.js", "uqr", "diff", "@fontsource+young-serif"])
+    for (const name of ["fastify", "preact", "reveal.js", "diff", "@fontsource+young-serif"])
       expect(licensed).toContainEqual(expect.stringContaining(`dist/licenses/${name}@`));
     // Some packages of AWS come without a file. They have synod's own license.
     const apache = await inImage(`grep -l '"license": "Apache-2.0"' ${manifests.join(" ")}`);

@@ -28,7 +28,7 @@ function requireImages(pods: readonly V1Pod[]): void {
   );
   if (failures.length === 0) return;
   const cure =
-    "Load that image into the cluster, or name a mirror in demo.grafana.image and demo.prometheus.image. Then repeat the command.";
+    "Load that image into the cluster, or name a mirror in demo.grafana.image and demo.prometheus.image. Then delete that pod, and repeat the command.";
   const lines = ["synod is ready, and you can use it. Only the demo lacks an image.", ...failures, cure];
   throw new SynodError("SYNOD_ERR_NOT_ROLLED_OUT", lines.join("\n"));
 }
