@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { inTemporaryFolder } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
-import { demoLabels } from "../../src/controller/manifests/labels.ts";
+import { chartLabels } from "../../src/controller/manifests/labels.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
 import { byKind, HAS_HELM, type Manifest, only, render, run, template } from "./helm.ts";
 
@@ -22,7 +22,9 @@ describe.skipIf(!HAS_HELM)("the demo (needs helm)", () => {
       const without = render({ values });
       only(without, "Pod", "synod-await-cluster")["spec"].containers[0].args.push("--demo", "synod");
       expect(withDemo(values).filter((object) => !isDemo(object))).toEqual(without);
-      expect(podsOf(values)).toMatchObject(Array.from({ length: 3 }, () => ({ metadata: { labels: demoLabels() } })));
+      expect(podsOf(values)).toMatchObject(
+        Array.from({ length: 3 }, () => ({ metadata: { labels: chartLabels("demo") } })),
+      );
     },
   );
 
