@@ -38,7 +38,7 @@ describe.runIf(HAS_DOCKER)("the Dockerfile's recipes, as printed (needs Docker)"
       (await type(`docker run --rm --entrypoint env synod-test:dev ${command}`)).split("\n");
     const files = await inImage("find node_modules dist/licenses -type f");
     const manifests = files.filter((file) => /(node_modules|licenses)\/(@[^/]+\/)?[^/]+\/package\.json$/.test(file));
-    const licensed = files.filter((file) => /\/(licen[cs]e|readme)[^/]*$/i.test(file)).map(dirname);
+    const licensed = files.filter((file) => /\/((un)?licen[cs]e|readme)[^/]*$/i.test(file)).map(dirname);
     for (const name of ["fastify", "preact", "reveal.js", "diff", "@fontsource+young-serif"])
       expect(licensed).toContainEqual(expect.stringContaining(`dist/licenses/${name}@`));
     // Some packages of AWS come without a file. They have synod's own license.
