@@ -29,7 +29,7 @@ export function awaitClusterCommand(): Command {
     .argument("<name>", "name of the PaxosCluster", parseKubernetesName)
     .option("-n, --namespace <name>", "namespace of the cluster (default: the current namespace)", parseKubernetesName)
     .option("--timeout <duration>", "how long to wait", parseSeconds, 300)
-    .option("--demo <release>", "for the Helm chart: also wait for the demo of this release")
+    .option("--demo <release>", "for the Helm chart: also wait for the demo of this release", parseKubernetesName)
     .option(
       "--spec <json>",
       "for the Helm chart: first apply the parts of this spec that Helm 3 has missed",
