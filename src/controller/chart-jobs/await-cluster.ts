@@ -3,13 +3,26 @@ import { selectorText } from "../manifests/labels.ts";
 import { podUrl } from "../member-api/member-calls.ts";
 import { podName } from "../resource/names.ts";
 import { KIND, type PaxosCluster } from "../resource/paxos-cluster.ts";
+import { obstacleOfDemo } from "./await-demo.ts";
 import { missedChanges } from "./missed-changes.ts";
 import { type Job, poll } from "./poll.ts";
 
 const ANSWER_MS = 5_000;
 
+interface FromChart {
+  readonly spec?: string;
+  /** The release whose demo must run too. */
+  readonly demo?: string;
+}
+
 /** Waits until a cluster has rolled out its spec. With the chart's `spec`, first makes the changes that Helm missed. */
-export function awaitCluster(job: Job, namespace: string, name: string, spec?: string, urlOf = podUrl): Promise<void> {
+export function awaitCluster(
+  job: Job,
+  namespace: string,
+  name: string,
+  { spec, demo }: FromChart = {},
+  urlOf = podUrl,
+): Promise<void> {
   const place = { kind: KIND, namespace, name } as const;
   let unchecked = spec;
   return poll(job, async () => {
@@ -21,7 +34,8 @@ export function awaitCluster(job: Job, namespace: string, name: string, spec?: s
     // A job can outlive an interrupted Helm. It must not undo the next upgrade.
     unchecked = undefined;
     if (cluster.spec.replicas === 0 || cluster.spec.paused === true) return null;
-    return obstacleOf(cluster) ?? unreadyMember(job, cluster, urlOf);
+    const obstacle = obstacleOf(cluster) ?? (await unreadyMember(job, cluster, urlOf));
+    return obstacle ?? (demo === undefined ? null : obstacleOfDemo(job, namespace, demo));
   });
 }
 
