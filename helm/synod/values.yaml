@@ -160,7 +160,7 @@ cluster:
     annotations: {}
     # Retain or Delete the volume of a member that leaves when the cluster shrinks. Null: Retain.
     whenScaled: null
-    # Retain or Delete all volumes when the PaxosCluster is deleted. Null: Retain.
+    # Retain or Delete all volumes and keys when the PaxosCluster is deleted. Null: Retain.
     whenDeleted: null
   # The memory limit decides how much data the cluster can hold: about half of the memory above 150Mi.
   resources:

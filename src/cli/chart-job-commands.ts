@@ -38,6 +38,15 @@ export function awaitClusterCommand(): Command {
       const { job, namespace } = await connect(flags);
       await awaitCluster(job, namespace, name, flags.spec);
     });
+  program
+    .command("found-data", { hidden: true })
+    .description("say whether a new PaxosCluster has found old data on its volumes")
+    .argument("<name>", "name of the PaxosCluster", parseKubernetesName)
+    .action(async (name: string) => {
+      const { tellFoundData } = await import("../controller/chart-jobs/found-data.ts");
+      const { job, namespace } = await connect({ timeout: 60 });
+      await tellFoundData(job, namespace, name);
+    });
 }
 
 function requireJson(text: string): string {

@@ -5,7 +5,6 @@ import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { drawKey, makeSecret } from "../../src/controller/reconcile/key-secret.ts";
 import { claimName, podName } from "../../src/controller/resource/names.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
-import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
 import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
 import { apply } from "../../tools/harness/kubernetes/kubectl.ts";
 import { Keys } from "./support/keys.ts";
@@ -128,46 +127,6 @@ describe("starting a cluster, and starting it again", () => {
     expect((await place.kubectl("exec", podName(name, 0), "--", "id", "-u")).trim()).toBe(String(user));
     await member.delete("statefulset", name);
     await member.delete("pvc", claimName(name, 0));
-  });
-
-  test("a volume that belongs to root is reported with the folder and the user who needs it", async () => {
-    const { place } = here();
-    const [name, claim] = ["rooted", claimName("rooted", 0)];
-    // minikube creates volumes like this on all but its first node. Kubernetes creates the folder with mode 0755, and
-    // does not set the group of such volumes.
-    const volume = `${place.namespace}-rooted`;
-    await apply({
-      apiVersion: "v1",
-      kind: "PersistentVolume",
-      metadata: { name: volume },
-      spec: {
-        capacity: { storage: "1Gi" },
-        accessModes: ["ReadWriteOnce"],
-        storageClassName: "",
-        claimRef: { namespace: place.namespace, name: claim },
-        hostPath: { path: `/tmp/${volume}`, type: "DirectoryOrCreate" },
-      },
-    });
-    try {
-      await apply({
-        apiVersion: "synod.dev/v1alpha1",
-        kind: "PaxosCluster",
-        metadata: { name, namespace: place.namespace },
-        spec: { replicas: 1, image: IMAGE, storage: { storageClassName: "" } },
-      });
-      await place.view.until("the condition Degraded names the folder and the user", 60_000, () => {
-        const conditions = place.view.clusters.named(name)?.status?.conditions ?? [];
-        const message = conditions.find(({ type }) => type === "Degraded")?.message ?? "";
-        const expected = "The user with id 65532 cannot write to the data folder /var/lib/synod/data.";
-        return message.includes(expected) ? null : message;
-      });
-    } finally {
-      const node = place.view.pods.named(podName(name, 0))?.spec?.nodeName;
-      await place.kubectl("delete", "synod", name);
-      await place.kubectl("delete", "pvc", claim);
-      await place.kubectl("delete", "pv", volume);
-      if (node !== undefined) await testCluster.onNode(node, "rm", "-rf", `/tmp/${volume}`);
-    }
   });
 
   test("a running cluster that loses all volumes reports it, and is not bootstrapped again", async () => {

@@ -8,7 +8,7 @@ const POLL_MS = 500;
 const NEVER = new AbortController().signal;
 
 export interface Job {
-  readonly client: Pick<KubeClient, "get" | "apply" | "patch">;
+  readonly client: Pick<KubeClient, "get" | "list" | "apply" | "patch">;
   readonly clock: Clock;
   readonly timeoutMs: number;
   readonly log: (line: string) => void;

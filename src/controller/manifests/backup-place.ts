@@ -1,7 +1,7 @@
 import type { V1EnvVar, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
 import type { BackupPlace, BucketSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 
-const VOLUME_PATH = "/var/lib/synod-backups";
+export const BACKUPS_PATH = "/var/lib/synod-backups";
 const CA_PATH = "/etc/synod/bucket-ca";
 
 /** The variables and volumes that connect a pod to its backups or to the members. */
@@ -17,7 +17,7 @@ export interface PodAccess {
  * backups.
  */
 export function locationIn({ s3 }: BackupPlace, { metadata }: PaxosCluster, path?: string): string {
-  if (s3 === undefined) return `${VOLUME_PATH}/${path ?? metadata.name}`;
+  if (s3 === undefined) return `${BACKUPS_PATH}/${path ?? metadata.name}`;
   const prefix = (s3.prefix ?? "").split("/").filter((part) => part !== "");
   return `s3://${[s3.bucket, ...prefix, path ?? `${metadata.namespace}/${metadata.name}`].join("/")}`;
 }
@@ -28,7 +28,7 @@ export function accessTo({ claimName = "", s3 }: BackupPlace, readOnly: boolean)
   return {
     env: [],
     volumes: [{ name: "backups", persistentVolumeClaim: { claimName } }],
-    mounts: [{ name: "backups", mountPath: VOLUME_PATH, ...(readOnly && { readOnly }) }],
+    mounts: [{ name: "backups", mountPath: BACKUPS_PATH, ...(readOnly && { readOnly }) }],
   };
 }
 

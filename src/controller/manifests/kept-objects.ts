@@ -4,7 +4,7 @@ import { memberLabels, objectLabels } from "./labels.ts";
 
 /**
  * The labels and annotations of the objects that outlive their PaxosCluster: the claims, the bootstrap record and the
- * key. They have no owner.
+ * key. They have no owner, unless `storage.whenDeleted` is Delete.
  *
  * Argo CD can mistake an object without an owner for one of its own if the label `app.kubernetes.io/instance` has the
  * name of an Application. If the object is not in the Application's repository either, it is deleted. So these objects

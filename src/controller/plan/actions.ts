@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
-import type { ExposedClaim } from "./observed.ts";
+import type { ExposedClaim, KeptObject } from "./observed.ts";
 import type { Reason } from "./step.ts";
 
 /** A problem to report as an Event of the PaxosCluster. Completed actions are reported when they are done, not here. */
@@ -103,8 +103,8 @@ export type Action =
   | { readonly type: "touchClaim"; readonly name: string; readonly at: string }
   /** `at` is the current time (RFC 3339). */
   | { readonly type: "resizeClaim"; readonly name: string; readonly size: string; readonly at: string }
-  /** Sets or removes the owner reference that makes Kubernetes delete the claim together with the PaxosCluster. */
-  | { readonly type: "ownClaim"; readonly name: string; readonly owned: boolean }
+  /** Sets or removes the owner reference that makes Kubernetes delete an object together with the PaxosCluster. */
+  | ({ readonly type: "own" } & KeptObject)
   /** Labels an object so that Argo CD does not delete it. */
   | ({ readonly type: "protect" } & ExposedClaim)
   | { readonly type: "labelLeader"; readonly pod: string; readonly leads: boolean };

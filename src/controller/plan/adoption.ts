@@ -4,6 +4,7 @@ import { namesOf } from "../resource/names.ts";
 import type { Notice } from "./actions.ts";
 import type { Observed } from "./observed.ts";
 import type { Situation } from "./situation.ts";
+import { startAfresh } from "./volume-advice.ts";
 
 const KEPT_FOLDERS =
   "Some provisioners keep the folder of a deleted claim, and give it to the next claim of that name.";
@@ -28,6 +29,7 @@ export function adoptedCluster({ observed, clusterId, name }: Situation): readon
       ? []
       : ["So spec.restoreFrom has no effect. See the condition Restored."]),
     ...(bootstrap === null ? [KEPT_FOLDERS] : []),
+    startAfresh(cluster),
   ].join(" ");
   const surprising = bootstrap === null || cluster.spec.restoreFrom !== undefined;
   return [{ type: surprising ? "Warning" : "Normal", reason: "AdoptedData", message }];

@@ -1,9 +1,9 @@
 import type { V1Deployment } from "@kubernetes/client-node";
 import { chooseAdvice } from "../../api/archiving.ts";
-import { asSentence } from "../../base/errors/synod-error.ts";
 import { ARCHIVE_NAME, namesOf } from "../resource/names.ts";
 import type { Situation } from "./situation.ts";
 import { act, type Step, type Verdict } from "./step.ts";
+import { withVolumeCure } from "./volume-advice.ts";
 
 /** Each new message is a write to the API server. So the condition gives an age only in these steps, in seconds. */
 const AGES = [
@@ -42,7 +42,7 @@ export function backedUp(situation: Situation): Verdict | null {
   const see = `See "kubectl ${runs ? "logs" : "describe"} ${deployment}".`;
   const refusal = status?.conditions?.find(({ type }) => type === "ReplicaFailure")?.message;
   const error = (backupFaults?.archiver ?? refusal ?? archive?.error)?.slice(0, MAX_ERROR_CHARS);
-  if (error !== undefined) return failing("BackupFailing", `The archiver fails. ${asSentence(error)} ${see}`);
+  if (error !== undefined) return failing("BackupFailing", `The archiver fails. ${withVolumeCure(error, cluster)} ${see}`);
   if (archive === null) return failing("BackupFailing", `Only other archives have reported to the members. ${see}`);
   // A person pastes this text, so an archiver must not be able to add a command to it.
   const choose = archive.choose?.replaceAll(/[;&|<>`$()!]/g, "?");

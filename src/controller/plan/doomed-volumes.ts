@@ -24,7 +24,7 @@ export function doomedVolumes(situation: Situation): Reason | null {
     message:
       `Somebody deleted the claims ${pods.map(({ ordinal }) => claimName(name, ordinal)).join(", ")}. Each volume is ` +
       `lost when its pod is deleted, so the controller deletes no pod. Save a backup now. ${grow}Then delete these pods ` +
-      `one at a time, each only while all other members are ready voters: ${pods.map((pod) => pod.name).join(", ")}. ` +
+      `one at a time, each only while the pods of all other members are ready: ${pods.map((pod) => pod.name).join(", ")}. ` +
       "Each pod gets a new volume and copies the data.",
   };
 }

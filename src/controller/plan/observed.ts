@@ -65,6 +65,11 @@ export interface ObservedClaim {
   readonly givenMetadata?: string | undefined;
 }
 
+/** An object that outlives its PaxosCluster, unless it is `owned`. */
+export interface KeptObject extends Pick<ObservedClaim, "name" | "uid" | "owned"> {
+  readonly kind: "PersistentVolumeClaim" | "Secret" | "ConfigMap";
+}
+
 export interface ObservedNode {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -217,6 +222,8 @@ export interface Observed {
   readonly missing?: readonly MissingObject[];
   /** The DNS domain of the Kubernetes cluster, if the controller knows it. */
   readonly detectedDomain?: string | null;
+  /** The key, the CA and the bootstrap record, if the controller made them. */
+  readonly kept?: readonly KeptObject[];
   readonly exposed: readonly ExposedClaim[];
   /** What Kubernetes last reported about objects that have not started for a while, by "Kind/name". */
   readonly reports: ReadonlyMap<string, string>;

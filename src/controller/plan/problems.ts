@@ -1,5 +1,6 @@
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
+import { DATA_FOLDER } from "../manifests/member-container.ts";
 import { faultOf } from "../resource/access.ts";
 import { claimName, namesOf, podName } from "../resource/names.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
@@ -21,6 +22,7 @@ import {
 } from "./situation.ts";
 import type { Reason } from "./step.ts";
 import { unmetFields } from "./unmet-fields.ts";
+import { startAfresh, withVolumeCure } from "./volume-advice.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
 import { refusalsOf } from "./refused-privileges.ts";
 import { forkedHistory, restoredVolumes } from "./forks.ts";
@@ -103,7 +105,6 @@ function allVolumesLost(situation: Situation): Reason | null {
     clusterId,
     desired,
     members,
-    name,
   } = situation;
   if (clusterId === null) return null;
   const count = Math.max(desired, statefulSet?.replicas ?? 0, claimedOrdinals(situation));
@@ -123,9 +124,7 @@ function allVolumesLost(situation: Situation): Reason | null {
         reason: "AllVolumesLost",
         message:
           `All volumes of cluster ${clusterId} are empty: its data is gone. To restore a backup, ${first}` +
-          `run ${restoreCommand(cluster)}. To start over with an ` +
-          `empty cluster instead, delete the PaxosCluster, its claims (data-${name}-0, …) and the ConfigMap ` +
-          `${namesOf(name).bootstrapConfigMap}, then create the PaxosCluster again.`,
+          `run ${restoreCommand(cluster)}. ${startAfresh(cluster)}`,
       };
 }
 
@@ -141,6 +140,10 @@ function majorityLost({ configuration, members, name, observed }: Situation): Re
     const member = ordinal === null ? undefined : members.get(ordinal);
     return member !== undefined && member.id !== voter.id;
   });
+  const found =
+    observed.bootstrap === null
+      ? ` This cluster has no bootstrap record, so its data may be left over from an earlier install. ${startAfresh(observed.cluster)}`
+      : "";
   return voters.length - lost.length >= majorityOf(voters.length)
     ? null
     : {
@@ -148,7 +151,7 @@ function majorityLost({ configuration, members, name, observed }: Situation): Re
         message:
           `The volumes of ${lost.map((voter) => voter.name).join(", ")} are lost. The other members are too few to serve, ` +
           "and the cluster cannot recover by itself. Restore the volumes if you can. Otherwise run " +
-          `${recoverCommand(observed.cluster)}. Writes may be lost.`,
+          `${recoverCommand(observed.cluster)}. Writes may be lost.${found}`,
       };
 }
 
@@ -175,6 +178,8 @@ function noLeader(situation: Situation): Reason | null {
 
 function foreignVolumes(situation: Situation): readonly Reason[] {
   const { members, clusterId } = situation;
+  const kubectl = `kubectl -n ${situation.observed.cluster.metadata.namespace}`;
+  const empty = (pod: string): string => `"${kubectl} exec ${pod} -- rm -rf ${DATA_FOLDER} && ${kubectl} delete pod ${pod}"`;
   const clusters = new Set([...members.values()].map(({ cluster }) => cluster).filter((id) => id !== null));
   if (clusterId === null) {
     return clusters.size < 2
@@ -184,7 +189,7 @@ function foreignVolumes(situation: Situation): readonly Reason[] {
             reason: "ForeignVolume",
             message:
               `The volumes belong to different clusters (${[...clusters].join(", ")}), and the controller cannot tell which one is right. ` +
-              "Delete the claims of the wrong ones, or restore the ConfigMap with the bootstrap record.",
+              `Restore the ConfigMap with the bootstrap record, or empty each wrong volume with ${empty("POD")}.`,
           },
         ];
   }
@@ -195,7 +200,7 @@ function foreignVolumes(situation: Situation): readonly Reason[] {
       ? `An unfinished recovery has left the new cluster ${cluster} on the volume of ${name}. Keep that volume. ` +
         `Set spec.replicas to 0, and run ${recoverCommand(situation.observed.cluster)}.`
       : `The volume of ${name} belongs to another cluster (${cluster}, not ${clusterId}), so it is not used. ` +
-        `Restore the right volume, or delete the claim data-${name} and the pod to start with an empty one.`,
+        `Restore the right volume, or empty this one with ${empty(name)}.`,
   }));
 }
 
@@ -341,14 +346,14 @@ function failure(
  * Why a pod fails, in one or two sentences: as the scheduler, the kubelet, the volume's provisioner or the crashed
  * member reports it. If there is no report, says where to look.
  */
-function explainFailure({ observed: { reports }, name: cluster }: Situation, pod: ObservedPod): string {
+function explainFailure({ observed: { reports, cluster } }: Situation, pod: ObservedPod): string {
   const { name, ordinal, image, waiting, explanation } = pod;
   if (waiting !== null && WITHOUT_IMAGE.has(waiting)) return missingImage(image);
-  const claim = claimName(cluster, ordinal);
+  const claim = claimName(cluster.metadata.name, ordinal);
   const volume = reports.get(`PersistentVolumeClaim/${claim}`);
   if (volume !== undefined) return `The claim ${claim} has no volume yet. ${asSentence(volume)}`;
   const reported = explanation ?? reports.get(`Pod/${name}`);
-  return reported === undefined ? `Check "kubectl describe pod ${name}" and its log.` : asSentence(reported);
+  return reported === undefined ? `Check "kubectl describe pod ${name}" and its log.` : withVolumeCure(reported, cluster);
 }
 
 /**

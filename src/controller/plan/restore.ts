@@ -1,5 +1,4 @@
 import type { V1Job, V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { asSentence } from "../../base/errors/synod-error.ts";
 import { controllerOf } from "../manifests/owner.ts";
 import { firstClaim, restoreJob } from "../manifests/restore-job.ts";
 import { namesOf } from "../resource/names.ts";
@@ -9,6 +8,7 @@ import { equalJson } from "./equal-json.ts";
 import type { Observed } from "./observed.ts";
 import type { Situation } from "./situation.ts";
 import type { Reason } from "./step.ts";
+import { withVolumeCure } from "./volume-advice.ts";
 import { recovering } from "./recovery.ts";
 import { writtenRecovery } from "../resource/recovery.ts";
 
@@ -104,6 +104,6 @@ function failures(observed: Observed): readonly Reason[] {
   const next = fault.startsWith("SYNOD_ERR_ALREADY_BOOTSTRAPPED")
     ? `To restore it anyway, run ${restoreCommand(cluster, "restoreFrom")}.`
     : `The restore is repeated until it works. ${retry}`;
-  const message = `spec.restoreFrom is not restored, so the cluster does not start. ${asSentence(fault)} ${next}`;
+  const message = `spec.restoreFrom is not restored, so the cluster does not start. ${withVolumeCure(fault, cluster, cluster.spec.restoreFrom)} ${next}`;
   return [{ reason: "RestoreFailed", message }];
 }

@@ -1,6 +1,6 @@
 import { quantity, sameQuantity } from "../manifests/quantity.ts";
 import type { Action } from "./actions.ts";
-import type { ObservedClaim } from "./observed.ts";
+import type { KeptObject, ObservedClaim } from "./observed.ts";
 import { configuredAt, type Situation } from "./situation.ts";
 import type { Reason } from "./step.ts";
 import { rfc3339 } from "./time.ts";
@@ -32,12 +32,13 @@ export function planVolumes(situation: Situation): readonly Action[] {
   ];
 }
 
-/** Decides whether Kubernetes deletes the volumes together with the PaxosCluster. */
-export function planOwners({ observed: { cluster, claims } }: Situation): readonly Action[] {
+/** Decides whether Kubernetes deletes the volumes, the keys and the bootstrap record with the PaxosCluster. */
+export function planOwners({ observed: { cluster, claims, kept = [] } }: Situation): readonly Action[] {
   const owned = cluster.spec.storage.whenDeleted === "Delete";
-  return claims
-    .filter((claim) => !claim.terminating && claim.owned !== owned)
-    .map(({ name }) => ({ type: "ownClaim", name, owned }));
+  const volumes = claims.filter(({ terminating }) => !terminating).map((claim): KeptObject => ({ ...claim, kind: "PersistentVolumeClaim" }));
+  return [...volumes, ...kept]
+    .filter((object) => object.owned !== owned)
+    .map(({ kind, name, uid }) => ({ type: "own", kind, name, uid, owned }));
 }
 
 /** Kubernetes copies the claim template only to new claims. */

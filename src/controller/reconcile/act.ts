@@ -10,7 +10,7 @@ import { claimSelectorText } from "../manifests/labels.ts";
 import { ownerReference } from "../manifests/owner.ts";
 import type { MemberCalls } from "../member-api/member-calls.ts";
 import type { Action } from "../plan/actions.ts";
-import type { Observed } from "../plan/observed.ts";
+import type { KeptObject, Observed } from "../plan/observed.ts";
 import {
   claimName,
   claimOrdinalOf,
@@ -117,8 +117,8 @@ export class Actor {
           metadata: { annotations: { [REQUESTED_SIZE_ANNOTATION]: `${action.size} ${action.at}` } },
           spec: { resources: { requests: { storage: action.size } } },
         }));
-      case "ownClaim":
-        return this.#ownClaim(action);
+      case "own":
+        return this.#own(action);
       case "protect":
         return void (await this.#options.client.patch(
           { kind: "PersistentVolumeClaim", namespace: this.#namespace, name: action.name },
@@ -297,14 +297,18 @@ export class Actor {
     return this.#options.urlOf({ ...pod, ip: pod.ip });
   }
 
-  async #patchClaim(name: string, change: (claim: V1PersistentVolumeClaim) => object): Promise<void> {
+  #patchClaim(name: string, change: (claim: V1PersistentVolumeClaim) => object): Promise<void> {
+    const uid = this.#observed.claims.find((one) => one.name === name)?.uid ?? "";
+    return this.#patchKept({ kind: "PersistentVolumeClaim", name, uid }, change);
+  }
+
+  async #patchKept({ kind, name, uid }: Omit<KeptObject, "owned">, change: (live: KubernetesObject) => object): Promise<void> {
     const { client, assertHeld } = this.#options;
-    const place = { kind: "PersistentVolumeClaim", namespace: this.#namespace, name } as const;
-    const claim = await client.get<V1PersistentVolumeClaim>(place);
-    const uid = this.#observed.claims.find((one) => one.name === name)?.uid;
-    if (claim === null || claim.metadata?.uid !== uid) throw outdated(name);
+    const place = { kind, namespace: this.#namespace, name };
+    const live = await client.get(place);
+    if (live === null || live.metadata?.uid !== uid) throw outdated(name);
     assertHeld();
-    await client.patch(place, change(claim));
+    await client.patch(place, change(live));
   }
 
   async #abandonClaim({ ordinal, uid, node }: Of<"abandonClaim">): Promise<void> {
@@ -319,9 +323,9 @@ export class Actor {
     await client.delete({ kind: "PersistentVolumeClaim", namespace, name }, { uid });
   }
 
-  async #ownClaim({ name, owned }: Of<"ownClaim">): Promise<void> {
+  async #own({ owned, ...object }: Of<"own">): Promise<void> {
     const { cluster } = this.#observed;
-    await this.#patchClaim(name, ({ metadata }) => {
+    await this.#patchKept(object, ({ metadata }) => {
       const others = (metadata?.ownerReferences ?? []).filter(({ uid }) => uid !== cluster.metadata.uid);
       // Omit blockOwnerDeletion: deleting the cluster need not wait for the volumes.
       const { apiVersion, kind, name: ownerName, uid } = ownerReference(cluster);

@@ -75,10 +75,10 @@ function describe(action: Action, observed: Observed): string | null {
       return `The volume of ${action.name} is bound, but its pod still waits for it. Made Kubernetes schedule the pod again.`;
     case "resizeClaim":
       return `Requested ${action.size} for the claim ${action.name}`;
-    case "ownClaim":
+    case "own":
       return action.owned
-        ? `The claim ${action.name} will be deleted together with the PaxosCluster`
-        : `The claim ${action.name} will be kept when the PaxosCluster is deleted`;
+        ? `${action.kind}/${action.name} will be deleted together with the PaxosCluster`
+        : `${action.kind}/${action.name} will be kept when the PaxosCluster is deleted`;
   }
 }
 

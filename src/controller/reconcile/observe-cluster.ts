@@ -14,7 +14,7 @@ import type { KeyMemory } from "./key-memory.ts";
 import { observeBackupPods } from "./observe-backup-pods.ts";
 import { observeMembers, type UrlOf } from "./observe-members.ts";
 import type { NodeReader } from "./observe-nodes.ts";
-import { observeObjects } from "./observe-objects.ts";
+import { observeKept, observeObjects } from "./observe-objects.ts";
 import { observeReferences } from "./observe-references.ts";
 import { observeReports } from "./observe-reports.ts";
 
@@ -73,6 +73,7 @@ export async function observe(
       credentials: credentials.observed,
       nowMs,
       ...objects,
+      kept: [...objects.kept, ...observeKept(cluster, "Secret", stored.ca.live)],
       ...members,
       nodes,
       missing,

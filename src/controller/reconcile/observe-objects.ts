@@ -16,9 +16,10 @@ import { isExposed } from "../manifests/kept-objects.ts";
 import { claimSelectorText, selectorText } from "../manifests/labels.ts";
 import { CONTAINER } from "../manifests/member-container.ts";
 import type { ClusterKeys } from "../member-api/cluster-keys.ts";
-import type { Observed, ObservedClaim, ObservedPod, ObservedStatefulSet } from "../plan/observed.ts";
+import type { KeptObject, Observed, ObservedClaim, ObservedPod, ObservedStatefulSet } from "../plan/observed.ts";
 import {
   claimOrdinalOf,
+  CLUSTER_LABEL,
   KEY_ANNOTATION,
   MAX_PODS,
   namesOf,
@@ -50,6 +51,7 @@ export interface ObservedObjects extends Pick<
 > {
   readonly keys: ClusterKeys | null;
   readonly keySecret: V1Secret | null;
+  readonly kept: readonly KeptObject[];
 }
 
 /**
@@ -93,7 +95,15 @@ export async function observeObjects(
       .map(({ metadata }) => ({ name: metadata?.name ?? "", uid: metadata?.uid ?? "" })),
     keys: secret === null ? null : readKeys(secret),
     keySecret: secret,
+    kept: [...observeKept(cluster, "ConfigMap", bootstrap), ...observeKept(cluster, "Secret", secret)],
   };
+}
+
+/** An object without the cluster's label is somebody else's, so it is never deleted with the cluster. */
+export function observeKept({ metadata }: PaxosCluster, kind: KeptObject["kind"], live: KubernetesObject | null): KeptObject[] {
+  const { name = "", uid = "", labels, ownerReferences = [] } = live?.metadata ?? {};
+  const owned = ownerReferences.some((owner) => owner.uid === metadata.uid);
+  return labels?.[CLUSTER_LABEL] === metadata.name ? [{ kind, name, uid, owned }] : [];
 }
 
 /** The content of an object. Null if the object does not exist, or if its content is malformed. */

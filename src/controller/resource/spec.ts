@@ -72,8 +72,8 @@ const storage = object(
       { default: "Retain" },
     ),
     whenDeleted: oneOf(
-      `Whether to keep or delete the volumes when the PaxosCluster is deleted. A new PaxosCluster of the same name uses
-      kept volumes again, with their data.`,
+      `Whether to keep or delete the claims, the key, the CA and the bootstrap record when the PaxosCluster is deleted. A
+      new PaxosCluster of the same name continues with any data that it finds.`,
       ["Retain", "Delete"],
       { default: "Retain" },
     ),

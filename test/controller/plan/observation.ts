@@ -258,8 +258,8 @@ function short(action: Action): string {
       return `resizeClaim ${action.name} ${action.size}`;
     case "protect":
       return `protect ${action.name}`;
-    case "ownClaim":
-      return `ownClaim ${action.name} ${action.owned}`;
+    case "own":
+      return `own ${action.name} ${action.owned}`;
     case "announceKey":
       return `announceKey ${action.pod} ${action.key}`;
     case "labelLeader":

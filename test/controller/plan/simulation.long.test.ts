@@ -38,7 +38,7 @@ function pass(world: World, observed: Observed, reliability: number): number {
     );
   if (
     observed.cluster.spec.paused === true &&
-    actions.some(({ type }) => !["labelLeader", "ownClaim", "protect"].includes(type))
+    actions.some(({ type }) => !["labelLeader", "own", "protect"].includes(type))
   )
     world.violations.push("a paused cluster was changed");
   if (status !== null) world.cluster = { ...world.cluster, status };

@@ -5,16 +5,16 @@ describe("volumes", () => {
   it("are deleted together with the cluster only if that is the policy", () => {
     const storage = { size: "1Gi", whenDeleted: "Delete" } as const;
     expect(planned(observe({ spec: { storage } }))).toEqual([
-      "ownClaim data-demo-0 true",
-      "ownClaim data-demo-1 true",
-      "ownClaim data-demo-2 true",
+      "own data-demo-0 true",
+      "own data-demo-1 true",
+      "own data-demo-2 true",
     ]);
     // Otherwise Kubernetes would delete them with the paused cluster, although the spec says Retain.
     expect(
       planned(observe({ spec: { paused: true } }, { claims: [claim(0, { owned: true }), claim(1), claim(2)] })),
-    ).toEqual(["ownClaim data-demo-0 false"]);
+    ).toEqual(["own data-demo-0 false"]);
     expect(planned(observe({}, { claims: [claim(0, { owned: true }), claim(1), claim(2)] }))).toEqual([
-      "ownClaim data-demo-0 false",
+      "own data-demo-0 false",
     ]);
   });
 

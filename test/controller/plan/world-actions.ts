@@ -57,7 +57,7 @@ export function perform(world: World, action: Action): void {
       return;
     case "resizeClaim":
       return changeClaim(world, action.name, { size: action.size });
-    case "ownClaim":
+    case "own":
       return changeClaim(world, action.name, { owned: action.owned });
     case "announceKey": {
       const pod = podNamed(world, action.pod);

@@ -30,9 +30,16 @@ The spec of the PaxosCluster, as JSON. Values that are not set are left out, so 
 {{ toJson $values }}
 {{- end }}
 
-{{/* The command that deletes the cluster and everything that outlives it. The pod is that of `helm test`. */}}
+{{/*
+The command that deletes the cluster and everything that outlives it, including the pod of `helm test`. It empties the volumes first, because minikube
+may keep their folders. The controller prints the same command.
+*/}}
 {{- define "synod.deleteCommand" -}}
-kubectl -n {{ .Release.Namespace }} delete synod,pvc,secret,configmap,pod -l synod.dev/cluster={{ include "synod.clusterName" . }}
+{{- $kubectl := printf "kubectl -n %s" .Release.Namespace -}}
+{{- $name := include "synod.clusterName" . -}}
+{{ $kubectl }} get pod -o name -l app.kubernetes.io/name=synod,app.kubernetes.io/instance={{ $name }},app.kubernetes.io/component=member
+{{- "" }} | xargs -I{} {{ $kubectl }} exec {} -- sh -c 'rm -rf /var/lib/synod/*'
+{{- "" }}; {{ $kubectl }} delete synod,pvc,secret,configmap,pod -l synod.dev/cluster={{ $name }}
 {{- end }}
 
 {{/* What `helm uninstall` leaves of the cluster, or nothing. */}}

@@ -7,7 +7,7 @@ a failed job first.
   "helm.sh/hook" .events
   "helm.sh/hook-weight" (toString .weight)
   "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed"
-  "helm.sh/hook-output-log-policy" "hook-failed"
+  "helm.sh/hook-output-log-policy" (.print | default "hook-failed")
 -}}
 {{ include "synod.metadata" (merge (dict "component" "jobs" "annotations" $annotations) (pick . "root" "name" "global")) }}
 {{- end }}

@@ -8,4 +8,8 @@
 {{- /* A Job's deadline deletes the pod and its log, so the command gives up earlier. */}}
 {{- /* In an upgrade, the first hook has shown that there is room. But the old controller may still occupy it. */}}
 {{ include "synod.job" (dict "root" . "metadata" $metadata "retry" .Release.IsUpgrade "args" $args "seconds" (add $seconds 240) "account" (include "synod.serviceAccountName" .) "token" true "section" (.Values.jobs | default dict)) }}
+{{- /* Helm renders the notes before any member has looked at its volume. So it prints the log of this job, which is usually empty. */}}
+{{- $metadata = include "synod.hookMetadata" (dict "root" . "name" (printf "%s-found-data" (include "synod.fullname" .)) "events" "post-install" "weight" -99 "print" "hook-succeeded,hook-failed") }}
+---
+{{ include "synod.job" (dict "root" . "metadata" $metadata "args" (list "found-data" (include "synod.clusterName" .)) "seconds" 300 "account" (include "synod.serviceAccountName" .) "token" true "section" (.Values.jobs | default dict)) }}
 {{- end }}

@@ -25,6 +25,7 @@ export const kindCluster: TestCluster = {
   lacks: {
     "pod addresses": "kind has no route between this machine and its pods",
     "open network": "kind enforces NetworkPolicies itself",
+    "minikube's volumes": "kind has only one storage class",
     "sized volumes": "kind's volumes are folders without a size",
   },
   async up() {

@@ -4,6 +4,8 @@ export type Ability =
   | "pod addresses"
   /** The network ignores NetworkPolicies, so only the tests drop packets. */
   | "open network"
+  /** As on minikube, the class `by-name` keeps the files of a deleted claim, and only root can write to `root-only`. */
+  | "minikube's volumes"
   /** The storage class `sized` gives file systems of exactly the requested size, and mounts them on this machine. */
   | "sized volumes";
 

@@ -1,0 +1,37 @@
+// A provisioner may keep the folder of a deleted claim, or make one that only root can write. minikube does both.
+import { asSentence } from "../../base/errors/synod-error.ts";
+import { BACKUPS_PATH } from "../manifests/backup-place.ts";
+import { selectorText } from "../manifests/labels.ts";
+import { DATA_MOUNT } from "../manifests/member-container.ts";
+import { CLUSTER_LABEL, DATA_CLAIM } from "../resource/names.ts";
+import type { BackupPlace, PaxosCluster } from "../resource/paxos-cluster.ts";
+
+const IMAGE_USER = 65_532;
+
+/** Empties the volumes before it deletes their claims. The chart prints the same command. */
+export function deleteCommand({ metadata: { name, namespace } }: PaxosCluster): string {
+  const kubectl = `kubectl -n ${namespace}`;
+  return (
+    `${kubectl} get pod -o name -l ${selectorText(name)} | ` +
+    `xargs -I{} ${kubectl} exec {} -- sh -c 'rm -rf ${DATA_MOUNT.mountPath}/*'; ` +
+    `${kubectl} delete synod,pvc,secret,configmap,pod -l ${CLUSTER_LABEL}=${name}`
+  );
+}
+
+export function startAfresh(cluster: PaxosCluster): string {
+  return `To delete all data and start afresh, run "${deleteCommand(cluster)}", and install again.`;
+}
+
+/** The error of a member, an archiver or a job. If a volume denies access, the cause and the cure follow. */
+export function withVolumeCure(error: string, { metadata, spec }: PaxosCluster, backups: BackupPlace | undefined = spec.backup): string {
+  const path = /EACCES[^']*'([^']+)'/.exec(error)?.[1];
+  const isIn = (mount: string): boolean => `${path}/`.startsWith(`${mount}/`);
+  const claim = isIn(DATA_MOUNT.mountPath) ? `${DATA_CLAIM}-${metadata.name}-?` : isIn(BACKUPS_PATH) && backups?.claimName;
+  if (!claim) return asSentence(error);
+  const user = spec.securityContext?.runAsUser ?? spec.podSecurityContext?.runAsUser ?? IMAGE_USER;
+  return (
+    `${asSentence(error)} The volume belongs to another user, and its storage ignores fsGroup. Change the owner of ` +
+    `the folder that "kubectl describe pv" names. On minikube, run "minikube ssh 'sudo chown -R ${user} ` +
+    `/tmp/hostpath-provisioner/${metadata.namespace}/${claim}'".`
+  );
+}

@@ -1,0 +1,113 @@
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
+import { Scratch } from "../../tools/harness/program.ts";
+import { needs, scene } from "./support/scene.ts";
+import { blocksOf, terminal, type Terminal } from "./support/terminal.ts";
+
+const SLOWLY = { interval: 2_000 };
+const FOUND = "the earlier cluster";
+const scratch = new Scratch();
+let shell: Terminal;
+
+const install = (values: string, helm = "helm"): Promise<string> =>
+  shell.type(`${helm} upgrade --install synod ./helm/synod --set ${values.replaceAll(/(?<=^|,)/g, "cluster.")}`);
+const kv = (words: string): Promise<string> => shell.type(`kubectl exec synod-0 -- synod kv ${words}`);
+const condition = (type: string): Promise<string> =>
+  shell.type(`kubectl get synod/synod -o 'jsonpath={.status.conditions[?(@.type=="${type}")].message}'`);
+const obey = (text: string): Promise<string> => shell.type(/kubectl -n \S+ get pod[^"\n]*/.exec(text)?.[0] ?? "false");
+const uninstall = (): Promise<string> => shell.type("helm uninstall synod --wait");
+
+function onClass(name: string) {
+  const here = scene(name);
+  beforeAll(async () => void (shell = await terminal(scratch.folder(), here().place.namespace, name)));
+  return here;
+}
+
+beforeEach(({ skip }) => needs("minikube's volumes", skip));
+afterAll(() => scratch.clean());
+
+describe("volumes that outlive their claims", () => {
+  onClass("by-name");
+
+  test("are empty after the command that the uninstall prints, also for another size", async () => {
+    expect(await install("replicas=3")).not.toContain(FOUND);
+    await kv("put greeting hello");
+    await uninstall();
+    expect(await install("replicas=3")).toContain(FOUND);
+    await obey(await uninstall());
+    expect(await install("replicas=1")).not.toContain(FOUND);
+    expect(await kv("list")).not.toContain("greeting");
+  });
+
+  test.for(["helm", "helm4"])("are all that `whenDeleted: Delete` leaves, and %s says that it found them", async (helm) => {
+    await install("replicas=1,deleteOnUninstall=true,storage.whenDeleted=Delete");
+    await kv("put greeting hello");
+    await uninstall();
+    await expect.poll(() => shell.type("kubectl get pvc,secret,cm -oname"), SLOWLY).toBe("configmap/kube-root-ca.crt\n");
+    const said = await install("replicas=1", helm);
+    expect(said).toContain(FOUND);
+    expect(await kv("get greeting")).toBe("hello");
+    await obey(said);
+    await install("replicas=1", helm);
+    expect(await kv("list")).not.toContain("greeting");
+  });
+
+  test("serve again after the controller has deleted their claims", async () => {
+    await kv("put greeting hello");
+    for (const size of [2, 1, 2, 1]) await install(`replicas=${size},storage.whenScaled=Delete`);
+    expect(await kv("get greeting")).toBe("hello");
+  });
+
+  test("are reported with the cure if they had no member at the deletion", async () => {
+    await uninstall();
+    await shell.type(blocksOf("docs/how-to/operations.md", "# Start afresh")[0]?.replaceAll("demo", "synod") ?? "");
+    await install("replicas=3,waitSeconds=0");
+    await expect.poll(() => condition("Ready"), SLOWLY).toContain("left over from an earlier install");
+    await obey(await condition("Ready"));
+    await install("replicas=3");
+    expect(await kv("list")).not.toContain("greeting");
+  });
+});
+
+describe("a volume that only root can write gets a cure that works", () => {
+  const here = onClass("root-only");
+
+  /** Runs the command for minikube, on the folder that the claim has here. */
+  async function cure(said: () => Promise<string>, claim: string): Promise<void> {
+    const { place } = here();
+    let text = "";
+    await expect.poll(async () => (text = await said()), SLOWLY).toMatch(/EACCES.* ignores fsGroup/);
+    const [, command, path] = /minikube ssh 'sudo (.+?) (\/\S+)'/.exec(text) ?? [];
+    expect(path?.replace("?", "0")).toBe(`/tmp/hostpath-provisioner/${place.namespace}/${claim}`);
+    const volume = await place.kubectl("get", "pvc", claim, "-ojsonpath={.spec.volumeName}");
+    const folder = await place.kubectl("get", "pv", volume, "-ojsonpath={.spec.hostPath.path}");
+    await testCluster.onNode(shell.node, "sh", "-c", `${command} ${folder}`);
+  }
+
+  test("for a member", async () => {
+    await Promise.all([install("replicas=1"), cure(() => condition("Degraded"), "data-synod-0")]);
+    await kv("put greeting hello");
+  });
+
+  test("for the archiver", async () => {
+    const [block = ""] = blocksOf("docs/how-to/backups.md", "# Archive to a volume");
+    const lines = block.replaceAll("demo", "synod").replace("accessModes", "storageClassName: root-only, accessModes");
+    await Promise.all([shell.type(lines), cure(() => condition("BackedUp"), "backups")]);
+  });
+
+  test("for the job of spec.restoreFrom", async () => {
+    await obey(await uninstall());
+    const installed = install("replicas=1,restoreFrom.claimName=backups");
+    await Promise.all([installed, cure(() => condition("Degraded"), "data-synod-0")]);
+    expect(await kv("get greeting")).toBe("hello");
+  });
+
+  test("for the job of a command", async () => {
+    await shell.type("kubectl delete pvc data-synod-0 --wait=false; kubectl delete pod synod-0");
+    await expect.poll(() => condition("Degraded"), SLOWLY).toContain("EACCES");
+    const restore = () => shell.type("node src/cli/main.ts backup restore --kubernetes synod --source restoreFrom --yes");
+    await cure(() => restore().catch(String), "data-synod-0");
+    await restore();
+    expect(await kv("get greeting")).toBe("hello");
+  });
+});
