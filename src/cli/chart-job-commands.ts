@@ -38,8 +38,10 @@ export function awaitClusterCommand(): Command {
       const { job, namespace } = await connect(flags);
       await awaitCluster(job, namespace, name, flags.spec);
     });
-  program
-    .command("found-data", { hidden: true })
+}
+
+export function foundDataCommand(): Command {
+  return new Command("found-data")
     .description("say whether a new PaxosCluster has found old data on its volumes")
     .argument("<name>", "name of the PaxosCluster", parseKubernetesName)
     .action(async (name: string) => {

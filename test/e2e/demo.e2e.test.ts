@@ -2,17 +2,17 @@ import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { DASHBOARD_FILES } from "../../tools/dashboards/files.ts";
-import { findTool } from "../../tools/install/path.ts";
 import { Program, Scratch } from "../../tools/harness/program.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { readAlerts, RULE_FILES } from "../monitoring/rules.ts";
 import { labelsOf, Shown } from "../monitoring/shown-dashboard.ts";
 import { writeStandIns } from "../support/stand-ins.ts";
 import { CHART, helm } from "../../tools/harness/kubernetes/helm.ts";
-import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { PREFIX } from "../../tools/harness/kubernetes/images.ts";
 import { kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
 import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
 import { run } from "../../tools/harness/kubernetes/run-command.ts";
+import { buildDemoImages, DEMO_IMAGES, PROMETHEUS } from "./support/demo-images.ts";
 import { scene } from "./support/scene.ts";
 import { until } from "../../tools/harness/kubernetes/until.ts";
 import { ROOT } from "../../tools/harness/paths.ts";
@@ -23,24 +23,10 @@ const SCENE_MS = 10_000;
 /** Grafana derives these from the scrape interval of its data source. */
 const STEPS = { stepMs: 2_000, rateInterval: "8s" };
 
-const PROMETHEUS = findTool("prometheus");
-const IMAGES = { prometheus: `localhost/${PREFIX}-prometheus:1`, grafana: `localhost/${PREFIX}-grafana-stand-in:1` };
 const VALUES = [
   `image.repository=synod,image.tag=${PREFIX}`,
-  ...Object.entries(IMAGES).map(([part, image]) => `demo.${part}.image=${image}`),
+  ...Object.entries(DEMO_IMAGES).map(([part, image]) => `demo.${part}.image=${image}`),
 ].join();
-
-/** Both have the user of the official image. */
-async function buildImages(): Promise<void> {
-  const prometheus = ["FROM scratch", "COPY --chmod=755 prometheus /server", "USER nobody", 'ENTRYPOINT ["/server"]'];
-  await buildSmallImage(IMAGES.prometheus, PROMETHEUS as string, prometheus);
-  await buildSmallImage(IMAGES.grafana, join(import.meta.dirname, "support/grafana-stand-in.ts"), [
-    `FROM ${SECOND_IMAGE}`,
-    "COPY --chmod=644 grafana-stand-in.ts /main.mts",
-    "USER 472",
-    'ENTRYPOINT ["node", "/main.mts"]',
-  ]);
-}
 
 const json = async (url: string) => JSON.parse(await (await fetch(url)).text());
 
@@ -93,7 +79,7 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
   beforeAll(async () => {
     const { api, view, namespace } = here().place;
     cluster = new PaxosUnderTest(api, view, namespace, "synod");
-    await buildImages();
+    await buildDemoImages();
     // A minikube of 2 CPUs and 4 GiB has this much left for pods.
     await cluster.kubectl("create", "quota", "minikube", "--hard=requests.cpu=1,limits.memory=3328Mi");
   });

@@ -1,12 +1,11 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
-import { Scratch } from "../../tools/harness/program.ts";
+import { firstNode, openLaptop } from "./support/laptop.ts";
 import { needs, scene } from "./support/scene.ts";
-import { blocksOf, terminal, type Terminal } from "./support/terminal.ts";
+import { blocksIn, type Terminal } from "./support/terminal.ts";
 
 const SLOWLY = { interval: 2_000 };
 const FOUND = "the earlier cluster";
-const scratch = new Scratch();
 let shell: Terminal;
 
 const install = (values: string, helm = "helm"): Promise<string> =>
@@ -19,12 +18,12 @@ const uninstall = (): Promise<string> => shell.type("helm uninstall synod --wait
 
 function onClass(name: string) {
   const here = scene(name);
-  beforeAll(async () => void (shell = await terminal(scratch.folder(), here().place.namespace, name)));
+  beforeAll(async () => void (shell = await openLaptop(here().place.namespace, name)));
+  afterAll(() => shell.close());
   return here;
 }
 
 beforeEach(({ skip }) => needs("minikube's volumes", skip));
-afterAll(() => scratch.clean());
 
 describe("volumes that outlive their claims", () => {
   onClass("by-name");
@@ -60,7 +59,7 @@ describe("volumes that outlive their claims", () => {
 
   test("are reported with the cure if they had no member at the deletion", async () => {
     await uninstall();
-    await shell.type(blocksOf("docs/how-to/operations.md", "# Start afresh")[0]?.replaceAll("demo", "synod") ?? "");
+    await shell.type(blocksIn("docs/how-to/operations.md", "Start afresh")[0]?.replaceAll("demo", "synod") ?? "");
     await install("replicas=3,waitSeconds=0");
     await expect.poll(() => condition("Ready"), SLOWLY).toContain("left over from an earlier install");
     await obey(await condition("Ready"));
@@ -81,7 +80,7 @@ describe("a volume that only root can write gets a cure that works", () => {
     expect(path?.replace("?", "0")).toBe(`/tmp/hostpath-provisioner/${place.namespace}/${claim}`);
     const volume = await place.kubectl("get", "pvc", claim, "-ojsonpath={.spec.volumeName}");
     const folder = await place.kubectl("get", "pv", volume, "-ojsonpath={.spec.hostPath.path}");
-    await testCluster.onNode(shell.node, "sh", "-c", `${command} ${folder}`);
+    await testCluster.onNode(await firstNode(), "sh", "-c", `${command} ${folder}`);
   }
 
   test("for a member", async () => {
@@ -90,7 +89,7 @@ describe("a volume that only root can write gets a cure that works", () => {
   });
 
   test("for the archiver", async () => {
-    const [block = ""] = blocksOf("docs/how-to/backups.md", "# Archive to a volume");
+    const [block = ""] = blocksIn("docs/how-to/backups.md", "Archive to a volume");
     const lines = block.replaceAll("demo", "synod").replace("accessModes", "storageClassName: root-only, accessModes");
     await Promise.all([shell.type(lines), cure(() => condition("BackedUp"), "backups")]);
   });
@@ -105,7 +104,7 @@ describe("a volume that only root can write gets a cure that works", () => {
   test("for the job of a command", async () => {
     await shell.type("kubectl delete pvc data-synod-0 --wait=false; kubectl delete pod synod-0");
     await expect.poll(() => condition("Degraded"), SLOWLY).toContain("EACCES");
-    const restore = () => shell.type("node src/cli/main.ts backup restore --kubernetes synod --source restoreFrom --yes");
+    const restore = () => shell.type("synod backup restore --kubernetes synod --source restoreFrom --yes");
     await cure(() => restore().catch(String), "data-synod-0");
     await restore();
     expect(await kv("get greeting")).toBe("hello");

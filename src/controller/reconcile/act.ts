@@ -1,4 +1,4 @@
-import type { V1ConfigMap, V1PersistentVolumeClaim, V1Pod, V1Secret } from "@kubernetes/client-node";
+import type { KubernetesObject, V1ConfigMap, V1PersistentVolumeClaim, V1Pod, V1Secret } from "@kubernetes/client-node";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { drawClusterId } from "../../api/cluster/cluster-id.ts";
 import { type Credentials, writeCredentials } from "../credentials/credentials.ts";

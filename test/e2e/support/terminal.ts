@@ -1,37 +1,60 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
-import { imageValues } from "../../../tools/harness/kubernetes/helm.ts";
-import { IMAGE } from "../../../tools/harness/kubernetes/images.ts";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
 import { kubectl } from "../../../tools/harness/kubernetes/kubectl.ts";
-import { run } from "../../../tools/harness/kubernetes/run-command.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
-import { writeStandIns } from "../../support/stand-ins.ts";
+import { MAIN, ROOT } from "../../../tools/harness/paths.ts";
+import { Program, Scratch } from "../../../tools/harness/program.ts";
+import { findTool } from "../../../tools/install/path.ts";
 
-/** The shell code of a page, or of its part from `heading` on, block by block. */
-export function blocksOf(page: string, heading = ""): string[] {
-  const text = readFileSync(join(ROOT, page), "utf8");
-  return text.slice(text.indexOf(heading)).match(/(?<=^```sh\n).*?(?=\n```)/gms) ?? [];
+/** The blocks of shell commands below a heading of a page, up to the next heading. */
+export function blocksIn(page: string, heading: string): string[] {
+  const [, after = ""] = readFileSync(join(ROOT, page), "utf8").split(`# ${heading}\n`);
+  const [text = ""] = after.split(/^##/m);
+  const blocks = [...text.matchAll(/^( *)```sh\n(.*?)^ *```/gms)];
+  if (blocks.length === 0) throw new Error(`${page} has no commands below "${heading}".`);
+  return blocks.map(([, indent = "", block = ""]) => block.replaceAll(new RegExp(`^${indent}`, "gm"), ""));
 }
 
-/**
- * A person's shell in a clone, with `namespace` as its default. Helm gets the image under test, the storage class and
- * `more` values. Pods run on one node, as on minikube.
- */
-export async function terminal(folder: string, namespace: string, storageClassName: string, more = {}, standIns = {}) {
-  const config = JSON.parse(await kubectl(["config", "view", "--minify", "--flatten", "-o", "json"]));
-  config.contexts[0].context.namespace = namespace;
-  const [KUBECONFIG, values] = [join(folder, "config"), join(folder, "values.json")];
-  writeFileSync(KUBECONFIG, JSON.stringify(config), { mode: 0o600 });
-  const node = await kubectl(["get", "nodes", "-ojsonpath={.items[0].metadata.name}"]);
-  const nodeSelector = { "kubernetes.io/hostname": node };
-  const cluster = { nodeSelector, storage: { storageClassName } };
-  writeFileSync(values, JSON.stringify({ ...imageValues(IMAGE), controller: { nodeSelector }, cluster, ...more }));
-  const helm = `[ $1 = upgrade ] && set -- "$@" -f ${values}; PATH=\${PATH#*:}; exec $(basename $0) "$@"`;
-  const PATH = writeStandIns(folder, { helm, helm4: helm, ...standIns }) + delimiter + process.env["PATH"];
-  const env = { KUBECONFIG, PATH };
-  const type = (lines: string): Promise<string> =>
-    run("bash", ["-ec", `exec 2>&1; cd '${ROOT}'\n${lines}`], { env, timeoutMs: 600_000 });
-  return { type, env, node };
-}
+/** A shell in which the commands of the docs work as printed, in the namespace of one test. */
+export class Terminal {
+  readonly #scratch = new Scratch();
+  readonly #bin = this.#scratch.folder();
+  readonly folder = this.#scratch.folder();
+  readonly #env = {
+    KUBECONFIG: join(this.folder, "kubeconfig"),
+    PATH: [this.#bin, dirname(process.execPath), process.env["PATH"]].join(delimiter),
+  };
 
-export type Terminal = Awaited<ReturnType<typeof terminal>>;
+  /** `helm` is the program that the command of this name runs. */
+  static async open(namespace: string, helm = "helm"): Promise<Terminal> {
+    const terminal = new Terminal();
+    symlinkSync(MAIN, join(terminal.#bin, "synod"));
+    symlinkSync(findTool(helm) ?? helm, join(terminal.#bin, "helm"));
+    symlinkSync(join(ROOT, "helm"), join(terminal.folder, "helm"));
+    writeFileSync(terminal.#env.KUBECONFIG, await kubectl(["config", "view", "--raw", "--minify"]), { mode: 0o600 });
+    await terminal.type(`kubectl config set-context --current --namespace ${namespace}`);
+    return terminal;
+  }
+
+  /** Puts a shell script in the place of a program. */
+  standIn(name: string, script = ""): void {
+    writeFileSync(join(this.#bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  }
+
+  start(commands: string): Program {
+    const program = new Program(["bash", "-ec", commands], this.#env, this.folder);
+    this.#scratch.onClean(async () => program.child.kill("SIGKILL"));
+    return program;
+  }
+
+  /** Resolves with the output. If a command fails, it rejects with the output. */
+  async type(commands: string): Promise<string> {
+    const program = this.start(commands);
+    const code = await program.ended;
+    if (code !== 0) throw new Error(`${commands.trim()}\nended with ${code}:\n${program.output}`);
+    return program.output;
+  }
+
+  close(): Promise<void> {
+    return this.#scratch.clean();
+  }
+}
