@@ -1,6 +1,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
+import { deleteCommand } from "../../src/controller/plan/volume-advice.ts";
 import { ROOT } from "../../tools/harness/paths.ts";
 
 const IGNORED = new Set(["node_modules", "dist", ".git", ".synod", ".history"]);
@@ -55,5 +56,32 @@ describe("documentation", () => {
         .map((file) => `${path}: ${file}`),
     );
     expect(missing).toEqual([]);
+  });
+});
+
+describe("the kubectl commands of all pages", () => {
+  const blocks = files("**/*.md").flatMap((path) => read(path).match(/(?<=```sh\n).*?(?=\n *```)/gs) ?? []);
+  const having = (pattern: RegExp): string[] => {
+    const found = blocks.filter((block) => pattern.test(block));
+    expect(found).not.toEqual([]);
+    return found;
+  };
+
+  // kubectl ignores a condition of an older generation. Any other old condition ends its wait.
+  it("wait for a condition of a PaxosCluster only after a change of its spec", () => {
+    for (const block of having(/wait --for=condition.* synod\//))
+      expect(block).toMatch(/(kubectl (scale|patch) synod|kind: PaxosCluster).*kubectl wait/s);
+  });
+
+  it("wait for the new pod after they have taken a member's data", () => {
+    for (const block of having(/(delete pvc|rm -rf).*delete pod/s))
+      expect(block).toMatch(/delete pod (\S+)\n.*--for=create pod\/\1 .*\n.*--for=condition=Ready pod\/\1 /);
+  });
+
+  it("delete a cluster's data in the one way that the controller prints", () => {
+    for (const block of having(/delete \S*pvc.* (-l|--all)/)) {
+      const command = deleteCommand({ metadata: { name: block.split("=").at(-1), namespace: "n" } } as never);
+      expect(block.replace("|\n ", "|").replace("\n", "; ")).toBe(command.replaceAll(" -n n", ""));
+    }
   });
 });

@@ -14,14 +14,14 @@ const ROUNDS = [1, 2];
 /** The commands that run until Ctrl-C, and what the reader waits for. */
 const ENDLESS = [
   [/^.*port-forward.*/m, /Forwarding from/],
-  [/^.*--follow.*elect-a-leader.*/m, /\blead(s|ing)?\b/i],
+  [/^.*--follow.*elect-a-leader.*/m, /leads with the token/],
   [/^.*--watch &/m, /synod +\d\/3/],
   [/^.*demo-writer.*--follow.*/m, /nothing lost/],
 ] as const;
 
 async function typeBlock(terminal: Terminal, block: string): Promise<void> {
   const [command, expected] = ENDLESS.find(([pattern]) => pattern.test(block)) ?? [];
-  if (command === undefined) return void (await terminal.type(block));
+  if (!command || !expected) return void (await terminal.type(block));
   const [before = "", after = ""] = block.split(command);
   await terminal.type(before);
   const program = terminal.start(`exec ${command.exec(block)?.[0].replace(/&$/, "")}`);

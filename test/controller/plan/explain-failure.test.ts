@@ -36,9 +36,14 @@ describe("the condition Degraded says why pods do not start", () => {
     expect(degraded({ waiting: "ErrImagePull", image: "synod:7" }, {}, "Ready")).toContain("the image synod:7");
   });
 
-  it("the volume belongs to another user", () => {
-    const explanation = "SYNOD_ERR_DISK: The user with id 65532 cannot write to the data folder /var/lib/synod/data.";
-    expect(degraded({ waiting: "CrashLoopBackOff", explanation })).toContain(explanation);
+  it.each([
+    ["EACCES: permission denied, mkdir '/var/lib/synod/data'", true],
+    ["EACCES: permission denied, open '/etc/synod/key/key'", false],
+    ["EROFS: read-only file system, mkdir '/var/lib/synod/data'", false],
+  ])("the disk answers %s, and another owner cures that: %s", (explanation, cures) => {
+    const message = degraded({ waiting: "CrashLoopBackOff", explanation });
+    expect(message).toContain(explanation);
+    expect(message.match(/chown -R 65532 \S+\/data-demo-\?/g) ?? []).toHaveLength(cures ? 1 : 0);
   });
 
   it("the scheduler finds no node", () => {

@@ -35,6 +35,18 @@ it("says once that a member has survived the deletion of its claim", async () =>
   expect(adoptions()).toEqual([expect.stringContaining("The claim data-x-0 is new, but its volume holds the old")]);
 });
 
+it("lets the claim, the keys and the bootstrap record follow whenDeleted, in both directions", async () => {
+  const kept = { persistentvolumeclaims: ["data-x-0"], secrets: ["x-key", "x-ca"], configmaps: ["x-bootstrap"] };
+  for (const whenDeleted of ["Delete", "Retain"]) {
+    const { spec, metadata } = fixture.cluster;
+    fixture.server.put(CLUSTERS, { ...fixture.cluster, spec: { ...spec, storage: { ...spec.storage, whenDeleted } } } as never);
+    await reconciler.pass("n/x");
+    const ownerReferences = whenDeleted === "Delete" ? [{ uid: metadata.uid }] : [];
+    for (const [plural, names] of Object.entries(kept))
+      for (const name of names) expect(fixture.server.get(`${CORE}/${plural}`, name)).toMatchObject({ metadata: { ownerReferences } });
+  }
+});
+
 describe("a recreated PaxosCluster of a cluster with restored access rules", () => {
   const RESTORED = [{ namespace: "shop", prefix: "locks/", may: "write" }];
   const OWN = [{ namespace: "n", may: "read" }];
