@@ -74,6 +74,7 @@ rules:
       - get
       - create
       - patch
+      - delete
   - apiGroups:
       - batch
     resources:

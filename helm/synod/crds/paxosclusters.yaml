@@ -171,7 +171,7 @@ spec:
                         - Delete
                       default: Retain
                     whenDeleted:
-                      description: Whether to keep or delete the volumes when the PaxosCluster is deleted. A new PaxosCluster of the same name uses kept volumes again, with their data.
+                      description: Whether to keep or delete the claims, the key, the CA and the bootstrap record when the PaxosCluster is deleted. A new PaxosCluster of the same name continues with any data that it finds.
                       type: string
                       enum:
                         - Retain
