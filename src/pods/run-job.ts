@@ -55,7 +55,12 @@ export async function runJob<Result extends object>(target: Target, job: Job<Res
     if (!ended && performance.now() - startMs < (refusal ? REFUSED_MS : START_MS))
       return `the job ${name} starts. ${refusal ?? obstacle ?? ""}`;
     await client.delete(target.at("Job", name));
-    const { code, message } = failureOf(`The job ${name} ${ended ? "failed" : "did not start"}.`, pod, refusal, job.advice);
+    const { code, message } = failureOf(
+      `The job ${name} ${ended ? "failed" : "did not start"}.`,
+      pod,
+      refusal,
+      job.advice,
+    );
     throw new SynodError(code, withVolumeCure(message, cluster, job.place));
   });
 }

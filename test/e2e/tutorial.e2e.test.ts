@@ -45,14 +45,18 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
   beforeAll(async () => {
     await buildDemoImages();
     for (const round of ROUNDS)
-      await buildSmallImage(`docker.io/library/synod:dev-${PREFIX}${round}`, import.meta.filename, [`FROM ${SECOND_IMAGE}`]);
+      await buildSmallImage(`docker.io/library/synod:dev-${PREFIX}${round}`, import.meta.filename, [
+        `FROM ${SECOND_IMAGE}`,
+      ]);
   });
 
   describe.each(["standard", "by-name"])("on the storage class %s", (storageClass) => {
     const here = scene("tutorial");
     let terminal: Terminal;
     const ids = async (): Promise<string[]> =>
-      (await terminal.type("for i in 0 1 2; do kubectl exec synod-$i -- cat /var/lib/synod/data/identity.json; done")).match(/\b[\da-f]{32}\b/g) ?? [];
+      (
+        await terminal.type("for i in 0 1 2; do kubectl exec synod-$i -- cat /var/lib/synod/data/identity.json; done")
+      ).match(/\b[\da-f]{32}\b/g) ?? [];
 
     beforeAll(async () => {
       terminal = await openLaptop(here().place.namespace, storageClass);
@@ -74,7 +78,9 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
       await terminal.type("kubectl exec synod-0 -- synod kv put greeting hello");
       const before = await ids();
       const [block = ""] = blocksIn(PAGE, "Lose a disk");
-      await terminal.type(`for i in 0 1 2; do\n${block.replaceAll("synod-1", "synod-$i").replace("delete pod", "$& --force")}done`);
+      await terminal.type(
+        `for i in 0 1 2; do\n${block.replaceAll("synod-1", "synod-$i").replace("delete pod", "$& --force")}done`,
+      );
       expect(new Set([...before, ...(await ids())]).size).toBe(6);
       expect(await terminal.type("kubectl exec synod-0 -- synod kv get greeting")).toBe("hello");
     });

@@ -38,18 +38,23 @@ describe("volumes that outlive their claims", () => {
     expect(await kv("list")).not.toContain("greeting");
   });
 
-  test.for(["helm", "helm4"])("are all that `whenDeleted: Delete` leaves, and %s says that it found them", async (helm) => {
-    await install("replicas=1,deleteOnUninstall=true,storage.whenDeleted=Delete");
-    await kv("put greeting hello");
-    await uninstall();
-    await expect.poll(() => shell.type("kubectl get pvc,secret,cm -oname"), SLOWLY).toBe("configmap/kube-root-ca.crt\n");
-    const said = await install("replicas=1", helm);
-    expect(said).toContain(FOUND);
-    expect(await kv("get greeting")).toBe("hello");
-    await obey(said);
-    await install("replicas=1", helm);
-    expect(await kv("list")).not.toContain("greeting");
-  });
+  test.for(["helm", "helm4"])(
+    "are all that `whenDeleted: Delete` leaves, and %s says that it found them",
+    async (helm) => {
+      await install("replicas=1,deleteOnUninstall=true,storage.whenDeleted=Delete");
+      await kv("put greeting hello");
+      await uninstall();
+      await expect
+        .poll(() => shell.type("kubectl get pvc,secret,cm -oname"), SLOWLY)
+        .toBe("configmap/kube-root-ca.crt\n");
+      const said = await install("replicas=1", helm);
+      expect(said).toContain(FOUND);
+      expect(await kv("get greeting")).toBe("hello");
+      await obey(said);
+      await install("replicas=1", helm);
+      expect(await kv("list")).not.toContain("greeting");
+    },
+  );
 
   test("serve again after the controller has deleted their claims", async () => {
     await kv("put greeting hello");

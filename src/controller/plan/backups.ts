@@ -42,7 +42,8 @@ export function backedUp(situation: Situation): Verdict | null {
   const see = `See "kubectl ${runs ? "logs" : "describe"} ${deployment}".`;
   const refusal = status?.conditions?.find(({ type }) => type === "ReplicaFailure")?.message;
   const error = (backupFaults?.archiver ?? refusal ?? archive?.error)?.slice(0, MAX_ERROR_CHARS);
-  if (error !== undefined) return failing("BackupFailing", `The archiver fails. ${withVolumeCure(error, cluster)} ${see}`);
+  if (error !== undefined)
+    return failing("BackupFailing", `The archiver fails. ${withVolumeCure(error, cluster)} ${see}`);
   if (archive === null) return failing("BackupFailing", `Only other archives have reported to the members. ${see}`);
   // A person pastes this text, so an archiver must not be able to add a command to it.
   const choose = archive.choose?.replaceAll(/[;&|<>`$()!]/g, "?");

@@ -179,7 +179,8 @@ function noLeader(situation: Situation): Reason | null {
 function foreignVolumes(situation: Situation): readonly Reason[] {
   const { members, clusterId } = situation;
   const kubectl = `kubectl -n ${situation.observed.cluster.metadata.namespace}`;
-  const empty = (pod: string): string => `"${kubectl} exec ${pod} -- rm -rf ${DATA_FOLDER} && ${kubectl} delete pod ${pod}"`;
+  const empty = (pod: string): string =>
+    `"${kubectl} exec ${pod} -- rm -rf ${DATA_FOLDER} && ${kubectl} delete pod ${pod}"`;
   const clusters = new Set([...members.values()].map(({ cluster }) => cluster).filter((id) => id !== null));
   if (clusterId === null) {
     return clusters.size < 2
@@ -353,7 +354,9 @@ function explainFailure({ observed: { reports, cluster } }: Situation, pod: Obse
   const volume = reports.get(`PersistentVolumeClaim/${claim}`);
   if (volume !== undefined) return `The claim ${claim} has no volume yet. ${asSentence(volume)}`;
   const reported = explanation ?? reports.get(`Pod/${name}`);
-  return reported === undefined ? `Check "kubectl describe pod ${name}" and its log.` : withVolumeCure(reported, cluster);
+  return reported === undefined
+    ? `Check "kubectl describe pod ${name}" and its log.`
+    : withVolumeCure(reported, cluster);
 }
 
 /**

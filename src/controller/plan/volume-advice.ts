@@ -23,10 +23,16 @@ export function startAfresh(cluster: PaxosCluster): string {
 }
 
 /** The error of a member, an archiver or a job. If a volume denies access, the cause and the cure follow. */
-export function withVolumeCure(error: string, { metadata, spec }: PaxosCluster, backups: BackupPlace | undefined = spec.backup): string {
+export function withVolumeCure(
+  error: string,
+  { metadata, spec }: PaxosCluster,
+  backups: BackupPlace | undefined = spec.backup,
+): string {
   const path = /EACCES[^']*'([^']+)'/.exec(error)?.[1];
   const isIn = (mount: string): boolean => `${path}/`.startsWith(`${mount}/`);
-  const claim = isIn(DATA_MOUNT.mountPath) ? `${DATA_CLAIM}-${metadata.name}-?` : isIn(BACKUPS_PATH) && backups?.claimName;
+  const claim = isIn(DATA_MOUNT.mountPath)
+    ? `${DATA_CLAIM}-${metadata.name}-?`
+    : isIn(BACKUPS_PATH) && backups?.claimName;
   if (!claim) return asSentence(error);
   const user = spec.securityContext?.runAsUser ?? spec.podSecurityContext?.runAsUser ?? IMAGE_USER;
   return (

@@ -35,7 +35,9 @@ export function planVolumes(situation: Situation): readonly Action[] {
 /** Decides whether Kubernetes deletes the volumes, the keys and the bootstrap record with the PaxosCluster. */
 export function planOwners({ observed: { cluster, claims, kept = [] } }: Situation): readonly Action[] {
   const owned = cluster.spec.storage.whenDeleted === "Delete";
-  const volumes = claims.filter(({ terminating }) => !terminating).map((claim): KeptObject => ({ ...claim, kind: "PersistentVolumeClaim" }));
+  const volumes = claims
+    .filter(({ terminating }) => !terminating)
+    .map((claim): KeptObject => ({ ...claim, kind: "PersistentVolumeClaim" }));
   return [...volumes, ...kept]
     .filter((object) => object.owned !== owned)
     .map(({ kind, name, uid }) => ({ type: "own", kind, name, uid, owned }));

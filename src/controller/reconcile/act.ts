@@ -302,7 +302,10 @@ export class Actor {
     return this.#patchKept({ kind: "PersistentVolumeClaim", name, uid }, change);
   }
 
-  async #patchKept({ kind, name, uid }: Omit<KeptObject, "owned">, change: (live: KubernetesObject) => object): Promise<void> {
+  async #patchKept(
+    { kind, name, uid }: Omit<KeptObject, "owned">,
+    change: (live: KubernetesObject) => object,
+  ): Promise<void> {
     const { client, assertHeld } = this.#options;
     const place = { kind, namespace: this.#namespace, name };
     const live = await client.get(place);

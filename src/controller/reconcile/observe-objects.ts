@@ -100,7 +100,11 @@ export async function observeObjects(
 }
 
 /** An object without the cluster's label is somebody else's, so it is never deleted with the cluster. */
-export function observeKept({ metadata }: PaxosCluster, kind: KeptObject["kind"], live: KubernetesObject | null): KeptObject[] {
+export function observeKept(
+  { metadata }: PaxosCluster,
+  kind: KeptObject["kind"],
+  live: KubernetesObject | null,
+): KeptObject[] {
   const { name = "", uid = "", labels, ownerReferences = [] } = live?.metadata ?? {};
   const owned = ownerReferences.some((owner) => owner.uid === metadata.uid);
   return labels?.[CLUSTER_LABEL] === metadata.name ? [{ kind, name, uid, owned }] : [];

@@ -39,11 +39,15 @@ it("lets the claim, the keys and the bootstrap record follow whenDeleted, in bot
   const kept = { persistentvolumeclaims: ["data-x-0"], secrets: ["x-key", "x-ca"], configmaps: ["x-bootstrap"] };
   for (const whenDeleted of ["Delete", "Retain"]) {
     const { spec, metadata } = fixture.cluster;
-    fixture.server.put(CLUSTERS, { ...fixture.cluster, spec: { ...spec, storage: { ...spec.storage, whenDeleted } } } as never);
+    fixture.server.put(CLUSTERS, {
+      ...fixture.cluster,
+      spec: { ...spec, storage: { ...spec.storage, whenDeleted } },
+    } as never);
     await reconciler.pass("n/x");
     const ownerReferences = whenDeleted === "Delete" ? [{ uid: metadata.uid }] : [];
     for (const [plural, names] of Object.entries(kept))
-      for (const name of names) expect(fixture.server.get(`${CORE}/${plural}`, name)).toMatchObject({ metadata: { ownerReferences } });
+      for (const name of names)
+        expect(fixture.server.get(`${CORE}/${plural}`, name)).toMatchObject({ metadata: { ownerReferences } });
   }
 });
 

@@ -3,7 +3,10 @@ import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../../../tools/harness/ku
 import { findTool } from "../../../tools/install/path.ts";
 
 export const PROMETHEUS = findTool("prometheus");
-export const DEMO_IMAGES = { prometheus: `localhost/${PREFIX}-prometheus:1`, grafana: `localhost/${PREFIX}-grafana-stand-in:1` };
+export const DEMO_IMAGES = {
+  prometheus: `localhost/${PREFIX}-prometheus:1`,
+  grafana: `localhost/${PREFIX}-grafana-stand-in:1`,
+};
 
 /** Both have the user of the official image. */
 export async function buildDemoImages(): Promise<void> {
@@ -16,4 +19,3 @@ export async function buildDemoImages(): Promise<void> {
     'ENTRYPOINT ["node", "/main.mts"]',
   ]);
 }
-
