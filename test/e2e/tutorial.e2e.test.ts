@@ -50,7 +50,7 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
       ]);
   });
 
-  describe.each(["standard", "by-name"])("on the storage class %s", (storageClass) => {
+  describe.each(["by-name", "standard"])("on the storage class %s", (storageClass) => {
     const here = scene("tutorial");
     let terminal: Terminal;
     const ids = async (): Promise<string[]> =>
