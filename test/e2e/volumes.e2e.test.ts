@@ -13,7 +13,7 @@ const install = (values: string, helm = "helm"): Promise<string> =>
 const kv = (words: string): Promise<string> => shell.type(`kubectl exec synod-0 -- synod kv ${words}`);
 const condition = (type: string): Promise<string> =>
   shell.type(`kubectl get synod/synod -o 'jsonpath={.status.conditions[?(@.type=="${type}")].message}'`);
-const obey = (text: string): Promise<string> => shell.type(/kubectl -n \S+ get pod[^"\n]*/.exec(text)?.[0] ?? "false");
+const obey = (text: string): Promise<string> => shell.type(/kubectl -n \S+ get pod[^"\\\n]*/.exec(text)?.[0] ?? "false");
 const uninstall = (): Promise<string> => shell.type("helm uninstall synod --wait");
 
 function onClass(name: string) {
