@@ -17,6 +17,8 @@ export async function openLaptop(namespace: string, storageClassName: string): P
   const file = join(terminal.folder, "helm/synod/values.yaml");
   const values = JSON.parse(JSON.stringify(load(readFileSync(file, "utf8"))));
   values.image.tag = PREFIX;
+  // The setup has applied the CRD, so each install can save that job.
+  values.crds.upgrade = false;
   values.cluster.storage.storageClassName = storageClassName;
   values.cluster.nodeSelector = values.controller.nodeSelector = { "kubernetes.io/hostname": await firstNode() };
   for (const [part, image] of Object.entries(DEMO_IMAGES)) values.demo[part].image = image;
