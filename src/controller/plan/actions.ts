@@ -1,10 +1,9 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
-import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
+import type { Condition, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import type { ExposedClaim, KeptObject } from "./observed.ts";
-import type { Reason } from "./step.ts";
 
 /** A problem to report as an Event of the PaxosCluster. Completed actions are reported when they are done, not here. */
-export interface Notice extends Reason {
+export interface Notice extends Pick<Condition, "reason" | "message"> {
   readonly type: "Normal" | "Warning";
 }
 
@@ -112,7 +111,7 @@ export type Action =
 /** The outcome of one pass. */
 export interface Plan {
   readonly actions: readonly Action[];
-  /** Each notice is reported once. It is reported again only if it clears and then recurs. */
+  /** Each reason is reported once. It is reported again only if it clears and then recurs. */
   readonly notices: readonly Notice[];
   /** The new status, or null if the resource's status is already up to date. */
   readonly status: PaxosClusterStatus | null;
