@@ -42,6 +42,17 @@ export function awaitClusterCommand(): Command {
     });
 }
 
+export function foundDataCommand(): Command {
+  return new Command("found-data")
+    .description("say whether a new PaxosCluster has found old data on its volumes")
+    .argument("<name>", "name of the PaxosCluster", parseKubernetesName)
+    .action(async (name: string) => {
+      const { tellFoundData } = await import("../controller/chart-jobs/found-data.ts");
+      const { job, namespace } = await connect({ timeout: 60 });
+      await tellFoundData(job, namespace, name);
+    });
+}
+
 function requireJson(text: string): string {
   try {
     JSON.parse(text);

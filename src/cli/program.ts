@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { backupCommand } from "./backup-command.ts";
 import { chaosCommand } from "./chaos-command.ts";
 import { checkCommand } from "./check-command.ts";
-import { awaitClusterCommand, upgradeCrdCommand } from "./chart-job-commands.ts";
+import { awaitClusterCommand, foundDataCommand, upgradeCrdCommand } from "./chart-job-commands.ts";
 import { compactCommand } from "./compact-command.ts";
 import { completionCommand } from "./completion-command.ts";
 import { controllerCommand } from "./controller-command.ts";
@@ -57,6 +57,6 @@ function allCommands(): CommandGroups {
       forkCommand(),
     ],
     "Run on Kubernetes:": [controllerCommand(), viewCommand()],
-    [INTERNAL]: [awaitClusterCommand(), upgradeCrdCommand()],
+    [INTERNAL]: [awaitClusterCommand(), foundDataCommand(), upgradeCrdCommand()],
   };
 }

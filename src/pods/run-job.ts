@@ -6,6 +6,7 @@ import type { Report } from "../base/text/progress.ts";
 import { isOutcome } from "../controller/kube/kube-error.ts";
 import { objectLabels } from "../controller/manifests/labels.ts";
 import { taskJob, type Work } from "../controller/manifests/task-job.ts";
+import { withVolumeCure } from "../controller/plan/volume-advice.ts";
 import { outcomeOf } from "../controller/reconcile/observe-backup-pods.ts";
 import { STEP_MS, type Target } from "./target.ts";
 
@@ -54,7 +55,13 @@ export async function runJob<Result extends object>(target: Target, job: Job<Res
     if (!ended && performance.now() - startMs < (refusal ? REFUSED_MS : START_MS))
       return `the job ${name} starts. ${refusal ?? obstacle ?? ""}`;
     await client.delete(target.at("Job", name));
-    throw failureOf(`The job ${name} ${ended ? "failed" : "did not start"}.`, pod, refusal, job.advice);
+    const { code, message } = failureOf(
+      `The job ${name} ${ended ? "failed" : "did not start"}.`,
+      pod,
+      refusal,
+      job.advice,
+    );
+    throw new SynodError(code, withVolumeCure(message, cluster, job.place));
   });
 }
 

@@ -165,8 +165,8 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
   });
 
   it.each([
-    [{}, ["--version", "upgrade-crd", "await-cluster"]],
-    [{ cluster: { deleteOnUninstall: true } }, ["--version", "upgrade-crd", "await-cluster"]],
+    [{}, ["--version", "upgrade-crd", "await-cluster", "found-data"]],
+    [{ cluster: { deleteOnUninstall: true } }, ["--version", "upgrade-crd", "await-cluster", "found-data"]],
     [{ cluster: { waitSeconds: 0 } }, ["--version", "upgrade-crd"]],
     [{ cluster: { enabled: false }, crds: { upgrade: false } }, ["--version"]],
   ])("with %j, has the jobs %j", (values, commands) => {
@@ -220,6 +220,7 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
       [expect.stringContaining("pull-image-a-example-synod-0-0-1"), "post-install,post-upgrade", -103],
       ["synod-upgrade-crd", "post-install,post-upgrade", -101],
       ["synod-await-cluster", "post-install,post-upgrade", -100],
+      ["synod-found-data", "post-install", -99],
     ]);
   });
 

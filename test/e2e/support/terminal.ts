@@ -35,6 +35,11 @@ export class Terminal {
     return terminal;
   }
 
+  /** Puts a shell script in the place of a program. */
+  standIn(name: string, script = ""): void {
+    writeFileSync(join(this.#bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  }
+
   start(commands: string): Program {
     const program = new Program(["bash", "-ec", commands], this.#env, this.folder);
     this.#scratch.onClean(async () => program.child.kill("SIGKILL"));

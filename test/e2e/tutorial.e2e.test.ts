@@ -1,0 +1,88 @@
+import { appendFileSync, cpSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
+import { buildDemoImages, PROMETHEUS } from "./support/demo-images.ts";
+import { firstNode, openLaptop } from "./support/laptop.ts";
+import { needs, scene } from "./support/scene.ts";
+import { blocksIn, type Terminal } from "./support/terminal.ts";
+
+const PAGE = "docs/tutorials/kubernetes.md";
+const BLOCKS = readFileSync(join(ROOT, PAGE), "utf8").match(/(?<=^```sh\n).*?(?=^```)/gms) ?? [];
+const ROUNDS = [1, 2];
+/** The commands that run until Ctrl-C, and what the reader waits for. */
+const ENDLESS = [
+  [/^.*port-forward.*/m, /Forwarding from/],
+  [/^.*--follow.*elect-a-leader.*/m, /leads with the token/],
+  [/^.*--watch &/m, /synod +\d\/3/],
+  [/^.*demo-writer.*--follow.*/m, /nothing lost/],
+] as const;
+
+async function typeBlock(terminal: Terminal, block: string): Promise<void> {
+  const [command, expected] = ENDLESS.find(([pattern]) => pattern.test(block)) ?? [];
+  if (!command || !expected) return void (await terminal.type(block));
+  const [before = "", after = ""] = block.split(command);
+  await terminal.type(before);
+  const program = terminal.start(`exec ${command.exec(block)?.[0].replace(/&$/, "")}`);
+  await program.says(expected);
+  await terminal.type(after);
+  program.child.kill();
+}
+
+/** The example runs the image under test, on the laptop's node. */
+async function copyExample({ folder }: Terminal): Promise<void> {
+  const example = "examples/elect-a-leader";
+  cpSync(join(ROOT, example), join(folder, example), { recursive: true });
+  const patch = `[{"op": "add", "path": "/spec/template/spec/nodeName", "value": "${await firstNode()}"}]`;
+  appendFileSync(
+    join(folder, example, "kustomization.yaml"),
+    `images: [{name: synod, newTag: ${PREFIX}}]\npatches: [{target: {kind: Deployment}, patch: '${patch}'}]\n`,
+  );
+}
+
+describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
+  beforeAll(async () => {
+    await buildDemoImages();
+    for (const round of ROUNDS)
+      await buildSmallImage(`docker.io/library/synod:dev-${PREFIX}${round}`, import.meta.filename, [
+        `FROM ${SECOND_IMAGE}`,
+      ]);
+  });
+
+  describe.each(["by-name", "standard"])("on the storage class %s", (storageClass) => {
+    const here = scene("tutorial");
+    let terminal: Terminal;
+    const ids = async (): Promise<string[]> =>
+      (
+        await terminal.type("for i in 0 1 2; do kubectl exec synod-$i -- cat /var/lib/synod/data/identity.json; done")
+      ).match(/\b[\da-f]{32}\b/g) ?? [];
+
+    beforeAll(async () => {
+      terminal = await openLaptop(here().place.namespace, storageClass);
+      // The cluster runs already, and has the images.
+      for (const program of ["docker", "kind", "minikube", "npm"]) terminal.standIn(program);
+      terminal.standIn("npx", 'exec "$@"');
+      await copyExample(terminal);
+    });
+    beforeEach(({ skip }) => void (storageClass === "by-name" && needs("minikube's volumes", skip)));
+    afterAll(() => terminal.close());
+
+    test.for(ROUNDS)("works as printed, in round %i", { timeout: 900_000 }, async (round) => {
+      terminal.standIn("date", `echo ${PREFIX}${round}`);
+      for (const block of BLOCKS) await typeBlock(terminal, block);
+      expect(await terminal.type("kubectl get pod synod-0 -ojsonpath={..image}")).toContain(`dev-${PREFIX}${round}`);
+    });
+
+    test("loses all disks in a loop, with forced deletions, and keeps the data", async () => {
+      await terminal.type("kubectl exec synod-0 -- synod kv put greeting hello");
+      const before = await ids();
+      const [block = ""] = blocksIn(PAGE, "Lose a disk");
+      await terminal.type(
+        `for i in 0 1 2; do\n${block.replaceAll("synod-1", "synod-$i").replace("delete pod", "$& --force")}done`,
+      );
+      expect(new Set([...before, ...(await ids())]).size).toBe(6);
+      expect(await terminal.type("kubectl exec synod-0 -- synod kv get greeting")).toBe("hello");
+    });
+  });
+});
