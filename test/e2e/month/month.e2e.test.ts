@@ -10,12 +10,13 @@ import { expectHealthy, install, inventory, openSite, POLL, setBucketKey, type S
 const PROCEDURES = { ...FAULTS, ...RELEASES, ...DISASTERS };
 type Name = keyof typeof PROCEDURES;
 
-/** Each of these steps finds what an earlier one once left in its way. */
+/** The steps without SYNOD_E2E_STEPS. Each failure and each restore is followed by a step that it could block. */
 const SHORT: readonly Name[] = [
   "replace the first claim, and delete another pod",
   "fail an upgrade under a quota",
   "fail an upgrade while a node is drained",
-  "upgrade and roll back",
+  "upgrade",
+  "stop and start",
   "revert in a pod",
   "restore the end of the archive",
   "restore the end of the archive",
