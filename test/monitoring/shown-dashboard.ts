@@ -77,6 +77,7 @@ export class Shown {
       __interval: `${this.#steps.stepMs}ms`,
       __interval_ms: String(this.#steps.stepMs),
       __range: `${Math.max(1, toMs - this.#fromMs)}ms`,
+      __range_s: String((toMs - this.#fromMs) / 1_000),
     });
   }
 }

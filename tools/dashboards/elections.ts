@@ -1,7 +1,8 @@
 import { dashboard } from "./dashboard.ts";
 import { LEADER_ROUND, problemsNow, QUORUM, quorumNow, quorumOverTime, rolesOverTime } from "./health.ts";
 import { bars, figure, lines, nameplate, steps } from "./panel.ts";
-import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, ELECTIONS_IN_RANGE, OF, rate, WRITES } from "./queries.ts";
+import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, OF, rate, WRITES } from "./queries.ts";
+import { ELECTIONS, LONGEST_PAUSE, RECENT_PAUSE } from "./time-range.ts";
 
 const now = {
   height: 3,
@@ -11,24 +12,24 @@ const now = {
     nameplate("Leader", LEADER_ROUND, `${QUORUM} == bool 0`, { description: "The member that leads now." }),
     figure(
       "Ballot",
-      { expr: `max(${LEADER_ROUND}) or max(synod_ballot_round{${OF}})`, legend: "round" },
-      { unit: "none", description: "The round of the leader's ballot. Without a leader, the highest round." },
+      { expr: `max(${LEADER_ROUND})`, legend: "round" },
+      { unit: "none", description: "The round of the leader's ballot." },
     ),
     figure(
       "Elections",
-      { expr: ELECTIONS_IN_RANGE, legend: "elections" },
+      { expr: ELECTIONS, legend: "elections" },
       {
         unit: "none",
-        description: "Changes of leader in the chosen time range. The log counts them, also between two scrapes.",
+        description: "Changes of leader in the chosen time range. The log counts them, also between two scrapes. Unknown: there is no leader, or Prometheus lacks the start of the range.",
       },
     ),
     figure(
       "Longest pause",
-      { expr: `max(max_over_time(synod_write_pause_seconds{${OF}}[$__range]))`, legend: "pause" },
+      { expr: LONGEST_PAUSE, legend: "pause" },
       {
         unit: "s",
         description:
-          "The longest pause of writes in the chosen time range. It omits time in which clients write nothing, or reach no member.",
+          "The longest time in the chosen range in which writes waited, or no leader served. Unknown: Prometheus lacks the present, or the start of the range.",
       },
     ),
   ],
@@ -60,20 +61,10 @@ const protocol = {
           "A candidate sends prepares. A member promises, or rejects a ballot that is too low. The last messages of a deleted pod are missing.",
       },
     ),
-    steps(
-      "Write pauses that members saw",
-      [
-        {
-          expr: `max(max_over_time(synod_write_pause_seconds{${OF}}[$__interval]) or synod_write_pause_seconds{${OF}})`,
-          legend: "pause",
-        },
-      ],
-      {
-        unit: "s",
-        description:
-          "The longest time for which the clients of a member tried to write without success. Each pause shows for 30 s. Clients that reach no member wait longer.",
-      },
-    ),
+    steps("Pauses", [{ expr: RECENT_PAUSE, legend: "pause" }], {
+      unit: "s",
+      description: "The time in which writes waited, or no leader served. Each pause shows for 30 s. If Prometheus and all members are new, it counts from the last write.",
+    }),
   ],
 };
 

@@ -16,7 +16,7 @@ const condition = (labels: string): string => `synod_controller_condition{${OF_R
 const reaches = (size: string): string => `max(synod_reachable_voters{${OF}} >= bool (${size}{${OF}} > 0))`;
 
 /** Links to frozen members stay open for a while. But members omit this count once they have no working leader. */
-const HAS_LEADER = `count(synod_leader_changes_total{${OF}})`;
+export const HAS_LEADER = `count(synod_leader_changes_total{${OF}})`;
 const STOPPED = `synod_controller_members_desired{${OF_RESOURCE}} == 0`;
 const NEW = condition('type="Quorate", reason="NotBootstrapped"');
 /** The controller's pods have the same labels, so only those count that have been members. */

@@ -47,11 +47,9 @@ export function incidents(metric: string, by: string, labels = OF): Query {
   return { expr: `sum by (${by}) (${counted(metric, labels)}) > 0 or ${none}`, legend: `{{${by}}}` };
 }
 
-const elections = (extreme: "min" | "max", range: string): string =>
-  `${extreme} by (cluster_id) (${extreme}_over_time(synod_leader_changes_total{${OF}}${range}))`;
-
 /** A cluster that is installed again under the same name has a new id, and counts from zero. */
-export const ELECTIONS_IN_RANGE = `sum(${elections("max", "[$__range]")} - ${elections("min", "[$__range]")})`;
+export const elections = (extreme: "min" | "max", range: string): string =>
+  `${extreme} by (cluster_id) (${extreme}_over_time(synod_leader_changes_total{${OF}}${range}))`;
 
 export const ELECTION_MARKS = {
   name: "Election",

@@ -40,6 +40,7 @@ export const SAMPLE: MemberSample & StoreSample = {
   diskStallSeconds: 1.5,
   ballotRound: 4,
   leaderChanges: 3,
+  outages: [{ election: 3, startMs: 1_000, endMs: 1_200 }],
   writePauseSeconds: 0.2,
   chosenSlot: 12,
   appliedSlot: 11,

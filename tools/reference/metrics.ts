@@ -21,7 +21,7 @@ const SECTIONS = [
   },
   {
     title: "Who leads, and does leadership change?",
-    names: /^(is_leader|role|leader|election|write_pause|stepdowns|prevotes|ballot)/,
+    names: /^(is_leader|role|leader|election|write_pause|outage|stepdowns|prevotes|ballot)/,
   },
   {
     title: "How fast is it, and how busy?",

@@ -14,6 +14,8 @@ export class MemberGauges {
   readonly #member: Gauge<"member_name" | "member_id" | "cluster_id">;
   readonly #isLeader: Gauge;
   readonly #leaderChanges: Counter<"cluster_id">;
+  readonly #outageStart: Gauge<"cluster_id" | "election">;
+  readonly #outageEnd: Gauge<"cluster_id" | "election">;
   readonly #role: Gauge<"role">;
   readonly #fenced: Gauge<"reason">;
   readonly #health: Gauge<"reason">;
@@ -38,6 +40,16 @@ export class MemberGauges {
       labelNames: ["cluster_id"],
       registers: [registry],
     });
+    this.#outageStart = this.#gauge(
+      "synod_outage_start_timestamp_seconds",
+      "The last time before a recent or coming election at which the cluster is known to have served. Take the maximum over members and time.",
+      ["cluster_id", "election"],
+    );
+    this.#outageEnd = this.#gauge(
+      "synod_outage_end_timestamp_seconds",
+      "The time at which the winner of a recent election began to serve. Its voters report it. Take the minimum.",
+      ["cluster_id", "election"],
+    );
     this.#role = this.#gauge("synod_role", "1 for the member's current role, 0 for all others.", ["role"]);
     this.#fenced = this.#gauge("synod_fenced", "1 for the reason why the member is fenced, 0 for all others.", [
       "reason",
@@ -66,6 +78,7 @@ export class MemberGauges {
     this.#isLeader.set(sample.role === "leader" ? 1 : 0);
     this.#leaderChanges.reset();
     if (sample.leaderChanges !== null) this.#leaderChanges.inc({ cluster_id: sample.cluster }, sample.leaderChanges);
+    this.#setOutages(sample);
     for (const role of ROLES) this.#role.set({ role }, sample.role === role ? 1 : 0);
     for (const reason of FENCES) this.#fenced.set({ reason }, sample.fence === reason ? 1 : 0);
     this.#health.reset();
@@ -73,6 +86,15 @@ export class MemberGauges {
     this.#queueDepth.reset();
     for (const [queue, items] of Object.entries(sample.queues)) this.#queueDepth.set({ queue }, items);
     this.#longestTurn.set(longestTurnSeconds);
+  }
+
+  #setOutages({ cluster, outages }: MemberSample): void {
+    this.#outageStart.reset();
+    this.#outageEnd.reset();
+    for (const { election, startMs, endMs } of outages) {
+      if (startMs > 0) this.#outageStart.set({ cluster_id: cluster, election }, startMs / 1_000);
+      if (endMs !== null) this.#outageEnd.set({ cluster_id: cluster, election }, endMs / 1_000);
+    }
   }
 
   #gauge<Label extends string>(name: string, help: string, labelNames: readonly Label[] = []): Gauge<Label> {

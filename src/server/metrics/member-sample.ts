@@ -21,6 +21,7 @@ export interface SampleSources {
   readonly version: string;
   readonly cpuThrottled: number;
   readonly writePauseMs: number;
+  readonly outages: MemberSample["outages"];
   readonly ledger: Ledger;
 }
 
@@ -39,6 +40,7 @@ export function sampleMember(sources: SampleSources): MemberSample {
     problem: sources.problem,
     cpuThrottled: sources.cpuThrottled,
     writePauseSeconds: sources.writePauseMs / 1_000,
+    outages: sources.outages,
     clientBytes: sources.ledger.used,
     clientKeptBytes: sources.ledger.kept,
     unauthenticatedBytes: sources.ledger.unauthenticated.used,

@@ -1,3 +1,4 @@
+import type { Outage } from "./outages.ts";
 import type { Role } from "../../paxos/interface.ts";
 import type { PlainGauge } from "./plain-gauges.ts";
 
@@ -33,6 +34,7 @@ export interface MemberSample extends Readonly<Record<PlainGauge, number | boole
   readonly role: Role;
   /** Null while the count may be stale. An old count would look like more elections when it catches up. */
   readonly leaderChanges: number | null;
+  readonly outages: readonly Outage[];
   /** The name of the member's gravest health problem, or null if it is ready. */
   readonly problem: string | null;
   /** Why the member is fenced, or null if it is not. */

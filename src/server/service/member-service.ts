@@ -47,6 +47,7 @@ import { Member } from "../../engine/member/member.ts";
 import { explainLostVoters } from "../../api/cluster/lost-voters.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
 import type { CpuThrottling } from "../metrics/cpu-throttling.ts";
+import { Outages } from "../metrics/outages.ts";
 import { WritePause } from "../metrics/write-pause.ts";
 import { PeerClocks } from "./peer-clocks.ts";
 import { sampleMember } from "../metrics/member-sample.ts";
@@ -105,6 +106,7 @@ export class MemberService<M extends Member = Member> implements Service {
   readonly #storage: MemberFolder;
   readonly #writePause = new WritePause();
   #member: M | null = null;
+  #outages: Outages | null = null;
   #fence: Fence | null = null;
   #links: () => LinkStatus[] = () => [];
   #bootstrap: Promise<void> = Promise.resolve();
@@ -216,6 +218,9 @@ export class MemberService<M extends Member = Member> implements Service {
     this.#links = links;
     void this.disk.measure();
     member.listen({ everySecond: () => void this.disk.measure() });
+    const outages = new Outages(member, Date.now);
+    member.listen({ everySecond: () => outages.look(), applied: () => outages.applied() });
+    this.#outages = outages;
     // The fence may have come while the state was being restored.
     if (this.#fence !== null) member.fence(this.#fence);
   }
@@ -223,6 +228,7 @@ export class MemberService<M extends Member = Member> implements Service {
   /** Counts and publishes a core event. */
   observe(event: PaxosEvent): void {
     this.memberMetrics.paxosEvent(event);
+    this.#outages?.observe(event);
     const configuration = this.configuration;
     const news =
       event.type === "leaderChanged" ? leaderNews(this.#cluster, configuration, event.leader, event.ballot) : {};
@@ -505,6 +511,7 @@ export class MemberService<M extends Member = Member> implements Service {
 
   #sample(): MemberSample {
     return sampleMember({
+      outages: this.#outages?.sample() ?? [],
       writePauseMs: this.#writePause.longestMs(performance.now()),
       storage: this.#storage,
       member: this.#member,

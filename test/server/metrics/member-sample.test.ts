@@ -93,6 +93,7 @@ function sources(fields: Partial<SampleSources> = {}): SampleSources {
     version: "1.0.0",
     cpuThrottled: 0,
     writePauseMs: 0,
+    outages: [],
     ledger: new Ledger(1024),
     ...fields,
   };

@@ -1,0 +1,79 @@
+import type { Member } from "../../engine/member/member.ts";
+import { type Ballot, ballotsEqual, ZERO_BALLOT } from "../../paxos/ballot.ts";
+import type { PaxosEvent } from "../../paxos/interface.ts";
+
+/** A member reports this many past outages, because several elections can lie between two scrapes. */
+const KEPT = 8;
+/** A member vouches for this many elections to come. When all pods stop, the last handovers reach no scrape. */
+const AHEAD = 4;
+/** `look` runs at least this often, unless the process stands still. */
+const LOOK_MS = 1_000;
+
+/** The time without a working leader that an election ends. Times are milliseconds since 1970. */
+export interface Outage {
+  /** The number of that election in the log. */
+  readonly election: number;
+  /** The outage starts no earlier than this. */
+  readonly startMs: number;
+  /** Null for an election to come. */
+  readonly endMs: number | null;
+}
+
+type Observed = Pick<Member, "problem" | "knowsLatestElection" | "leaderChanges"> & {
+  readonly state: { readonly loggedAtMs: number };
+  status(): { readonly ballot: Ballot };
+};
+
+/**
+ * Dead members measure nothing. So each member reports what it knows about the two ends of an outage, and a query joins
+ * the reports. After a restart, the log has the start of the outage. If the cluster was idle, Prometheus has it.
+ */
+export class Outages {
+  readonly #member: Observed;
+  readonly #wallMs: () => number;
+  #past: readonly Outage[] = [];
+  #election: number;
+  #votedFor = ZERO_BALLOT;
+  #serves = false;
+  #servedAtMs = 0;
+
+  constructor(member: Observed, wallMs: () => number) {
+    this.#member = member;
+    this.#wallMs = wallMs;
+    this.#election = member.leaderChanges;
+  }
+
+  look(): void {
+    const serves = this.#member.problem === null && this.#member.knowsLatestElection;
+    if (serves) this.#servedAtMs = this.#wallMs();
+    else if (this.#serves) this.#servedAtMs = Math.min(this.#wallMs(), this.#servedAtMs + LOOK_MS);
+    this.#serves = serves;
+  }
+
+  observe(event: PaxosEvent): void {
+    if (event.type === "campaignStarted" || event.type === "promiseGiven") this.#votedFor = event.ballot;
+    this.look();
+  }
+
+  /** Call this after each applied entry. */
+  applied(): void {
+    const member = this.#member;
+    if (member.leaderChanges === this.#election) return;
+    this.#election = member.leaderChanges;
+    // A member that only catches up on an election does not know when it happened.
+    const isWitness = member.knowsLatestElection && ballotsEqual(member.status().ballot, this.#votedFor);
+    if (!isWitness || this.#election === 1) return;
+    const startMs = Math.max(this.#servedAtMs, member.state.loggedAtMs);
+    this.#past = [...this.#past, { election: this.#election, startMs, endMs: this.#wallMs() }].slice(-KEPT);
+  }
+
+  sample(): readonly Outage[] {
+    this.look();
+    const coming = Array.from({ length: this.#serves ? AHEAD : 0 }, (_, index) => ({
+      election: this.#member.leaderChanges + 1 + index,
+      startMs: this.#servedAtMs,
+      endMs: null,
+    }));
+    return [...this.#past, ...coming];
+  }
+}
