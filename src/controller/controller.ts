@@ -98,7 +98,7 @@ export class Controller {
       onError: this.#failed("lease"),
     });
     const assertHeld = (): void => this.#assertHeld();
-    const leaderConfigMap = new LeaderConfigMap(client, assertHeld, () => this.#metrics.leaderChanged());
+    const leaderConfigMap = new LeaderConfigMap(client, assertHeld);
     const { installation = { namespace: lease.namespace, allow: [], metricsNamespaces: [] } } = options;
     const others = new OtherControllers({ client, clock, own: lease });
     this.#reconciler = new Reconciler({

@@ -24,7 +24,6 @@ export class ControllerMetrics {
   readonly #actions: Counter<"action" | "outcome">;
   readonly #errors: Counter<"source">;
   readonly #requests: Counter<"verb" | "kind">;
-  readonly #leaderChanges: Counter;
 
   /** `sample` is called on each scrape. */
   constructor(sample: () => ControllerSample) {
@@ -60,11 +59,6 @@ export class ControllerMetrics {
       labelNames: ["verb", "kind"],
       registers,
     });
-    this.#leaderChanges = new Counter({
-      name: "synod_controller_leader_changes_total",
-      help: "Leader changes published in the leader ConfigMaps.",
-      registers,
-    });
     for (const outcome of ["ok", "failed"]) this.#passes.inc({ outcome }, 0);
     for (const source of ERROR_SOURCES) this.#errors.inc({ source }, 0);
     this.#gauge("synod_controller_clusters", "The number of PaxosClusters.", () => sample().clusters.length);
@@ -96,10 +90,6 @@ export class ControllerMetrics {
 
   requested(verb: string, kind: string): void {
     this.#requests.inc({ verb, kind });
-  }
-
-  leaderChanged(): void {
-    this.#leaderChanges.inc();
   }
 
   /** All metrics in the Prometheus text format. */

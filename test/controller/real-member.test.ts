@@ -82,8 +82,6 @@ it("the controller understands the leader events of a real member, and reports t
   await server.until(() => elections().length > 0 && fixture.cluster.status?.leader === "x-0");
   const note = `x-0 was elected leader with the ballot ${ballotText(ballot)}, because it found no leader after its start.`;
   expect(elections()).toMatchObject([{ note }]);
-  const metrics = await (await fetch(new URL("/metrics", controller.url))).text();
-  expect(metrics).toContain("synod_controller_leader_changes_total 1\n");
 
   // A controller that starts after the election reports it under the same name, and with its true time.
   await controller.stop();

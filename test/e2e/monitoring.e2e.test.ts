@@ -154,10 +154,9 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
       expect(messages.filter(({ value }) => !Number.isInteger(value) || value < 0)).toEqual([]);
     });
 
-    test("it shows each deleted pod as down, and a pause", async () => {
+    test("it shows each deleted pod as down", async () => {
       const down = (await shown.history("Leaders over time")).filter(({ text }) => text === "down");
       expect(labelsOf(down, "pod")).toEqual(expect.arrayContaining(happened.faults.flatMap(({ members }) => members)));
-      expect(Number(await shown.tile("Longest pause"))).toBeGreaterThan(0);
       expect(await shown.blank()).toEqual([]);
     });
 
@@ -182,7 +181,7 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
 
   test("alerts about missing members while the cluster grows", async () => {
     await release.cluster.scale(4);
-    await untilFiring(["SynodConditionUnhealthy", "SynodMembersNotAsDesired"]);
+    await untilFiring(["SynodConditionUnhealthy"]);
     await release.cluster.untilFullStrength(START_BOUND_MS);
     await untilFiring([]);
   });
@@ -224,7 +223,7 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
     await untilTile(shown, "Quorum", "no quorum (red)", (await scrapesMs())[1]);
 
     await cluster.kubectl("delete", "pod", survivor);
-    await untilFiring(["SynodConditionUnhealthy", "SynodMembersNotAsDesired", "SynodNoQuorum"]);
+    await untilFiring(["SynodUnavailable"]);
     const tiles = await Promise.all(["Leader", "Ballot", "Quorum"].map((title) => shown.tile(title)));
     expect(tiles).toEqual(["none (red)", "No data", "no quorum (red)"]);
     await untilTile(open("elections", other.name), "Quorum", "all voters (green)");

@@ -4,6 +4,8 @@ import { DASHBOARD_FILES, DASHBOARD_FOLDER } from "../../tools/dashboards/files.
 import { exposedFamilies } from "../../tools/reference/metric-families.ts";
 import { COLOURS } from "../../src/chaos/colours.ts";
 import { expressionsOf, type Dashboard, metricsIn, readDashboard } from "../../tools/dashboards/read.ts";
+import { ORACLES } from "../e2e/support/tile-oracles.ts";
+import { FIRST_TILES } from "./shown-dashboard.ts";
 
 const NAMES = Object.keys(DASHBOARD_FILES);
 /** The panel types that show queries. Rows only group them. */
@@ -29,6 +31,10 @@ describe("the dashboards", () => {
     expect(tile?.fieldConfig?.defaults.mappings).toMatchObject([
       { options: { match: "nan", result: { text: "idle" } } },
     ]);
+  });
+
+  it("have no tile on the first screen that no test compares with the clients", () => {
+    expect(Object.keys(ORACLES)).toEqual(FIRST_TILES);
   });
 
   it("have unique uids, and no ids, which are specific to one Grafana", () => {

@@ -106,25 +106,29 @@ async function followsTheLeader(
 async function showsAnOutage(cluster: TestCluster, prometheus: Prometheus): Promise<void> {
   const elections = new Shown(prometheus, "elections", CHOICE);
   await untilTile(elections, "Elections", "0");
-  // Without a quorum, there is an alert about the quorum but none about the missing leader.
   const { name: survivor, url } = await cluster.leader();
   const others = cluster.names.filter((name) => name !== survivor);
   await Promise.all(others.map((name) => cluster.kill(name)));
+  const lostAtMs = Date.now();
   const write = call(`${url}/v1/kv/waits`, { method: "PUT", body: "x" }).catch(() => null);
-  await untilFiring(prometheus, ["SynodNoQuorum", ...others.map((name) => `SynodMemberDown/${name}`)]);
+  await untilFiring(prometheus, ["SynodUnavailable"]);
   await untilTile(elections, "Quorum", "no quorum (red)");
   await until("the pause grows while a write waits", async () => {
     const seconds = await elections.tile("Longest pause");
     return Number(seconds) >= 2 ? null : seconds;
   });
   await Promise.all([cluster.kill(survivor), write]);
-  await untilFiring(prometheus, ["SynodNoQuorum"]);
+  await untilFiring(prometheus, ["SynodUnavailable"]);
+
+  const downMs = Date.now() - lostAtMs;
 
   // No process that saw the earlier elections is left.
   await Promise.all(cluster.names.map((name) => cluster.start(name)));
   await Promise.all(cluster.names.map((name) => cluster.untilServing(name)));
   await untilFiring(prometheus, []);
   await untilTile(elections, "Elections", "1");
+  await untilTile(elections, "Quorum", "all voters (green)");
+  expect(1_000 * Number(await elections.tile("Longest pause"))).toBeGreaterThan(downMs);
 }
 
 async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promise<void> {
@@ -136,7 +140,7 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
     const next = cluster.names.find((other) => other !== name);
     expect((await call(`${url}/v1/members/${next}/transfer-leadership`, { method: "POST" })).status).toBe(200);
   }
-  await untilFiring(prometheus, ["SynodLeaderFlapping"]);
+  await until("SynodSlow fires", async () => (await prometheus.firing()).some(({ name }) => name === "SynodSlow") ? null : "no");
   await untilTile(elections, "Elections", "8");
   const leaders = await elections.history("Leader");
   expect(new Set(leaders.map(({ atMs }) => atMs)).size).toBe(leaders.length);
@@ -147,10 +151,10 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
   await cluster.kill(broken);
   await damageLog(cluster.dataFolder(broken));
   await cluster.start(broken);
-  await untilFiring(prometheus, ["SynodLeaderFlapping", `SynodMemberDown/${broken}`, `SynodMemberFenced/${broken}`]);
-  const fenced = (await prometheus.firing()).find(({ name }) => name === "SynodMemberFenced");
+  await untilFiring(prometheus, [`SynodDiskFailing/${broken}`]);
+  const fenced = (await prometheus.firing()).find(({ name }) => name === "SynodDiskFailing");
   expect(fenced).toMatchObject({
-    labels: { reason: "corrupt", severity: "warning" },
-    annotations: { summary: `Member ${broken} of test/demo has fenced itself: corrupt` },
+    labels: { severity: "warning" },
+    annotations: { summary: `Member ${broken} of test/demo cannot rely on its disk` },
   });
 }

@@ -30,6 +30,12 @@ const problem = (where: string, text: string, series: object) => ({
   shows: { labels: `{where="${where}", problem="${text}"}`, value: 1 },
 });
 
+const start = (pod: string): string => `synod_outage_start_timestamp_seconds{pod="${pod}", election="2"}`;
+const end = (pod: string): string => `synod_outage_end_timestamp_seconds{pod="${pod}", election="2"}`;
+const RESTARTED = { ...HEALTHY, 'synod_write_pause_seconds{pod="a"}': "0.11x2", [start("new")]: "_ _ 70", [end("new")]: "_ _ 96" };
+const LATE = { ...RESTARTED, synod_leader_changes_total: "_ _ 2" };
+const pause = (name: string, series: object, value?: number) => ({ ...quorum(name, series, value), panel: "Longest pause" });
+
 /** Real scrapes meet these moments only by chance. Each series has one value a minute, and the third one is current. */
 const CASES: readonly { name: string; panel: string; series: object; shows: object; at?: string }[] = [
   quorum("is empty before the first scrape", {}),
@@ -39,6 +45,16 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
   quorum("is grey after a stop", { ...SILENT, synod_controller_members_desired: "3 0 0" }, -2),
   quorum("is red if all members are silent", SILENT, 0),
   quorum("is red if all pods are gone", { [quorate("Unknown", "NoQuorum")]: "1 1 1" }, 0),
+  pause("spans a restart of all members", RESTARTED, 26),
+  pause("leaves out the idle time before it", { ...RESTARTED, [start("new")]: "_ _ 1", [start("old")]: "0 60 stale" }, 36),
+  pause("ends with the earliest report", { ...RESTARTED, [end("slow")]: "_ _ 110" }, 26),
+  pause("forgets what ended before the range", { ...RESTARTED, [start("new")]: "_ _ -900", [end("new")]: "_ _ -800" }, 0.11),
+  pause("grows while all members are silent", { ...SILENT, [start("old")]: "5 stale" }, 115),
+  pause("is unknown while nobody reports", { ...GONE, 'synod_write_pause_seconds{pod="a"}': "0.11 stale" }),
+  pause("is unknown to a Prometheus that came late", LATE),
+  { ...pause("is unknown to a Prometheus that came late", LATE), panel: "Elections" },
+  { ...pause("is unknown without a leader", { synod_leader_changes_total: "1 stale" }), panel: "Elections" },
+  { ...pause("shows an outage that Prometheus has missed", LATE, 26), panel: "Pauses" },
   problem("cluster", "unknown", {}),
   problem("cluster", "none found", { ...HEALTHY, 'synod_ready{pod="scaled away"}': "1 stale" }),
   problem("cluster", "stopped: spec.replicas is 0", { ...SILENT, synod_controller_members_desired: "3 0 0" }),
@@ -55,9 +71,9 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
     name: "does not repeat an old limit after a missed scrape",
     at: "3m",
   },
-  problem("a", "SynodDiskSlow", {
+  problem("a", "SynodDiskFailing", {
     ...HEALTHY,
-    'ALERTS{pod="a", alertname="SynodDiskSlow", alertstate="firing"}': "1 1 1",
+    'ALERTS{pod="a", alertname="SynodDiskFailing", alertstate="firing"}': "1 1 1",
   }),
   {
     name: "names the higher ballot if two members claim to lead",
@@ -85,9 +101,10 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
     name: "does not count a new installation as elections",
     panel: "Elections",
     series: {
-      'synod_leader_changes_total{cluster_id="old"}': "40 stale",
-      'synod_leader_changes_total{cluster_id="new"}': "_ 1 3",
+      'synod_leader_changes_total{cluster_id="old"}': "40 40 stale",
+      'synod_leader_changes_total{cluster_id="new"}': "_x9 1 3",
     },
+    at: "10m",
     shows: { labels: "{}", value: 2 },
   },
   {
@@ -104,7 +121,7 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
   },
 ];
 
-const VARIABLES = { namespace: "", cluster: "", __range: "10m", __interval: "1m", __interval_ms: "60000" };
+const VARIABLES = { namespace: "", cluster: "", __range: "10m", __range_s: "600", __interval: "1m", __interval_ms: "60000" };
 const PROMTOOL = findTool("promtool");
 
 it.skipIf(PROMTOOL === null).each(CASES)("[needs promtool] $panel $name", ({ panel, series, shows, at = "2m" }) =>

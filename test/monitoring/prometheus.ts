@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { call } from "../../tools/harness/process/http.ts";
-import { readAlerts } from "./rules.ts";
+import { readRules } from "./rules.ts";
 
 export interface Sample {
   readonly labels: Readonly<Record<string, string>>;
@@ -144,7 +144,7 @@ export class Prometheus {
 }
 
 function groupOf(file: string): object {
-  return { name: file, rules: readAlerts(file).map((rule) => ({ ...rule, for: "0s" })) };
+  return { name: file, rules: readRules(file).map((rule) => ("alert" in rule ? { ...rule, for: "0s" } : rule)) };
 }
 
 /** Waits until Prometheus is ready and returns the address that it logged. */

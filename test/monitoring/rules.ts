@@ -12,14 +12,19 @@ export interface Alert {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
+type Rule = Alert | { readonly record: string; readonly expr: string };
+
 interface RuleFile {
-  readonly groups: readonly { readonly name: string; readonly rules: readonly Alert[] }[];
+  readonly groups: readonly { readonly name: string; readonly rules: readonly Rule[] }[];
 }
 
 export const RULE_FILES: readonly string[] = readdirSync(RULES_FOLDER)
   .filter((name) => name.endsWith(".yaml"))
   .sort();
 
-export function readAlerts(file: string): Alert[] {
+/** The alerts and the recording rules. */
+export function readRules(file: string): Rule[] {
   return loadYaml<RuleFile>(readFileSync(join(RULES_FOLDER, file), "utf8")).groups.flatMap(({ rules }) => rules);
 }
+
+export const readAlerts = (file: string): Alert[] => readRules(file).filter((rule) => "alert" in rule);

@@ -11,16 +11,20 @@ import { type FiringAlert, type Point, type Prometheus, RATE_INTERVAL, type Samp
 /** The step is shorter than a scrape, so that a chart has points between the scrapes of two members. */
 const STEPS = { stepMs: 200, rateInterval: RATE_INTERVAL };
 
-/** A dashboard with the data that Grafana would show. Its time range begins when it is opened. */
+/** The tiles of the first screen. */
+export const FIRST_TILES = readDashboard("synod-elections.json").panels.filter(({ type, row }) => type === "stat" && row === undefined).map(({ title }) => title);
+
+/** A dashboard with the data that Grafana would show. By default, its time range begins when it is opened. */
 export class Shown {
   readonly #prometheus: Prometheus;
   readonly #dashboard: Dashboard;
   readonly #choice: Readonly<Record<string, string>>;
   readonly #steps: typeof STEPS;
-  readonly #fromMs = Date.now();
+  readonly #fromMs: number;
 
   /** `choice` has the values of the variables at the top of the dashboard. */
-  constructor(prometheus: Prometheus, name: string, choice: Readonly<Record<string, string>>, steps = STEPS) {
+  constructor(prometheus: Prometheus, name: string, choice: Readonly<Record<string, string>>, steps = STEPS, fromMs = Date.now()) {
+    this.#fromMs = fromMs;
     this.#steps = steps;
     this.#prometheus = prometheus;
     this.#dashboard = readDashboard(`synod-${name}.json`);
@@ -87,15 +91,12 @@ export function labelsOf(samples: readonly Sample[], label: string): string[] {
   return samples.map(({ labels }) => labels[label] ?? "").sort();
 }
 
-/** Alerts about slowness depend on the machine that runs the tests. */
-const SLOWNESS = ["SynodCommitSlow", "SynodDiskSlow", "SynodCpuThrottled"];
-
-/** The firing alerts as "Name" or "Name/member", sorted and unique, without those about slowness. */
+/** The firing alerts as "Name" or "Name/member", sorted and unique, without slowness, which depends on the machine. */
 export function namesOfFiring(alerts: readonly FiringAlert[]): string[] {
   const named = alerts
-    .filter(({ name }) => !SLOWNESS.includes(name))
+    .filter(({ name }) => name !== "SynodSlow")
     .map(({ name, labels }) => {
-      const member = labels["peer"] ?? labels["pod"];
+      const member = labels["pod"];
       return member === undefined ? name : `${name}/${member}`;
     });
   return [...new Set(named)].sort();

@@ -1,7 +1,7 @@
 import { dashboard } from "./dashboard.ts";
 import { badConditions, problem } from "./health.ts";
 import { bars, figure, heat, lines, meter, nameplate, type State, states, steps, table } from "./panel.ts";
-import { counted, incidents, rate } from "./queries.ts";
+import { counted, incidents, labelled, rate } from "./queries.ts";
 
 /** Selects the series of the controllers in the chosen namespace, which need not be that of a cluster. */
 const OF = 'namespace="$controller"';
@@ -22,7 +22,8 @@ const CLUSTER_COLUMNS = { paxos_namespace: "Namespace", paxos_cluster: "Cluster"
 /** Only the active controller knows the clusters. The zeros of a standby would look like health. */
 const ACTIVE = `group(synod_controller_lease_held{${OF}} == 1)`;
 const alerts = (labels: string): string => problem(`ALERTS{${labels}, alertstate="firing"}`, "$1", "alertname");
-const PROBLEMS = `${badConditions(OF)} or ${alerts('paxos_cluster!=""')} and on (${CLUSTER}) synod_controller_members_desired{${OF}}`;
+const OF_CLUSTERS = labelled(labelled(alerts('alertname=~"Synod.+"'), "paxos_namespace", "$1", "namespace"), "paxos_cluster", "$1", "app_kubernetes_io_instance");
+const PROBLEMS = `${badConditions(OF)} or ${OF_CLUSTERS} and on (${CLUSTER}) synod_controller_members_desired{${OF}}`;
 const NO_QUORUM = `synod_controller_condition{${OF}, type="Quorate", reason=~"NoQuorum"}`;
 
 const overview = {
@@ -75,7 +76,7 @@ const where = {
     ),
     table(
       "Problems",
-      `group by (${CLUSTER}, problem) (${[`${PROBLEMS} or ${alerts(`${OF}, alertname="SynodReconcileErrors"`)}`, problem(ACTIVE, "none found"), problem("vector(1)", "unknown: no active controller")].join(" or on () ")})`,
+      `group by (${CLUSTER}, problem) (${[`${PROBLEMS} or ${alerts(`${OF}, alertname="SynodControllerDown"`)}`, problem(ACTIVE, "none found"), problem("vector(1)", "unknown: no active controller")].join(" or on () ")})`,
       { ...CLUSTER_COLUMNS, problem: "Problem" },
       { description: "Why each cluster is degraded or not ready. `kubectl describe synod` says more." },
     ),

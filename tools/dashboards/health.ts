@@ -94,7 +94,7 @@ export function problemsNow(): Panel {
       "peer",
     ),
     problem(`${limits} > (last_over_time(${limits}[1h] offset 2m) or 0 * ${limits})`, "at the limit: $1", "limit"),
-    problem(`ALERTS{${OF}, alertstate="firing"} or ALERTS{${OF_RESOURCE}, alertstate="firing"}`, "$1", "alertname"),
+    problem(`ALERTS{${OF}, alertstate="firing"}`, "$1", "alertname"),
   ].join(" or ");
   const ofCluster = `group by (problem) (${badConditions(OF_RESOURCE)})`;
   const otherwise = [

@@ -16,9 +16,6 @@ export interface Leadership extends LeaderInfo {
 
 type Content = Readonly<Record<"leader" | "ballot" | "address" | "since" | "cluster" | "memberId", string>>;
 
-/** Called once for each ballot, by whoever writes it first. So several reports of an election count as one. */
-type OnElection = (ballot: string) => void;
-
 /**
  * Conflicts only occur with a concurrent writer (a second pod's report, a user or a previous controller), so a few
  * attempts are enough.
@@ -33,10 +30,8 @@ const ATTEMPTS = 5;
 export class LeaderConfigMap {
   readonly #client: KubeClient;
   readonly #assertHeld: () => void;
-  readonly #onElection: OnElection;
 
-  constructor(client: KubeClient, assertHeld: () => void, onElection: OnElection = () => {}) {
-    this.#onElection = onElection;
+  constructor(client: KubeClient, assertHeld: () => void) {
     this.#client = client;
     this.#assertHeld = assertHeld;
   }
@@ -78,8 +73,6 @@ export class LeaderConfigMap {
       const metadata = { resourceVersion: present.metadata?.resourceVersion, ...ownedMetadata(owner, place.name) };
       await this.#client.patch(place, { metadata, data });
     }
-    // If somebody has deleted or edited the ConfigMap, the status still knows the ballot.
-    if (![content?.ballot, owner.status?.ballot].includes(data.ballot)) this.#onElection(data.ballot);
     return true;
   }
 

@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LeaderConfigMap, type Leadership } from "../../../src/controller/reconcile/leader-config-map.ts";
-import type { PaxosCluster } from "../../../src/controller/resource/paxos-cluster.ts";
 import { CORE, memberIdOf, Fixture } from "./fixture.ts";
 
 const CLUSTER = "c".repeat(32);
@@ -8,11 +7,9 @@ const CLUSTER = "c".repeat(32);
 describe("the leader ConfigMap", () => {
   let fixture: Fixture;
   let configMap: LeaderConfigMap;
-  let elections: string[];
   beforeEach(async () => {
-    elections = [];
     fixture = await Fixture.start(1);
-    configMap = new LeaderConfigMap(fixture.client, fixture.assertHeld, (ballot) => elections.push(ballot));
+    configMap = new LeaderConfigMap(fixture.client, fixture.assertHeld);
     fixture.recordBootstrap(CLUSTER);
   });
   afterEach(() => fixture.close());
@@ -28,17 +25,6 @@ describe("the leader ConfigMap", () => {
   const content = (): Record<string, string> | undefined =>
     fixture.server.get(`${CORE}/configmaps`, "x-leader")?.["data"] as Record<string, string> | undefined;
   const publish = (leadership: Leadership): Promise<boolean> => configMap.publish(fixture.cluster, leadership);
-
-  it("counts each election once, however many members report it, and a repair not at all", async () => {
-    await Promise.all([publish(leads(0, 7)), publish(leads(0, 7)), publish(leads(0, 7))]);
-    await publish({ ...leads(0, 7), address: "moved:7400" });
-    await publish(leads(1, 6));
-    await publish(leads(0, 8));
-    fixture.server.remove(`${CORE}/configmaps`, "x-leader");
-    const known = { ...fixture.cluster, status: { ballot: "8.1599" } } as PaxosCluster;
-    expect(await configMap.publish(known, leads(0, 8))).toBe(true);
-    expect(elections).toEqual(["7.1599", "8.1599"]);
-  });
 
   it("shows the leader and is owned by the cluster", async () => {
     expect(await publish(leads(0, 7))).toBe(true);

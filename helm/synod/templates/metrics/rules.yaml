@@ -12,7 +12,9 @@ spec:
   {{- with $url := $.Values.metrics.prometheusRule.runbooksUrl }}
   {{- range $spec.groups }}
   {{- range .rules }}
+  {{- if .alert }}
   {{- $_ := set .annotations "runbook_url" (printf "%s/%s.md" (trimSuffix "/" $url) .alert) }}
+  {{- end }}
   {{- end }}
   {{- end }}
   {{- end }}
