@@ -73,15 +73,21 @@ describe.skipIf(WHY_NOT)(`each tile agrees with the clients${WHY_NOT === undefin
     const ended = new AbortController();
     const asking = [0, 1, 2].map(async (ordinal) => {
       for (; !ended.signal.aborted; await rest(ASK_MS)) {
-        const status = await cluster.ask<Status>(`${cluster.name}-${ordinal}`, "/v1/status", { timeoutMs: 1_000 }).catch(() => null);
+        const status = await cluster
+          .ask<Status>(`${cluster.name}-${ordinal}`, "/v1/status", { timeoutMs: 1_000 })
+          .catch(() => null);
         answers.push({ atMs: Date.now(), status });
       }
     });
     const shown = open(prometheus, fromMs);
-    await fault().then(() => untilWell(shown)).finally(() => (ended.abort(), Promise.all(asking)));
+    await fault()
+      .then(() => untilWell(shown))
+      .finally(() => (ended.abort(), Promise.all(asking)));
     const { lengthMs } = await load.longestGapSince(fromNs);
     console.log(`The load waited ${Math.round(lengthMs)} ms. The tile says ${await shown.tile("Longest pause")} s.`);
-    const acknowledgedMs = load.operations.filter(isAcknowledgedWrite).map(({ returnNs }) => fromMs + (returnNs - fromNs) / 1e6);
+    const acknowledgedMs = load.operations
+      .filter(isAcknowledgedWrite)
+      .map(({ returnNs }) => fromMs + (returnNs - fromNs) / 1e6);
     return { fromMs, electionsBefore, acknowledgedMs, answers };
   }
 
@@ -97,7 +103,9 @@ describe.skipIf(WHY_NOT)(`each tile agrees with the clients${WHY_NOT === undefin
     const command = [join(ROOT, "bin/synod.mjs"), "chaos", "--kubernetes", cluster.name, "-n", cluster.namespace];
     const options = ["--outage", "--yes", "--faults", "3", "--report"];
     const seen = await watch(() =>
-      inTemporaryFolder((folder) => run(process.execPath, [...command, ...options, join(folder, "report.html")], { timeoutMs: 240_000 })),
+      inTemporaryFolder((folder) =>
+        run(process.execPath, [...command, ...options, join(folder, "report.html")], { timeoutMs: 240_000 }),
+      ),
     );
     expect(await untruths(open(prometheus, seen.fromMs), seen)).toEqual([]);
   });

@@ -25,7 +25,9 @@ describe.skipIf(!HAS_HELM)("the chart (skipped without helm)", () => {
   it.each(RULE_FILES)("links each alert of %s to its runbook, if it knows their address", (name) => {
     const prometheusRule = { enabled: true, runbooksUrl: "https://example.com/runbooks/" };
     const { spec } = withEnd(render({ values: { metrics: { prometheusRule } } }), "PrometheusRule", name.slice(0, -5));
-    expect(spec.groups.flatMap((group: { rules: object[] }) => group.rules.filter((rule) => "alert" in rule))).toMatchObject(
+    expect(
+      spec.groups.flatMap((group: { rules: object[] }) => group.rules.filter((rule) => "alert" in rule)),
+    ).toMatchObject(
       readAlerts(name).map(({ alert }) => ({
         annotations: { runbook_url: `https://example.com/runbooks/${alert}.md` },
       })),

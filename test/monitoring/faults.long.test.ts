@@ -39,8 +39,13 @@ it.skipIf(PROMTOOL === null).each([...casesOf(FAULTS, HEALTHY), ...casesOf(FIRST
         labels: `{alertname="Synod${name}"${pod === undefined ? "" : `, pod="${pod}"`}}`,
         value: 1,
       }));
-      const tests = [{ input_series: series, promql_expr_test: [{ expr: FIRED, eval_time: "90m", exp_samples: fired }] }];
-      const rules = { rule_files: [join(RULES_FOLDER, "*.yaml")], group_eval_order: ["synod-cluster", "synod-controller"] };
+      const tests = [
+        { input_series: series, promql_expr_test: [{ expr: FIRED, eval_time: "90m", exp_samples: fired }] },
+      ];
+      const rules = {
+        rule_files: [join(RULES_FOLDER, "*.yaml")],
+        group_eval_order: ["synod-cluster", "synod-controller"],
+      };
       const file = join(folder, "test.yaml");
       await writeFile(file, JSON.stringify({ ...rules, tests }));
       expect(await run(PROMTOOL as string, ["test", "rules", file])).toContain("SUCCESS");

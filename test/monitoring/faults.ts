@@ -63,7 +63,12 @@ const ERRORS = { 'synod_controller_reconciles_total{outcome="failed"}': grows(2)
 const PROGRESS = condition("Progressing", "True", "InProgress");
 const ONE_SHORT = both(condition("Ready", "False", "MembersNotReady"), PROGRESS, ERRORS);
 const NO_BACKUP = condition("BackedUp", "False", "BackupFailing");
-const OUTAGE = both(condition("Ready", "False", "NoQuorum"), condition("Quorate", "False", "NoQuorum"), NO_BACKUP, ERRORS);
+const OUTAGE = both(
+  condition("Ready", "False", "NoQuorum"),
+  condition("Quorate", "False", "NoQuorum"),
+  NO_BACKUP,
+  ERRORS,
+);
 const LAG = on("a", { 'synod_peer_lag_slots{peer="c"}': 20_000 });
 const LIMIT = on("ab", { 'synod_limits_reached_total{limit="memory"}': grows(9) });
 const WATCH_LAG = on("ab", { synod_watch_lag_seconds: 40 });
@@ -85,8 +90,15 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
     "the cluster is stopped": [gone(ALL), condition("Quorate", "False", "Stopped")],
     "the cluster is deleted": [gone(ALL), without("desired")],
     "one of two installations is removed": [gone(ALL), NO_CONTROLLER, OTHER_CONTROLLER],
-    "a new cluster has the old name": [without("leader_changes"), on(ALL, { 'synod_leader_changes_total{cluster_id="2"}': 1 })],
-    "a new cluster with the old name starts slowly": [silent(ALL), PROGRESS, condition("Quorate", "False", "NotBootstrapped")],
+    "a new cluster has the old name": [
+      without("leader_changes"),
+      on(ALL, { 'synod_leader_changes_total{cluster_id="2"}': 1 }),
+    ],
+    "a new cluster with the old name starts slowly": [
+      silent(ALL),
+      PROGRESS,
+      condition("Quorate", "False", "NotBootstrapped"),
+    ],
     "an idle member has rare slow syncs": [on("a", histogram("synod_sync_duration_seconds", 0, 0.5))],
     "a learner is not ready, and has old news": [unready("c", "learner"), on("c", { synod_archive_contested: 1 })],
     "the cluster has no archiver": [UNARCHIVED, on(ALL, { synod_archiver_expected: 0 })],
@@ -101,7 +113,12 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
     "large packets get lost": [unready(ALL, "cannotCommit"), OUTAGE, FLAPPING],
     "two disks hang": [unready("bc", "diskStalled"), unready("a", "cannotCommit"), OUTAGE, degraded("MemberFailing")],
     "all disks wait for space": [unready(ALL, "diskStalled"), on(ALL, { synod_disk_full: 1 }), OUTAGE],
-    "all volumes are lost": [unready(ALL, "notBootstrapped"), on(ALL, { synod_configuration_quorum: 0 }), OUTAGE, degraded("AllVolumesLost")],
+    "all volumes are lost": [
+      unready(ALL, "notBootstrapped"),
+      on(ALL, { synod_configuration_quorum: 0 }),
+      OUTAGE,
+      degraded("AllVolumesLost"),
+    ],
   },
   Forked: {
     "one member has another history": [FORK, fenced("forked"), ONE_SHORT],
@@ -144,7 +161,10 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
     "the bucket's Secret is missing": [NO_BACKUP, degraded("SpecUnmet")],
   },
   BackupContested: {
-    "a drill shares the archive": [on(ALL, { synod_archive_contested: 1 }), condition("BackedUp", "False", "Contested")],
+    "a drill shares the archive": [
+      on(ALL, { synod_archive_contested: 1 }),
+      condition("BackedUp", "False", "Contested"),
+    ],
   },
   CertificateNotRenewed: {
     "a certificate expires": [
@@ -158,7 +178,10 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
     "a change does not finish": [PROGRESS],
     "one zone has the quorum": [condition("Spread", "False", "PoorlySpread")],
     "a password cannot be used": [condition("Secure", "False", "CredentialsUnusable")],
-    "a problem changes its reason": [condition("Degraded", "True", "SpecUnmet", "1x9 stale"), condition("Degraded", "True", "SpecRefused", "_x10 1x9 stale")],
+    "a problem changes its reason": [
+      condition("Degraded", "True", "SpecUnmet", "1x9 stale"),
+      condition("Degraded", "True", "SpecRefused", "_x10 1x9 stale"),
+    ],
   },
   ControllerDown: {
     "the controller is gone": [NO_CONTROLLER],
@@ -168,8 +191,12 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
     "the controller lacks a right": [ERRORS],
   },
   "MemberDown/c BackupFailed": { "a node is lost, and the bucket fails too": [LOST_NODE, UNARCHIVED] },
-  "MemberDown/c ConditionUnhealthy": { "a node is lost, and claims are deleted too": [silent("c"), degraded("VolumesBeingDeleted")] },
-  "Forked Unavailable": { "a fork is not cleared, and the quorum fails too": [FORK, fenced("forked"), silent("b"), unready("a", "noLeader")] },
+  "MemberDown/c ConditionUnhealthy": {
+    "a node is lost, and claims are deleted too": [silent("c"), degraded("VolumesBeingDeleted")],
+  },
+  "Forked Unavailable": {
+    "a fork is not cleared, and the quorum fails too": [FORK, fenced("forked"), silent("b"), unready("a", "noLeader")],
+  },
 };
 
 /** The controller's image, the members' images, the bootstrap and the first election take 20 minutes each. */

@@ -140,7 +140,9 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
     const next = cluster.names.find((other) => other !== name);
     expect((await call(`${url}/v1/members/${next}/transfer-leadership`, { method: "POST" })).status).toBe(200);
   }
-  await until("SynodSlow fires", async () => (await prometheus.firing()).some(({ name }) => name === "SynodSlow") ? null : "no");
+  await until("SynodSlow fires", async () =>
+    (await prometheus.firing()).some(({ name }) => name === "SynodSlow") ? null : "no",
+  );
   await untilTile(elections, "Elections", "8");
   const leaders = await elections.history("Leader");
   expect(new Set(leaders.map(({ atMs }) => atMs)).size).toBe(leaders.length);

@@ -22,10 +22,14 @@ describe("the alerts", () => {
   });
 
   it("name only alerts and reasons that exist", () => {
-    const text = RULE_FILES.flatMap(readRules).map(({ expr }) => expr).join();
-    const named = (pattern: RegExp): string[] => [...text.matchAll(pattern)].flatMap(([, names = ""]) => names.split("|"));
+    const text = RULE_FILES.flatMap(readRules)
+      .map(({ expr }) => expr)
+      .join();
+    const named = (pattern: RegExp): string[] =>
+      [...text.matchAll(pattern)].flatMap(([, names = ""]) => names.split("|"));
     expect([...REASONS, ...PROBLEMS]).toEqual(expect.arrayContaining(named(/reason[=!~]+"(.*?)"/g)));
-    for (const name of named(/alertname=~?"Synod\(?([\w|]+)/g)) expect(ALERTS.map(({ alert }) => alert)).toContain(`Synod${name}`);
+    for (const name of named(/alertname=~?"Synod\(?([\w|]+)/g))
+      expect(ALERTS.map(({ alert }) => alert)).toContain(`Synod${name}`);
   });
 
   it("have one runbook each, listed in the table of runbooks with its severity", () => {

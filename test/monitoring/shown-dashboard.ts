@@ -12,7 +12,9 @@ import { type FiringAlert, type Point, type Prometheus, RATE_INTERVAL, type Samp
 const STEPS = { stepMs: 200, rateInterval: RATE_INTERVAL };
 
 /** The tiles of the first screen. */
-export const FIRST_TILES = readDashboard("synod-elections.json").panels.filter(({ type, row }) => type === "stat" && row === undefined).map(({ title }) => title);
+export const FIRST_TILES = readDashboard("synod-elections.json")
+  .panels.filter(({ type, row }) => type === "stat" && row === undefined)
+  .map(({ title }) => title);
 
 /** A dashboard with the data that Grafana would show. By default, its time range begins when it is opened. */
 export class Shown {
@@ -23,7 +25,13 @@ export class Shown {
   readonly #fromMs: number;
 
   /** `choice` has the values of the variables at the top of the dashboard. */
-  constructor(prometheus: Prometheus, name: string, choice: Readonly<Record<string, string>>, steps = STEPS, fromMs = Date.now()) {
+  constructor(
+    prometheus: Prometheus,
+    name: string,
+    choice: Readonly<Record<string, string>>,
+    steps = STEPS,
+    fromMs = Date.now(),
+  ) {
     this.#fromMs = fromMs;
     this.#steps = steps;
     this.#prometheus = prometheus;

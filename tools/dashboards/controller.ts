@@ -22,7 +22,12 @@ const CLUSTER_COLUMNS = { paxos_namespace: "Namespace", paxos_cluster: "Cluster"
 /** Only the active controller knows the clusters. The zeros of a standby would look like health. */
 const ACTIVE = `group(synod_controller_lease_held{${OF}} == 1)`;
 const alerts = (labels: string): string => problem(`ALERTS{${labels}, alertstate="firing"}`, "$1", "alertname");
-const OF_CLUSTERS = labelled(labelled(alerts('alertname=~"Synod.+"'), "paxos_namespace", "$1", "namespace"), "paxos_cluster", "$1", "app_kubernetes_io_instance");
+const OF_CLUSTERS = labelled(
+  labelled(alerts('alertname=~"Synod.+"'), "paxos_namespace", "$1", "namespace"),
+  "paxos_cluster",
+  "$1",
+  "app_kubernetes_io_instance",
+);
 const PROBLEMS = `${badConditions(OF)} or ${OF_CLUSTERS} and on (${CLUSTER}) synod_controller_members_desired{${OF}}`;
 const NO_QUORUM = `synod_controller_condition{${OF}, type="Quorate", reason=~"NoQuorum"}`;
 

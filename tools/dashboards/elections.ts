@@ -9,7 +9,7 @@ const now = {
   width: [6, 6, 4, 4, 4],
   panels: [
     quorumNow(),
-    nameplate("Leader", LEADER_ROUND, `${QUORUM} == bool 0`, { description: "The member that leads now." }),
+    nameplate("Leader", LEADER_ROUND, `(${QUORUM} <= 0) == bool 0`, { description: "The member that leads now." }),
     figure(
       "Ballot",
       { expr: `max(${LEADER_ROUND})`, legend: "round" },
@@ -20,7 +20,8 @@ const now = {
       { expr: ELECTIONS, legend: "elections" },
       {
         unit: "none",
-        description: "Changes of leader in the chosen time range. The log counts them, also between two scrapes. Unknown: there is no leader, or Prometheus lacks the start of the range.",
+        description:
+          "Changes of leader in the chosen time range. The log counts them, also between two scrapes. Unknown: there is no leader, or Prometheus lacks the start of the range.",
       },
     ),
     figure(
@@ -63,7 +64,8 @@ const protocol = {
     ),
     steps("Pauses", [{ expr: RECENT_PAUSE, legend: "pause" }], {
       unit: "s",
-      description: "The time in which writes waited, or no leader served. Each pause shows for 30 s. If Prometheus and all members are new, it counts from the last write.",
+      description:
+        "The time in which writes waited, or no leader served. Each pause shows for 30 s. If Prometheus and all members are new, it counts from the last write.",
     }),
   ],
 };

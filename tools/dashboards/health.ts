@@ -30,7 +30,11 @@ export const QUORUM = `(${[
   // The first election follows the bootstrap.
   `${when(`last_over_time(${NEW}[1m])`, -1)} unless count(last_over_time(synod_leader_changes_total{${OF}}[1m]))`,
   when(`synod_configuration_quorum{${OF}} > 0 or ${condition('type="Quorate", status!="True"')}`, 0),
-  when(`(${SILENT}) unless on () ${condition('type="Quorate", status="True"')}`, 0),
+  // New pods can serve while Prometheus still tries the addresses of the old ones.
+  when(
+    `(${SILENT}) unless on () (${condition('type="Quorate", status="True"')} or last_over_time(synod_ready{${OF}}[15s]))`,
+    0,
+  ),
 ].join(" or ")})`;
 
 /** Members are scraped at different times, so two of them can seem to lead. The higher ballot is the newer one. */

@@ -48,7 +48,12 @@ export const CI_SUITES: readonly Suite[] = [
   long("age", "age/restart"),
   long("archive", "backup/{lifetime,archive/random-histories,revert/revert}"),
   long("page", "page/{page,live}"),
-  long("tools", "chart/{subchart,argo-cd,notes,kustomizations,demo}", "monitoring/{rules,faults,panels,chart}", "tools/*"),
+  long(
+    "tools",
+    "chart/{subchart,argo-cd,notes,kustomizations,demo}",
+    "monitoring/{rules,faults,panels,chart}",
+    "tools/*",
+  ),
   long("compose", "docker/compose"),
   {
     name: "conformance",

@@ -39,7 +39,11 @@ const within = (value: number, [least, most]: readonly [number, number]): boolea
 /** Whether the text of each tile is true. */
 export const ORACLES: Readonly<Record<string, (text: string, truth: ReturnType<typeof around>) => boolean>> = {
   Quorum: (text, { wrote, waited, allAnswered, oneFailed }) =>
-    ({ "all voters (green)": wrote && allAnswered, "degraded (yellow)": wrote && oneFailed, "no quorum (red)": waited })[text] === true,
+    ({
+      "all voters (green)": wrote && allAnswered,
+      "degraded (yellow)": wrote && oneFailed,
+      "no quorum (red)": waited,
+    })[text] === true,
   Leader: (text, { leaders, waited }) => (text.startsWith("none") ? waited : leaders.includes(text)),
   Ballot: (text, { rounds }) => rounds.includes(Number(text)),
   Elections: (text, { elections }) => within(Number(text), elections),

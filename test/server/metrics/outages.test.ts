@@ -4,7 +4,13 @@ import { Outages } from "../../../src/server/metrics/outages.ts";
 
 function after(steps: string, leaderChanges = 5) {
   let [nowMs, ballot] = [0, ZERO_BALLOT];
-  const member = { problem: null, knowsLatestElection: false, leaderChanges, state: { loggedAtMs: 0 }, status: () => ({ ballot }) };
+  const member = {
+    problem: null,
+    knowsLatestElection: false,
+    leaderChanges,
+    state: { loggedAtMs: 0 },
+    status: () => ({ ballot }),
+  };
   const outages = new Outages(member, () => nowMs);
   for (const [, step, atMs] of steps.matchAll(/(\w+)@(\d+)/g)) {
     nowMs = Number(atMs);
