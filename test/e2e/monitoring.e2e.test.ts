@@ -139,7 +139,7 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
       expect(new Set(tile.map(({ atMs }) => atMs)).size).toBe(tile.length);
       const chart = (await shown.history("Leaders over time")).filter(({ text }) => text === "leader");
       expect(new Set(chart.map(({ atMs }) => atMs)).size).toBe(chart.length);
-      const ballots = new Set(tile.filter(({ text }) => text !== "none").map(({ value, text }) => `${value}.${text}`));
+      const ballots = new Set(tile.filter(({ value }) => value > 0).map(({ value, text }) => `${value}.${text}`));
       expect(happened.leaders.map(({ ballot, name }) => `${Number.parseInt(ballot)}.${name}`)).toEqual(
         expect.arrayContaining([...ballots]),
       );

@@ -1,4 +1,4 @@
-// What has happened in the chosen time range. If Prometheus has missed a part of it, a tile shows no number.
+// These queries sum up the chosen time range. If Prometheus has missed a part of it, a tile shows no number.
 import { HAS_LEADER, QUORUM } from "./health.ts";
 import { elections, OF } from "./queries.ts";
 
@@ -11,7 +11,7 @@ const ifComplete = (value: string): string => `(${value}) unless on () (${AT_LAS
 /** Only members with a leader know the count. */
 export const ELECTIONS = ifComplete(`sum(${AT_LAST} - ${AT_FIRST}) and ${HAS_LEADER}`);
 
-/** What living and dead members have last reported about one end of each outage. See src/server/metrics/outages.ts. */
+/** The last reports of living and dead members about one end of each outage. See src/server/metrics/outages.ts. */
 const reports = (end: "start" | "end", windows: readonly string[]): string =>
   windows.map((window) => `last_over_time(synod_outage_${end}_timestamp_seconds{${OF}}${window})`).join(" or ");
 

@@ -1,7 +1,7 @@
 import type { Status } from "../../../src/api/cluster/types.ts";
 import { longestGap } from "../../../src/simulation/linearizability/write-gap.ts";
 
-/** What clients saw during a scene, without Prometheus. Times are milliseconds since 1970. */
+/** The clients' view of a scene, without Prometheus. Times are milliseconds since 1970. */
 export interface Seen {
   readonly fromMs: number;
   readonly electionsBefore: number;
