@@ -4,6 +4,7 @@ import { Controller } from "../../src/controller/controller.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import type { StoredObject } from "../support/fake-api-server.ts";
 import { APPS, CLUSTERS, CORE, Fixture } from "./reconcile/fixture.ts";
+import type { Clock } from "../../src/base/time/clock.ts";
 import { systemClock } from "../../src/base/system/system-clock.ts";
 
 const LEASE = "/apis/coordination.k8s.io/v1/namespaces/n/leases";
@@ -24,7 +25,7 @@ describe("the controller", () => {
 
   async function start(
     identity: string,
-    scope: { namespace?: string | undefined; leaseNamespace?: string } = {},
+    scope: { namespace?: string | undefined; leaseNamespace?: string; clock?: Clock } = {},
   ): Promise<Controller> {
     const { namespace, leaseNamespace = "n" } = { namespace: "n", ...scope };
     const controller = new Controller({
@@ -36,7 +37,7 @@ describe("the controller", () => {
       log: pino({}, { write: (line) => logged.push(JSON.parse(line)) }),
       plan,
       urlOf: fixture.urlOf,
-      clock: systemClock,
+      clock: scope.clock ?? systemClock,
     });
     await controller.start();
     controllers.push(controller);
@@ -97,6 +98,25 @@ describe("the controller", () => {
     expect(holder()).toBe("b");
   });
 
+  it("deletes the pods of Helm's hooks a minute after they have ended, and no others", async () => {
+    const due: (() => void)[] = [];
+    const schedule: Clock["schedule"] = (ms, run) => (ms === 60_000 && due.push(run), systemClock.schedule(ms, run));
+    await start("a", { clock: Object.create(systemClock, { schedule: { value: schedule } }) });
+    await fixture.server.until(() => fixture.server.get(`${APPS}/statefulsets`, "x") !== undefined);
+    due.length = 0;
+    const phases = { plain: "Succeeded", running: "Running", passed: "Succeeded", failed: "Failed" };
+    for (const [name, phase] of Object.entries(phases)) {
+      const annotations = name === "plain" ? {} : { "helm.sh/hook": "test" };
+      const metadata = { name, annotations, labels: { "app.kubernetes.io/name": "synod" } };
+      fixture.server.put(`${CORE}/pods`, { apiVersion: "v1", kind: "Pod", metadata, status: { phase } } as never);
+    }
+    const left = () => Object.keys(phases).filter((name) => fixture.server.get(`${CORE}/pods`, name));
+    await expect.poll(() => due.length).toBe(2);
+    expect(left()).toHaveLength(4);
+    for (const run of due) run();
+    await expect.poll(left).toEqual(["plain", "running"]);
+  });
+
   it("for all namespaces leaves a cluster to the controller of its namespace, and says so in an Event", async () => {
     await fixture.settle();
     await start("local");
@@ -146,15 +166,15 @@ describe("the controller", () => {
     }
   });
 
-  it("logs each condition that changes", async () => {
+  it("logs each condition that changes, and warns once", async () => {
     await fixture.settle();
     const spec = { ...fixture.cluster.spec, imagePullSecrets: [{ name: "absent" }] };
     fixture.server.put(CLUSTERS, { ...fixture.cluster, spec } as never);
     await start("a");
     await fixture.server.until(() => logged.some(({ condition }) => condition === "Degraded"));
-    expect(logged.filter(({ condition }) => condition === "Degraded" || condition === "Quorate")).toMatchObject([
-      { level: 40, cluster: "n/x", msg: "The Secret absent in spec.imagePullSecrets does not exist." },
-    ]);
+    const line = { cluster: "n/x", msg: "The Secret absent in spec.imagePullSecrets does not exist." };
+    expect(logged.filter(({ condition }) => condition === "Degraded" || condition === "Quorate")).toMatchObject([line]);
+    await expect.poll(() => logged.filter(({ level }) => level === 40)).toMatchObject([line]);
   });
 
   it("releases its Lease when it stops, and sends no more requests", async () => {
