@@ -194,6 +194,7 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
   "MemberDown/c ConditionUnhealthy": {
     "a node is lost, and claims are deleted too": [silent("c"), degraded("VolumesBeingDeleted")],
   },
+  "Slow ConditionUnhealthy": { "the disks are slow, and a pod fails too": [SLOW_DISKS, degraded("PodFailing")] },
   "Forked Unavailable": {
     "a fork is not cleared, and the quorum fails too": [FORK, fenced("forked"), silent("b"), unready("a", "noLeader")],
   },

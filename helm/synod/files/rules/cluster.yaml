@@ -214,10 +214,15 @@ groups:
         expr: |
           group by (namespace, app_kubernetes_io_instance) (
             (
-              synod:condition{type="Degraded", status="True", reason=~"NodeDown|PodFailing|MemberFailing|NoLeader|CpuThrottled|HistoryForked|MajorityLost|AllVolumesLost|ForeignVolume"}
+              synod:condition{type="Degraded", status="True", reason=~"NodeDown|PodFailing|MemberFailing|NoLeader|HistoryForked|MajorityLost|AllVolumesLost|ForeignVolume"}
               or (synod:condition{type=~"Ready|Spread", status="False"} or synod:condition{type="Progressing", status="True"})
                 unless on (namespace, app_kubernetes_io_instance) synod:starting
-            ) unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname=~"Synod(Forked|Unavailable|DiskFull|DiskFailing|MemberDown|Slow)"}
+            ) unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname=~"Synod(Forked|Unavailable|DiskFull|DiskFailing|MemberDown)"}
+              # SynodSlow reports these members, and the reason CpuThrottled. Other slowness explains no condition.
+              unless on (namespace, app_kubernetes_io_instance) (
+                (synod_peer_lag_slots > 10000 or synod_health{reason=~"behind|loading"})
+                and on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname="SynodSlow"}
+              )
             or synod:condition{type="Degraded", status="True", reason="SpecUnmet"}
               unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname="SynodBackupFailed"}
             or synod:condition{type="Degraded", status="True", reason!~"NodeDown|PodFailing|MemberFailing|NoLeader|CpuThrottled|HistoryForked|MajorityLost|AllVolumesLost|ForeignVolume|SpecUnmet"}
