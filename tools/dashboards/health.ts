@@ -16,7 +16,7 @@ const condition = (labels: string): string => `synod_controller_condition{${OF_R
 const reaches = (size: string): string => `max(synod_reachable_voters{${OF}} >= bool (${size}{${OF}} > 0))`;
 
 /** Links to frozen members stay open for a while. But members omit this count once they have no working leader. */
-const HAS_LEADER = `count(synod_leader_changes_total{${OF}})`;
+export const HAS_LEADER = `count(synod_leader_changes_total{${OF}})`;
 const STOPPED = `synod_controller_members_desired{${OF_RESOURCE}} == 0`;
 const NEW = condition('type="Quorate", reason="NotBootstrapped"');
 /** The controller's pods have the same labels, so only those count that have been members. */
@@ -30,7 +30,11 @@ export const QUORUM = `(${[
   // The first election follows the bootstrap.
   `${when(`last_over_time(${NEW}[1m])`, -1)} unless count(last_over_time(synod_leader_changes_total{${OF}}[1m]))`,
   when(`synod_configuration_quorum{${OF}} > 0 or ${condition('type="Quorate", status!="True"')}`, 0),
-  when(`(${SILENT}) unless on () ${condition('type="Quorate", status="True"')}`, 0),
+  // New pods can serve while Prometheus still tries the addresses of the old ones.
+  when(
+    `(${SILENT}) unless on () (${condition('type="Quorate", status="True"')} or last_over_time(synod_ready{${OF}}[15s]))`,
+    0,
+  ),
 ].join(" or ")})`;
 
 /** Members are scraped at different times, so two of them can seem to lead. The higher ballot is the newer one. */
@@ -94,7 +98,7 @@ export function problemsNow(): Panel {
       "peer",
     ),
     problem(`${limits} > (last_over_time(${limits}[1h] offset 2m) or 0 * ${limits})`, "at the limit: $1", "limit"),
-    problem(`ALERTS{${OF}, alertstate="firing"} or ALERTS{${OF_RESOURCE}, alertstate="firing"}`, "$1", "alertname"),
+    problem(`ALERTS{${OF}, alertstate="firing"}`, "$1", "alertname"),
   ].join(" or ");
   const ofCluster = `group by (problem) (${badConditions(OF_RESOURCE)})`;
   const otherwise = [
