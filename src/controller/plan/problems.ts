@@ -98,7 +98,7 @@ function lostCluster(situation: Situation): Problem | null {
  */
 function allVolumesLost(situation: Situation): Reason | null {
   const {
-    observed: { statefulSet, cluster },
+    observed: { statefulSet, cluster, bootstrap },
     clusterId,
     desired,
     members,
@@ -108,19 +108,21 @@ function allVolumesLost(situation: Situation): Reason | null {
   const lost = ordinalsBelow(count).every((ordinal) => {
     const member = members.get(ordinal);
     // A volume that a scale-down has retained never votes again, so it must not hide the loss.
-    if (ordinal >= desired && member?.role === "removed") return true;
+    if ((ordinal >= desired || bootstrap === null) && member?.role === "removed") return true;
     return (
       member !== undefined && member.cluster === null && member.fence === null && !isInitialMember(situation, member.id)
     );
   });
   const first =
     (cluster.spec.backup ?? cluster.spec.restoreFrom) === undefined ? "name it in spec.restoreFrom, and " : "";
+  const isLeftOver = bootstrap === null && [...members.values()].some(({ role }) => role === "removed");
+  const found = isLeftOver ? "Only the files of removed members are left over from an earlier install. " : "";
   return !lost
     ? null
     : {
         reason: "AllVolumesLost",
         message:
-          `All volumes of cluster ${clusterId} are empty: its data is gone. To restore a backup, ${first}` +
+          `All volumes of cluster ${clusterId} are empty: its data is gone. ${found}To restore a backup, ${first}` +
           `run ${restoreCommand(cluster)}. ${startAfresh(cluster)}`,
       };
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { claim, condition, NOW_MS, observe, planned, pod, replaced } from "./observation.ts";
+import { plan } from "../../../src/controller/plan/plan.ts";
+import { claim, condition, member, NOW_MS, observe, planned, pod, replaced } from "./observation.ts";
 
 describe("volumes", () => {
   it("are deleted together with the cluster only if that is the policy", () => {
@@ -16,6 +17,12 @@ describe("volumes", () => {
     expect(planned(observe({}, { claims: [claim(0, { owned: true }), claim(1), claim(2)] }))).toEqual([
       "own data-demo-0 false",
     ]);
+  });
+
+  it("are reported if an install finds only the files of a removed member", () => {
+    const members = [member(0, { cluster: null }), member(1, { role: "removed" }), member(2, { cluster: null })];
+    const observed = observe({}, { members, bootstrap: null, configuration: null });
+    expect(JSON.stringify(plan(observed).status)).toMatch(/left over from an earlier install.*start afresh/);
   });
 
   it("are asked to grow once an hour if somebody changes them back, and at once when the spec changes", () => {
