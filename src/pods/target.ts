@@ -67,7 +67,7 @@ export class Target {
       throw badRequest(`There is no PaxosCluster ${this.name} in the namespace ${this.namespace}. Create it first.`);
     const recovery = recoveryOf(cluster);
     if (this.#record === undefined) this.#record = recovery;
-    // Whoever first sees the new cluster serve removes the record.
+    // A second run of the command may have finished first, and removed the record.
     const isFinished = recovery === null && this.#record?.written && cluster.status?.clusterId === this.#record.cluster;
     if (isFinished || isDeepStrictEqual(this.#record, recovery)) return cluster;
     throw stopped(

@@ -224,6 +224,14 @@ export const FIRST_STARTS: typeof FAULTS = {
     "every step of a first start is slow": [SLOW_MEMBERS, SLOW_CONTROLLER],
     "members that no controller manages start slowly": [SLOW_MEMBERS, OTHER_CONTROLLER],
   },
-  ConditionUnhealthy: { "a first start lacks its image": [SLOW_MEMBERS, SLOW_CONTROLLER, degraded("PodFailing")] },
+  ConditionUnhealthy: {
+    "a first start lacks its image": [SLOW_MEMBERS, SLOW_CONTROLLER, degraded("PodFailing")],
+    "new members never reach each other": [
+      { [LEASE]: 1 },
+      condition("Quorate", "False", "NotBootstrapped"),
+      on(ALL, { synod_ready: 0, synod_configuration_quorum: 2 }),
+      links(ALL, ALL, 0),
+    ],
+  },
   Unavailable: { "Prometheus starts during an outage": [{ [LEASE]: 1 }, unready("a", "noLeader")] },
 };

@@ -53,6 +53,11 @@ const CASES: readonly { name: string; panel: string; series: object; shows: obje
     quorum("is grey before the bootstrap", { ...SILENT, [quorate("False", "NotBootstrapped")]: "1 _ _" }, -1),
     quorum("is grey after a stop", { ...SILENT, synod_controller_members_desired: "3 0 0" }, -2),
     quorum("is red if all members are silent", SILENT, 0),
+    quorum(
+      "is red if the leader cannot commit",
+      { ...HEALTHY, 'synod_ready{pod="a"}': "0 0 0", 'synod_health{pod="a",reason="cannotCommit"}': "1 1 1" },
+      0,
+    ),
     quorum("is red if all pods are gone", { [quorate("Unknown", "NoQuorum")]: "1 1 1" }, 0),
     { ...quorum("is empty while Prometheus may not have found the new pods", SILENT), interval: "2s", at: "4s" },
     {

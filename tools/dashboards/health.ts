@@ -17,6 +17,8 @@ const reaches = (size: string): string => `max(synod_reachable_voters{${OF}} >= 
 
 /** Links to frozen members stay open for a while. But members omit this count once they have no working leader. */
 export const HAS_LEADER = `count(synod_leader_changes_total{${OF}})`;
+/** With a wrong MTU, heartbeats pass and writes do not. */
+const CANNOT_COMMIT = `(count(synod_health{${OF}, reason="cannotCommit"}) unless count(synod_ready{${OF}} == 1))`;
 const STOPPED = `synod_controller_members_desired{${OF_RESOURCE}} == 0`;
 const NEW = condition('type="Quorate", reason="NotBootstrapped"');
 /** The controller's pods have the same labels, so only those count that have been members. */
@@ -25,7 +27,7 @@ const SILENT = `up{${OF}} == 0 and on (pod) last_over_time(synod_ready{${OF}}[1h
 /** One of `QUORUM_STATES`, or nothing. The first line that has evidence wins. */
 export const QUORUM = `(${[
   when(STOPPED, -2),
-  `${reaches("synod_configuration_quorum")} + ${reaches("synod_configuration_voters")} > 0 and ${HAS_LEADER}`,
+  `${reaches("synod_configuration_quorum")} + ${reaches("synod_configuration_voters")} > 0 and ${HAS_LEADER} unless ${CANNOT_COMMIT}`,
   when(NEW, -1),
   // The first election follows the bootstrap.
   `${when(`last_over_time(${NEW}[1m])`, -1)} unless count(last_over_time(synod_leader_changes_total{${OF}}[1m]))`,

@@ -1,4 +1,4 @@
-// What the members, the archiver and the jobs share. Their pods comply with the restricted Pod Security Standard.
+// Members, archiver and jobs share these settings. Their pods comply with the restricted Pod Security Standard.
 import type { V1Container, V1ObjectMeta, V1PodSpec, V1ResourceRequirements } from "@kubernetes/client-node";
 import { DATA_CLAIM } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";

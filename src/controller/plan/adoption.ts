@@ -28,8 +28,7 @@ export function adoptedCluster({ observed, clusterId, name }: Situation): readon
     ...(cluster.spec.restoreFrom === undefined
       ? []
       : ["So spec.restoreFrom has no effect. See the condition Restored."]),
-    ...(bootstrap === null ? [KEPT_FOLDERS] : []),
-    startAfresh(cluster),
+    ...(bootstrap === null ? [KEPT_FOLDERS, startAfresh(cluster)] : []),
   ].join(" ");
   const surprising = bootstrap === null || cluster.spec.restoreFrom !== undefined;
   return [{ type: surprising ? "Warning" : "Normal", reason: "AdoptedData", message }];

@@ -14,7 +14,7 @@ export function deleteCommand({ metadata: { name, namespace } }: PaxosCluster): 
   return (
     `${kubectl} get pod -o name -l ${selectorText(name)} | ` +
     `xargs -I{} ${kubectl} exec {} -- sh -c 'rm -rf ${DATA_MOUNT.mountPath}/*'; ` +
-    `${kubectl} delete synod,pvc,secret,configmap,pod -l ${CLUSTER_LABEL}=${name}`
+    `${kubectl} delete synod/${name} --ignore-not-found; ${kubectl} delete pvc,secret,configmap,pod -l ${CLUSTER_LABEL}=${name}`
   );
 }
 

@@ -87,7 +87,7 @@ export function repeated(
   );
 }
 
-/** What the controller says about the new cluster, or null once it calls it ready. */
+/** The progress of the new cluster, or null once its status says that it is ready. */
 export function growth({ spec, status }: PaxosCluster, { cluster }: Recovery): string | null {
   if (status?.clusterId !== cluster) return "waiting for the controller";
   const [ready, degraded, progressing] = ["Ready", "Degraded", "Progressing"].map((type) =>

@@ -226,6 +226,9 @@ groups:
             or synod:condition{type="Degraded", status="True", reason="SpecUnmet"}
               unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname="SynodBackupFailed"}
             or synod:condition{type="Degraded", status="True", reason!~"NodeDown|PodFailing|MemberFailing|NoLeader|CpuThrottled|HistoryForked|MajorityLost|AllVolumesLost|ForeignVolume|SpecUnmet"}
+            # Images and volumes may take any time. But members that run and know each other are stuck after an hour.
+            or synod:starting and synod:starting offset 45m
+              and on (namespace, app_kubernetes_io_instance) synod_configuration_quorum offset 45m > 0
             or synod:condition{type="Secure", status="False", reason!="PlainClientsAccepted"}
               unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname="SynodCertificateNotRenewed"}
           )

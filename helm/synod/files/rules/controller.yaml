@@ -28,5 +28,5 @@ groups:
         annotations:
           summary: "No synod controller works{{ with $labels.namespace }} in {{ . }}{{ end }}"
           description: >-
-            No controller holds the Lease, or its reconciliations keep failing. Clusters keep serving requests, but
-            nothing is scaled, replaced, updated or repaired.
+            No controller holds the Lease, or its reconciliations keep failing. Nothing is scaled, updated or repaired.
+            Check that the members still exist, because only the controller reports the loss of all pods.

@@ -39,7 +39,7 @@ may keep their folders. The controller prints the same command.
 {{- $name := include "synod.clusterName" . -}}
 {{ $kubectl }} get pod -o name -l app.kubernetes.io/name=synod,app.kubernetes.io/instance={{ $name }},app.kubernetes.io/component=member
 {{- "" }} | xargs -I{} {{ $kubectl }} exec {} -- sh -c 'rm -rf /var/lib/synod/*'
-{{- "" }}; {{ $kubectl }} delete synod,pvc,secret,configmap,pod -l synod.dev/cluster={{ $name }}
+{{- "" }}; {{ $kubectl }} delete synod/{{ $name }} --ignore-not-found; {{ $kubectl }} delete pvc,secret,configmap,pod -l synod.dev/cluster={{ $name }}
 {{- end }}
 
 {{/* What `helm uninstall` leaves of the cluster, or nothing. */}}
