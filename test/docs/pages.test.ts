@@ -81,7 +81,7 @@ describe("the kubectl commands of all pages", () => {
   it("delete a cluster's data in the one way that the controller prints", () => {
     for (const block of having(/delete \S*pvc.* (-l|--all)/)) {
       const command = deleteCommand({ metadata: { name: block.split("=").at(-1), namespace: "n" } } as never);
-      expect(block.replace("|\n ", "|").replace("\n", "; ")).toBe(command.replaceAll(" -n n", ""));
+      expect(block.replace("|\n ", "|").replaceAll("\n", "; ")).toBe(command.replaceAll(" -n n", ""));
     }
   });
 });

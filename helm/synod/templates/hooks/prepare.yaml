@@ -77,6 +77,7 @@ metadata:
 spec:
   {{- include "synod.networkPolicy" . | nindent 2 }}
 {{- end }}
+{{- $_ := set $job "seconds" (max 240 $job.seconds) }}
 ---
 {{ include "synod.job" (set $job "metadata" (include "synod.hookMetadata" (dict "root" . "name" $name "events" $events "weight" -101))) }}
 {{- end }}
