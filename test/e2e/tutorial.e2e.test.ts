@@ -62,7 +62,8 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
       terminal = await openLaptop(here().place.namespace, storageClass);
       // The cluster runs already, and has the images.
       for (const program of ["docker", "kind", "minikube", "npm"]) terminal.standIn(program);
-      terminal.standIn("npx", 'exec "$@"');
+      // The chaos test asks before it starts, and this shell has no terminal to answer in.
+      terminal.standIn("npx", 'exec "$@" --yes');
       await copyExample(terminal);
     });
     beforeEach(({ skip }) => void (storageClass === "by-name" && needs("minikube's volumes", skip)));
