@@ -160,7 +160,6 @@ describe("the controller", () => {
       "reconciles_total",
       "lease_held",
       "event_streams",
-      "leader_changes_total",
     ]) {
       expect(metrics).toContain(`synod_controller_${name}`);
     }

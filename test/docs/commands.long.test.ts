@@ -22,6 +22,7 @@ const BUILT_IN = new Set([
   "node",
   "pod",
   "pods",
+  "pv",
   "pvc",
   "secret",
   "configmap",

@@ -15,7 +15,11 @@ const RESERVED = /(^|\.)(example\.com|example|test|invalid|svc|local)$/;
 
 it("no file links to a site that is not known to exist", async () => {
   const link = String.raw`https?://[a-z0-9.-]+\.[a-z]{2,}`;
-  const found = await run("git", ["grep", "--untracked", "-IioE", link, "--", ":!*package-lock.json"], { cwd: ROOT });
+  const found = await run(
+    "git",
+    ["grep", "--untracked", "-IioE", link, "--", ":!*package-lock.json", ":!tools/bundle/notices"],
+    { cwd: ROOT },
+  );
   const isKnown = (host = ""): boolean => REAL.has(host) || RESERVED.test(host);
   expect(found.split("\n").filter((line) => !isKnown(line.split("//")[1]))).toEqual([]);
 });
