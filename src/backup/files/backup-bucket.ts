@@ -153,7 +153,7 @@ function readCredentials(): string[] {
 function connect([accessKeyId, secretAccessKey = "", ca]: readonly string[]): S3 {
   const { env } = process;
   const ignore = (): void => {};
-  const agent = { keepAlive: true, proxyEnv: env };
+  const agent = { keepAlive: true, maxSockets: 50, proxyEnv: env };
   // The bucket's CA may be an intermediate one.
   const trust = { allowPartialTrustChain: true, ...(ca && { ca: [...getCACertificates(), ca] }) };
   return new S3({

@@ -233,7 +233,9 @@ export function rulesToAdopt(cluster: PaxosCluster, archived: ArchiveReport["rul
 export function isUnchanged(before: Survey, now: Survey, request: Request): boolean {
   const gist = (survey: Survey): unknown => {
     const { usable, lost, nodesOff } = sortVolumes(survey, request);
-    return [survey.cluster.metadata.uid, nodesOff, usable.map(({ uid }) => uid), lost.map(({ uid }) => uid)];
+    // Somebody else may have finished a whole recovery meanwhile, and that leaves no record.
+    const ids = [survey.cluster.metadata.uid, presentCluster(survey)];
+    return [ids, nodesOff, usable.map(({ uid }) => uid), lost.map(({ uid }) => uid)];
   };
   const advanced = now.answers.some((a) => before.answers.some((b) => a.id === b.id && a.chosen > b.chosen));
   return isDeepStrictEqual(gist(before), gist(now)) && !(advanced && request.verb === "recover");

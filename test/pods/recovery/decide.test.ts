@@ -165,9 +165,14 @@ it.each([
   expect(String(unconfirmed(surveyOf(answers), { cluster: CLUSTER }))).toContain(expected);
 });
 
-it("drops a plan if a node has died or a quorum has written since", () => {
-  const later = [surveyOf([{}]), surveyOf([{}], DEAD), surveyOf([{ chosen: 6 }])];
-  expect(later.map((now) => isUnchanged(surveyOf([{}]), now, RECOVER))).toEqual([true, false, false]);
+it("drops a plan if a node has died, a quorum has written, or the state was replaced since", () => {
+  const later = [
+    surveyOf([{}]),
+    surveyOf([{}], DEAD),
+    surveyOf([{ chosen: 6 }]),
+    surveyOf([{}], { bootstrap: { uid: "", cluster: NEW_CLUSTER, voters: [] } }),
+  ];
+  expect(later.map((now) => isUnchanged(surveyOf([{}]), now, RECOVER))).toEqual([true, false, false, false]);
 });
 
 it("restores the cluster's own archive by default, and lets options replace the point of restoreFrom", () => {
