@@ -99,6 +99,8 @@ describe.skipIf(others.length > 0)(
       const yes = [
         ["get", "secrets"],
         ["create", "secrets"],
+        // `whenDeleted` changes the owner of the key and the CA. Some platforms require this right for that.
+        ["delete", "secrets"],
         ["list", "paxosclusters.synod.dev"],
         ["patch", "paxosclusters.synod.dev/status"],
         ["delete", "pods"],
@@ -106,7 +108,6 @@ describe.skipIf(others.length > 0)(
       const no = [
         ["list", "secrets"],
         ["watch", "secrets"],
-        ["delete", "secrets"],
         ["create", "pods"],
         ["create", "pods/exec"],
         ["create", "pods/eviction"],
