@@ -214,8 +214,8 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     } as PaxosCluster);
     await reconciler.pass(`${NAMESPACE}/${name}`);
     expect(events.map(({ message }) => message)).toContain(
-      "Updated StatefulSet/x: spec.template.spec.containers[synod].image synod:none → synod:other, spec.template.spec.priorityClassName synod-no-such-class, " +
-        "spec.template.spec.nodeSelector",
+      "Updated StatefulSet/x: spec.template.spec.containers[synod].image synod:none → synod:other, spec.template.spec.nodeSelector, " +
+        "spec.template.spec.priorityClassName synod-no-such-class",
     );
   });
 
