@@ -34,7 +34,7 @@ export function licenseFiles(moduleIds) {
 /** Every page embeds these. They are no modules, so the bundler does not name them. */
 const FONTS = ["@fontsource/young-serif", "@fontsource-variable/figtree"];
 
-/** Writes a page, and the notices of its libraries beside it. The page also contains them, for its copies. */
+/** Writes a page and its license files. The page embeds the licenses too, because people share it as one file. */
 export function writePage(path, html, moduleIds) {
   const fonts = FONTS.map((name) => join(import.meta.dirname, "../../node_modules", name));
   const files = licenseFiles([...moduleIds, ...fonts]);

@@ -1,6 +1,7 @@
 import type { V1Deployment, V1Pod } from "@kubernetes/client-node";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { chartLabels } from "../manifests/labels.ts";
+import { chartLabels, textOf } from "../manifests/labels.ts";
+import { INSTANCE_LABEL } from "../resource/names.ts";
 import type { Job } from "./poll.ts";
 
 /**
@@ -8,8 +9,7 @@ import type { Job } from "./poll.ts";
  * log only when the job fails.
  */
 export async function obstacleOfDemo({ client }: Job, namespace: string, release: string): Promise<string | null> {
-  const labels = Object.entries({ ...chartLabels("demo"), "app.kubernetes.io/instance": release });
-  const query = { labelSelector: labels.map((pair) => pair.join("=")).join() };
+  const query = { labelSelector: textOf({ ...chartLabels("demo"), [INSTANCE_LABEL]: release }) };
   const deployments = await client.list<V1Deployment>({ kind: "Deployment", namespace }, query);
   // Until then, a pod may still have the image that this upgrade corrects.
   const outdated = deployments.items.find(

@@ -16,10 +16,10 @@ export function memberLabels(cluster: string): Labels {
 
 /** The labels of the controller's own pods, regardless of the Helm release. */
 export function controllerLabels(): Labels {
-  return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: CONTROLLER };
+  return chartLabels(CONTROLLER);
 }
 
-/** The labels of the chart's other pods, regardless of the release. */
+/** The labels of one of the chart's components, regardless of the release. */
 export function chartLabels(component: string): Labels {
   return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: component };
 }
