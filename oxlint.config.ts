@@ -31,7 +31,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   // The seam: state-machine.ts, and the state that every machine extends.
   engine: BASICS,
   store: `${BASICS} engine`,
-  "engine/storage": `${BASICS} ${TIME} base/input paxos engine`,
+  "engine/storage": `${BASICS} ${TIME} base/input net paxos engine`,
   "api/cluster": "base/errors paxos engine/storage",
   "security/certificates": "base/errors net",
   "security/cluster-key": "base/errors",
@@ -178,6 +178,15 @@ const TINY_BOUNDS = {
   message: "Only the simulator may change the internal bounds.",
 };
 
+const UNFIT_IN_NODE = [
+  { name: "fetch", message: "It can go through a proxy. Use security/credentials/fetch-with.ts." },
+  // Their types come with those of `using`.
+  ...["DisposableStack", "AsyncDisposableStack", "SuppressedError"].map((name) => ({
+    name,
+    message: "Node.js 22 lacks it.",
+  })),
+];
+
 const TESTS = {
   regex: "^(\\.\\.?/)+test/",
   message: "Only tests may import from test/. Move what others need to tools/harness.",
@@ -238,8 +247,12 @@ function rulesOf(folder: string): OxlintOverride {
         { patterns: [forbiddenFolders(folder), detours(folder), ...banned, ...tinyBounds, TESTS] },
       ],
       ...(folder !== "paxos" && { "max-lines": ["error", { max: 600 }] }),
+      "no-restricted-globals": [
+        "error",
+        ...(/^(page|console(?!\/server))/.test(folder) ? [] : UNFIT_IN_NODE),
+        ...(globals ?? []).map((name) => ({ name, message })),
+      ],
       ...(globals && {
-        "no-restricted-globals": ["error", ...globals.map((name) => ({ name, message }))],
         "no-restricted-properties": ["error", { object: "Math", property: "random", message }],
       }),
     },

@@ -48,6 +48,9 @@ const withTools = { ...common, env: { PATH: pathWithTools() } };
 /** The model checker, the stress run and the simulator's search each keep all cores busy. */
 const alone = ["test/{docs/tla/*,stress/*,simulation/simulator/seeds}.long.test.ts"];
 
+/** The tests also run on the oldest Node.js, which cannot parse `using`. */
+const oxc = { target: `node${process.versions.node}` };
+
 // Tests on real processes share the machine with what they start, so they run after the others, two files at a time.
 export default defineConfig({
   test: {
@@ -65,6 +68,6 @@ export default defineConfig({
       { ...common, name: "process", include: processes, exclude: [...long, ...endToEnd], maxWorkers: 2 },
       { ...withTools, name: "long", include: long, exclude: alone, maxWorkers: 2 },
       { ...withTools, name: "long-alone", include: alone, maxWorkers: 1 },
-    ].map((project, groupOrder) => ({ test: { ...project, sequence: { groupOrder } } })),
+    ].map((project, groupOrder) => ({ oxc, test: { ...project, sequence: { groupOrder } } })),
   },
 });

@@ -8,7 +8,7 @@ const require = createRequire(import.meta.url);
 const { existsSync } = require("fs");
 const { dirname, join } = require("path");
 
-const OLDEST = "26.10";
+const RANGE = require("../package.json").engines.node;
 const root = dirname(require.resolve("../package.json"));
 
 /** A clone builds its bundle again when a source has changed. A package and an image have no sources. */
@@ -29,9 +29,11 @@ function refreshBundle() {
   fail("SYNOD_ERR_BUILD", "The sources in " + root + " have changed, and they could not be built. " + advice);
 }
 
-function rankOf(version) {
-  const [major, minor] = String(version).replace(/^v/, "").split(".");
-  return Number(major) * 1000 + Number(minor);
+/** As in src/base/system/platform.ts, which an old Node.js cannot load. */
+function isSupported(version) {
+  const [major, minor] = version.match(/\d+/g).map(Number);
+  const oldest = RANGE.split("||").map((release) => release.match(/\d+/g).map(Number));
+  return oldest.some((first) => major === first[0] && minor >= first[1]) || oldest.every((first) => major > first[0]);
 }
 
 /** The binaries of the npm packages `node` and `node-<platform>-<cpu>`, if this package can resolve them. */
@@ -54,7 +56,7 @@ function findNode() {
   for (const path of packagedNodes()) {
     if (!existsSync(path)) continue;
     const answer = require("child_process").spawnSync(path, ["--version"], { encoding: "utf8" });
-    if (answer.status === 0 && rankOf(answer.stdout) >= rankOf(OLDEST)) return path;
+    if (answer.status === 0 && isSupported(answer.stdout)) return path;
   }
   return null;
 }
@@ -87,7 +89,7 @@ function fail(code, message) {
 
 // Without a listener, SIGUSR1 opens a debugger.
 process.on("SIGUSR1", () => {});
-if (rankOf(process.version) >= rankOf(OLDEST)) {
+if (isSupported(process.version)) {
   refreshBundle();
   // oxlint-disable-next-line import/no-unassigned-import -- loading it runs the program
   require("../dist/main.js");
@@ -98,8 +100,8 @@ if (rankOf(process.version) >= rankOf(OLDEST)) {
     fail(
       "SYNOD_ERR_NODE_VERSION",
       "synod needs Node.js " +
-        OLDEST +
-        " or newer, and this is " +
+        RANGE +
+        ", and this is " +
         process.version +
         ". Install a newer Node.js. In a clone, `npm install` provides one, if install scripts are allowed.",
     );

@@ -12,7 +12,7 @@ export async function runReplica(synod: SynodClient, name: string): Promise<void
   const replicas = await shop.namespace("replicas/").mirror("");
   const counters = shop.json(z.object({ visits: z.number() }));
 
-  await using server = createServer((_request, response) => {
+  const server = createServer((_request, response) => {
     counters
       .update("counters", (old) => ({ visits: (old?.visits ?? 0) + 1 }))
       .then(
@@ -20,7 +20,7 @@ export async function runReplica(synod: SynodClient, name: string): Promise<void
         (error) => response.writeHead(503).end(JSON.stringify(error)),
       );
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   await shop.register(`replicas/${name}`, url);
   console.log(`${name} serves ${url}`);
@@ -35,4 +35,5 @@ export async function runReplica(synod: SynodClient, name: string): Promise<void
       await pause(config.get("config/every-ms") ?? 1_000, null, { signal });
     }
   });
+  server.close();
 }

@@ -58,11 +58,11 @@ export async function runContest(
 ): Promise<void> {
   const stop = new AbortController();
   const forget = onStopSignal((signal) => stop.abort(signal));
-  await using cleanUp = new AsyncDisposableStack();
+  let scope: Scope<string> | undefined;
   // If the child command calls synod, it should reach the same cluster.
   if (endpoint !== undefined) addVariable("SYNOD_ENDPOINT", endpoint);
   try {
-    const scope = cleanUp.adopt(rootScope(new RawClient({ endpoints: clientEndpoints(endpoint) })), closeScope);
+    scope = rootScope(new RawClient({ endpoints: clientEndpoints(endpoint) }));
     const onRetry = reportOnce();
     scope.raw.calls.events.on("warning", (warning) => {
       if (NEWS.has(warning.code)) process.stderr.write(`synod: ${warning.code}: ${warning.message}\n`);
@@ -73,6 +73,7 @@ export async function runContest(
     process.exitCode = stop.signal.aborted ? exitCodeOf(stop.signal.reason as StopSignal) : fail(error);
   } finally {
     forget();
+    if (scope !== undefined) await closeScope(scope);
   }
 }
 

@@ -1,6 +1,7 @@
 // All that synod takes from Node.js beyond its documented, stable API. Any release may change these, so each has a test
 // in node-internals.test.ts. The functions load Node's modules on demand, because short commands import this file too.
 import type { Server, Socket } from "node:net";
+import type { DatabaseSync } from "node:sqlite";
 import type { SecureContext, Server as TlsServer, TLSSocket } from "node:tls";
 
 /** Takes over the connections of `server`. Returns a function that hands a connection to Node's own listener. */
@@ -62,15 +63,26 @@ export function trimMalloc(): boolean {
 }
 
 function findTrim(): (() => unknown) | null {
-  // Node.js warns that the module is experimental. That would land in a log of JSON lines, or in a command's output.
-  const { emitWarning } = process;
-  process.emitWarning = () => {};
   try {
     const signatures = { malloc_trim: { arguments: ["uint64"], return: "int32" } } as const;
-    const { functions } = process.getBuiltinModule("node:ffi").dlopen(null, signatures);
+    const { functions } = quietly(() => process.getBuiltinModule("node:ffi").dlopen(null, signatures));
     return () => functions.malloc_trim(0n);
   } catch {
     return null;
+  }
+}
+
+/** Opens an SQLite database that never waits for a lock. */
+export function openDatabase(path: string): DatabaseSync {
+  return quietly(() => new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path, { timeout: 0 }));
+}
+
+/** Node.js warns that a module is experimental. That would land in a log of JSON lines, or in a command's output. */
+function quietly<T>(load: () => T): T {
+  const { emitWarning } = process;
+  process.emitWarning = () => {};
+  try {
+    return load();
   } finally {
     process.emitWarning = emitWarning;
   }

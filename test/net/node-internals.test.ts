@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { globSync, readFileSync } from "node:fs";
 import { createServer as createHttpServer, type IncomingMessage } from "node:http";
+import { isBuiltin } from "node:module";
 import { type AddressInfo, connect, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls, createSecureContext, createServer, type TLSSocket } from "node:tls";
@@ -100,11 +101,19 @@ it("`forceCollection` has freed unreachable buffers when it returns", () => {
   expect(before - process.memoryUsage().arrayBuffers).toBeGreaterThan(60 * MIB);
 });
 
-it.runIf(HAS_GLIBC)("`trimMalloc` calls glibc through `node:ffi`, and prints no warning", () => {
+it.runIf(HAS_GLIBC && isBuiltin("node:ffi"))("`trimMalloc` calls glibc through `node:ffi`, and prints no warning", () => {
   const program = `import { trimMalloc } from ${JSON.stringify(join(ROOT, MODULE))}; console.log(trimMalloc());`;
   const outputOf = (...flags: string[]): string =>
     spawnSync(process.execPath, [...flags, "--input-type=module", "-e", program]).output.join("");
   expect([outputOf(), outputOf("--no-experimental-ffi")]).toEqual(["true\n", "false\n"]);
+});
+
+it("`openDatabase` prints no warning, and hides none of the application's", () => {
+  const program = `import { openDatabase } from ${JSON.stringify(join(ROOT, MODULE))};
+    openDatabase(":memory:").close();
+    process.emitWarning("mine");`;
+  const { stderr } = spawnSync(process.execPath, ["--input-type=module", "-e", program]);
+  expect(String(stderr).match(/\w*Warning: .*/g)).toEqual(["Warning: mine"]);
 });
 
 /** Each way to reach a private part of Node.js, with an example. */
@@ -113,7 +122,7 @@ const PRIVATE_USES: readonly (readonly [pattern: RegExp, example: string])[] = [
   [/(\[|Reflect\.\w+\(.*, |Property\(.*, )"_[a-z]\w*"[\]),]/, 'Reflect.get(secure, "_parent")'],
   [/(\{|^) +_[a-z]\w*\??: .*[}]/m, "Object.assign(server, { _sharedCreds: context })"],
   [/process\.binding|internalBinding|getOwnPropertySymbols|Symbol\.for\("nodejs\.(?!util)/, 'process.binding("fs")'],
-  [/"(node:)?_(http|tls|stream)_|"node:(ffi|vm)"/, 'import "node:_http_common"'],
+  [/"(node:)?_(http|tls|stream)_|"node:(ffi|sqlite|vm)"/, 'import "node:_http_common"'],
   [/setFlagsFromString|--expose-|--[\w${}-]+-space-size=/, "--min-semi-space-size=1"],
   [/new ChildProcess\b|\.(raw)?[lL]isteners\(|emitWarning =/, 'socket.listeners("data")'],
 ];

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { freePorts } from "../../tools/harness/free-ports.ts";
+import manifest from "../../package.json" with { type: "json" };
 import { findOldNode } from "../../tools/harness/program.ts";
 import { packEngine } from "../../tools/engine-package/build.ts";
 
@@ -90,14 +91,16 @@ describe.each(["import", "require"])("the members that a program loads with %s",
   it("run in a thread", async () => {
     const [port] = await freePorts(1);
     const options = { name: "a", data: `data-${load}`, peers: `a=127.0.0.1:${port}`, key: "5e".repeat(32) };
-    const code = `await using member = await (await ${load}("synod/embedded")).startMember(${JSON.stringify(options)});
-      console.log((await member.client.update("color", () => "green", { timeoutMs: 120000 })).value);`;
+    const code = `const member = await (await ${load}("synod/embedded")).startMember(${JSON.stringify(options)});
+      console.log((await member.client.update("color", () => "green", { timeoutMs: 120000 })).value);
+      await member.close();`;
     expect(run(process.execPath, "--no-experimental-require-module", "-e", inFunction(code))).toBe("green\n");
   });
 
   it("run as a cluster for tests", () => {
-    const code = `await using cluster = await (await ${load}("synod/testing")).startCluster();
-      console.log(cluster.endpoints.length);`;
+    const code = `const cluster = await (await ${load}("synod/testing")).startCluster();
+      console.log(cluster.endpoints.length);
+      await cluster.close();`;
     expect(run(process.execPath, "--no-experimental-require-module", "-e", inFunction(code))).toBe("1\n");
   });
 
@@ -116,19 +119,19 @@ describe.each(["import", "require"])("the members that a program loads with %s",
     ["embedded", "startMember"],
   ])("say that synod/%s needs a newer Node.js", (path, start) => {
     const code = inFunction(`await (await ${load}("synod/${path}")).${start}();`);
-    expect(run(oldNode ?? "", "-e", code)).toContain(`${start} needs Node.js 26.10 or newer, and this is v`);
+    expect(run(oldNode ?? "", "-e", code)).toContain(`${start} needs Node.js ${manifest.engines.node}, and this is v`);
   });
 });
 
 describe("the tests in docs/how-to/testing.md", () => {
   const page = readFileSync(join(ROOT, "docs/how-to/testing.md"), "utf8");
   const tests = [...page.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code).join("\n");
-  const withGlobals = tests.replace('import { test } from "node:test";', "");
+  const withGlobals = tests.replace('import { afterEach, test } from "node:test";', "");
   const options = ["--testTimeout=120000"];
 
   it("pass in node:test", () => {
     writeFileSync(join(project, "in-node.test.mjs"), tests);
-    expect(run(process.execPath, "--test", "in-node.test.mjs")).toContain("pass 3");
+    expect(run(process.execPath, "--test", "--test-reporter=spec", "in-node.test.mjs")).toContain("pass 3");
   });
 
   it("pass in Vitest", () => {

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -10,12 +10,28 @@ import { requireMemberPlatform } from "../../src/base/system/platform.ts";
 /** The release that `npm install` gives the tests. */
 const TESTED: string = JSON.parse(readFileSync(join(ROOT, "node_modules/node/package.json"), "utf8")).version;
 const [MAJOR = 0, MINOR = 0] = TESTED.split(".").map(Number);
-const OLDER = [`${MAJOR}.${MINOR - 1}.9`, `${MAJOR - 2}.99.0`];
-const REFUSAL = `needs Node.js ${MAJOR}.${MINOR} or newer`;
+const OLDEST = synod.engines.node.split(" || ").map((range) => range.slice(1).split(".").map(Number));
+const RELEASES = OLDEST.flatMap(([major = 0, minor = 0]): [version: string, runs: boolean][] => [
+  [`v${major - 1}.99.0`, false],
+  [`v${major}.${minor - 1}.9`, false],
+  [`v${major}.${minor}.9`, true],
+  [`v${major}.100.0`, true],
+]).concat([[`v${MAJOR + 1}.0.0`, true]]);
+const refusal = (version: string): string => `needs Node.js ${synod.engines.node}, and this is ${version}.`;
 
-it("the package promises the release that the tests run, and its successors in the same major version", () => {
+it("the newest promised major version begins with the release of the clone", () => {
   expect(process.versions.node).toBe(TESTED);
-  expect(synod.engines.node).toBe(`^${TESTED}`);
+  expect(OLDEST.at(-1)?.join(".")).toBe(TESTED);
+});
+
+it.each(["CHANGELOG.md", "docs/how-to/platforms.md", "tools/engine-package/README.md"])("%s names the range", (page) => {
+  const text = readFileSync(join(ROOT, page), "utf8");
+  expect(text.match(/\b\d+\.\d+\+/g)).toEqual(OLDEST.map(([major, minor]) => `${major}.${minor}+`));
+});
+
+it("no snippet and no example has `using`, which Node.js 22 cannot parse", () => {
+  const files = globSync(["README.md", "{docs,examples}/**/*.{md,ts}", "{site,tools/*}/*.md"], { cwd: ROOT });
+  expect(files.filter((file) => /\busing \w+ =/.test(readFileSync(join(ROOT, file), "utf8")))).toEqual([]);
 });
 
 it("the image has the promised major version, and names a promised release as tested", () => {
@@ -24,18 +40,21 @@ it("the image has the promised major version, and names a promised release as te
   expect(Number(tags.find(([, , minor]) => minor !== undefined)?.[2])).toBeGreaterThanOrEqual(MINOR);
 });
 
-it.each(OLDER)("the command refuses Node.js %s if it finds no other", (version) => {
+it.each(RELEASES)("the command, with no other Node.js than %s, runs: %s", (version, runs) => {
   const cwd = mkdtempSync(join(tmpdir(), "synod-old-node-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   for (const name of ["bin", "package.json"]) cpSync(join(ROOT, name), join(cwd, name), { recursive: true });
-  const pretend = `data:text/javascript,Object.defineProperty(process, "version", { value: "v${version}" })`;
+  mkdirSync(join(cwd, "dist"));
+  writeFileSync(join(cwd, "dist/main.js"), "process.exit(7);");
+  const pretend = `data:text/javascript,Object.defineProperty(process, "version", { value: "${version}" })`;
   const { status, stderr } = spawnSync(process.execPath, ["--import", pretend, "bin/synod.mjs"], { cwd, env: {} });
-  expect([status, String(stderr)]).toEqual([1, expect.stringContaining(`SYNOD_ERR_NODE_VERSION: synod ${REFUSAL}`)]);
+  const refused = [1, expect.stringContaining(`SYNOD_ERR_NODE_VERSION: synod ${refusal(version)}`)];
+  expect([status, String(stderr)]).toEqual(runs ? [7, ""] : refused);
 });
 
-it.each(OLDER)("the library refuses to start a member in Node.js %s", (node) => {
-  requireMemberPlatform("startMember");
-  const versions = vi.spyOn(process, "versions", "get").mockReturnValue({ ...process.versions, node });
-  onTestFinished(() => versions.mockRestore());
-  expect(() => requireMemberPlatform("startMember")).toThrow(REFUSAL);
+it.each(RELEASES)("the library, in Node.js %s, starts a member: %s", (version, runs) => {
+  const spy = vi.spyOn(process, "version", "get").mockReturnValue(version);
+  onTestFinished(() => spy.mockRestore());
+  if (runs) requireMemberPlatform("startMember");
+  else expect(() => requireMemberPlatform("startMember")).toThrow(refusal(version));
 });

@@ -6,7 +6,7 @@ import { licenseFiles } from "./licenses.mjs";
 import { ROOT } from "./sources.cjs";
 
 const SRC = join(ROOT, "src");
-const { dependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+const { dependencies, engines } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 
 /** `ws` must find that the first two are missing. Fastify loads the others only for schemas and for `inject`. */
 const LEFT_OUT = [
@@ -54,6 +54,7 @@ export async function bundle(entries, commands = {}) {
     cwd: SRC,
     input: { ...Object.fromEntries(libraries), ...programs },
     platform: "node",
+    transform: { target: `node${/[\d.]+/.exec(engines.node)[0]}` },
     external: [...Object.keys(dependencies), ...LEFT_OUT],
     plugins: [traceSources(programs)],
     onLog: (level, log, report) => report(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),

@@ -36,7 +36,7 @@ const MANIFEST = {
   },
   dependencies: { [WS_ALIAS]: `npm:ws@${synod.devDependencies.ws}` },
   engines: {
-    node: [...["node20", "node22", "node24"].map(tested), synod.engines.node].join(" || "),
+    node: `${tested("node20")} || ${synod.engines.node}`,
     bun: tested("bun"),
   },
 };

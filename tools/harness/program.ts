@@ -9,7 +9,7 @@ import { statOf } from "../../src/child-command/process-stat.ts";
 export function findOldNode(): string | null {
   const candidates = (process.env["PATH"] ?? "").split(delimiter).map((folder) => join(folder, "node"));
   const isOld = (path: string): boolean =>
-    Number(/^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout)?.[1]) < 26;
+    Number(/^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout)?.[1]) < 22;
   return candidates.find((path) => existsSync(path) && isOld(path)) ?? null;
 }
 

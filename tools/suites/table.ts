@@ -1,4 +1,5 @@
 import { globSync } from "node:fs";
+import { pathWithTools } from "../install/path.ts";
 import { ROOT } from "../programs.ts";
 
 /** Tests that one command runs. The command writes vitest's JSON report to the file SYNOD_TEST_REPORT. */
@@ -45,6 +46,7 @@ export const CI_SUITES: readonly Suite[] = [
     "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership,resources}", "replica/tutorial"),
+  long("node", "package/oldest-node"),
   long("age", "age/restart"),
   long("archive", "backup/{lifetime,archive/random-histories,revert/revert}"),
   long("page", "page/{page,live}"),
@@ -67,10 +69,26 @@ export const CI_SUITES: readonly Suite[] = [
 
 const FOLDERS = new Set(files("test/**/*.long.test.ts").map((file) => file.split("/")[1] as string));
 
+const ON_REAL_PROCESSES = files(
+  "test/**/*.process{,.long}.test.ts",
+  "test/{process,replica,examples}/*.test.ts",
+  "test/package/{engine,installed}.long.test.ts",
+  "test/{net/node-internals,docs/snippets/snippets.long}.test.ts",
+);
+
+/** Tests start the bundle with the Node.js that runs them. */
+const onNode = (name: string): Suite => ({
+  name,
+  command: [name, "node_modules/vitest/vitest.mjs", "run", ...ON_REAL_PROCESSES],
+  env: { PATH: pathWithTools() },
+});
+
 /** The third tier. The long tests of each folder in `test` are a suite, so none can be forgotten. */
 export const ALL_SUITES: readonly Suite[] = [
   QUICK,
   ...[...FOLDERS].map((folder) => long(folder, `${folder}/**/*`)),
+  onNode("node22"),
+  onNode("node24"),
   { name: "conformance", command: [...CONFORMANCE, "--jobs=2"] },
   { name: "kubernetes", command: KUBERNETES },
 ];

@@ -35,7 +35,6 @@ const NOT_CONNECTED = new Set([
   "EAI_AGAIN",
   "EHOSTUNREACH",
   "ENETUNREACH",
-  "UND_ERR_CONNECT_TIMEOUT",
 ]);
 
 /**
@@ -85,11 +84,6 @@ export function noAnswer(
 ): SynodError {
   if (error instanceof SynodError) return error;
   const cause = (error as { cause?: { code?: string; message?: string } }).cause;
-  if (cause?.message === "bad port")
-    return new SynodError(
-      "SYNOD_ERR_UNREACHABLE",
-      `Node.js and web browsers refuse to connect to port ${url.port}. Let the member listen on another port, such as 7400.`,
-    );
   if (NO_HTTPS.has(cause?.code ?? ""))
     return new SynodError(
       "SYNOD_ERR_UNREACHABLE",

@@ -2,7 +2,7 @@ import { exchange, type Fetch } from "../../api/calls/http-call.ts";
 import { fetchStatus } from "../../api/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
-import { routedFetch } from "../../security/credentials/fetch-with.ts";
+import { fetchWithoutCredentials, routedFetch } from "../../security/credentials/fetch-with.ts";
 import type { RecoveryPlan } from "./recover.ts";
 
 /**
@@ -35,7 +35,7 @@ async function signOfService(
   // Secure members show their status only to known callers, but their readiness to everybody.
   const [status, response] = await Promise.all([
     fetchStatus(url.origin, timeoutMs, via && { fetch: via }),
-    exchange({ method: "GET", url, timeoutMs, fetch: via ?? fetch }).catch(() => null),
+    exchange({ method: "GET", url, timeoutMs, fetch: via ?? fetchWithoutCredentials }).catch(() => null),
   ]);
   if (status !== null) {
     const isLed = status.cluster === cluster && ![null, member].includes(status.leader);

@@ -1,4 +1,7 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { SynodError } from "../errors/synod-error.ts";
+import { PACKAGE_ROOT } from "./package-root.ts";
 
 /**
  * Throws `SYNOD_ERR_BAD_REQUEST` on Windows, where Node.js cannot sync a folder. Without that, a power failure could
@@ -14,21 +17,22 @@ export function requireDurableFolders(): void {
   );
 }
 
-/** The release that the tests run, as in bin/synod.mjs. The client runs on older ones too. */
-const OLDEST = "26.10";
-
-function rankOf(version: string): number {
-  const [major, minor] = version.split(".");
-  return Number(major) * 1000 + Number(minor);
+/** `range` names the oldest release of each major version. A later major version may start too. */
+function isSupported(version: string, range: string): boolean {
+  const numbersOf = (release: string) => release.match(/\d+/g)?.map(Number) as [major: number, minor: number];
+  const [major, minor] = numbersOf(version);
+  const oldest = range.split("||").map(numbersOf);
+  return oldest.some((first) => major === first[0] && minor >= first[1]) || oldest.every((first) => major > first[0]);
 }
 
 /** Throws `SYNOD_ERR_BAD_REQUEST` if this runtime or this system cannot run a member. `caller` names the function. */
 export function requireMemberPlatform(caller: string): void {
+  const range: string = JSON.parse(readFileSync(join(PACKAGE_ROOT, "package.json"), "utf8")).engines.node;
   const other = ["Bun", "Deno"].find((runtime) => runtime in globalThis);
-  if (other !== undefined || rankOf(process.versions.node) < rankOf(OLDEST))
+  if (other !== undefined || !isSupported(process.version, range))
     throw new SynodError(
       "SYNOD_ERR_BAD_REQUEST",
-      `${caller} needs Node.js ${OLDEST} or newer, and this is ${other ?? process.version}. ` +
+      `${caller} needs Node.js ${range}, and this is ${other ?? process.version}. ` +
         "Only the client runs here.",
     );
   requireDurableFolders();

@@ -1,4 +1,5 @@
 import type { V1Pod } from "@kubernetes/client-node";
+import { fetchWithoutCredentials } from "../../security/credentials/fetch-with.ts";
 import { selectorText } from "../manifests/labels.ts";
 import { podUrl } from "../member-api/member-calls.ts";
 import { podName } from "../resource/names.ts";
@@ -48,7 +49,7 @@ async function unreadyMember({ client }: Job, { metadata, spec }: PaxosCluster, 
     const ip = items.find((pod) => pod.metadata?.name === name)?.status?.podIP;
     if (ip === undefined) return `${name} does not run.`;
     const signal = AbortSignal.timeout(ANSWER_MS);
-    const answer = await fetch(`${urlOf({ name, ip })}/readyz`, { signal }).catch(() => null);
+    const answer = await fetchWithoutCredentials(`${urlOf({ name, ip })}/readyz`, { signal }).catch(() => null);
     if (answer === null) return `${name} does not answer. Check its node, and that no NetworkPolicy blocks this job.`;
     if (!answer.ok) return `${name} is not ready.`;
   }

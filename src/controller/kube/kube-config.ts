@@ -16,8 +16,9 @@ const ANY_ANCHOR = { allowPartialTrustChain: true };
 class AnchoredKubeConfig extends KubeConfig {
   override createDispatcherOptions(...given: Parameters<KubeConfig["createDispatcherOptions"]>): DispatcherOptions {
     const options = super.createDispatcherOptions(...given);
-    if (options.type !== "none")
-      Object.assign(options.type === "agent" ? options.connect : options.requestTls, ANY_ANCHOR);
+    // Without an agent, the library would use the global one, which can go through a proxy.
+    if (options.type === "none") return { type: "agent", connect: { ...ANY_ANCHOR } };
+    Object.assign(options.type === "agent" ? options.connect : options.requestTls, ANY_ANCHOR);
     return options;
   }
 

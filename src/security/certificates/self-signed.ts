@@ -31,7 +31,7 @@ export function selfSigned(): CertifiedKey {
   const signature = der(TAG.bits, Buffer.of(0), sign("sha256", content, privateKey));
   const certificate = der(TAG.list, content, algorithm, signature).toString("base64");
   return {
-    key: privateKey.export({ type: "pkcs8", format: "pem" }),
+    key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
     cert: `-----BEGIN CERTIFICATE-----\n${certificate}\n-----END CERTIFICATE-----\n`,
   };
 }

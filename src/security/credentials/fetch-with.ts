@@ -23,9 +23,12 @@ export type Fetch = (url: string, options: FetchOptions) => Promise<Fetched>;
 
 type FullFetch = (url: string, init?: RequestInit) => Promise<Response>;
 type Open = (url: URL, signal: AbortSignal) => Promise<Dialed>;
+type Send = (url: URL, options: FetchOptions, signal: AbortSignal) => Promise<IncomingMessage>;
 
 /** These say that the request was not executed. */
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 307, 308]);
+const SEE_OTHER = 303;
+const MAX_REDIRECTS = 20;
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
 /** The same limit as in the global `fetch`. A caller that waits longer learns that its request was never sent. */
 const CONNECT_MS = 10_000;
@@ -37,39 +40,29 @@ export function defaultFetch(keys?: KeyRing | null): FullFetch {
 }
 
 /**
- * The global `fetch`, with its proxies and redirects. But that one cannot trust an intermediate CA without its root. It
- * then fails in the handshake, so the request can go over a direct connection instead.
+ * Follows redirects, and never uses a proxy, which can reach neither this machine nor the network of the cluster. The
+ * global `fetch` would obey NODE_USE_ENV_PROXY, and it cannot trust an intermediate CA without its root.
  */
-export async function fetchWithoutCredentials(target: string, init?: RequestInit): Promise<Response> {
-  try {
-    return await fetch(target, init);
-  } catch (error) {
-    const lacksRoot = (error as { cause?: { code?: string } } | null)?.cause?.code === "UNABLE_TO_GET_ISSUER_CERT";
-    if (!lacksRoot || new URL(target).protocol !== "https:") throw error;
-    return asResponse(openDirectly)(target, init);
-  }
-}
+export const fetchWithoutCredentials: FullFetch = asResponse(followRedirects);
 
 /**
  * A `fetch` that uses credentials, needed because the global one does not accept a CA. It opens a connection for each
  * request and follows no redirects. A body must be a string or bytes. For `handshakeMs`, see `dial`.
  */
 export function fetchWith(credentials: AnyCredentials, handshakeMs?: number): FullFetch {
-  return asResponse((url, signal) => dial(url, credentials, signal, handshakeMs));
+  const open: Open = (url, signal) => dial(url, credentials, signal, handshakeMs);
+  return asResponse((...call) => requestOver(open, ...call));
 }
 
-/** Like `fetchWith`, and the credentials are optional. It uses no proxy, and does not load the global `fetch`. */
+/** Like `fetchWith`, and the credentials are optional. It does not load `Response`. */
 export function directFetch(credentials: AnyCredentials | undefined): Fetch {
   return fetchOver(credentials === undefined ? openDirectly : (url, signal) => dial(url, credentials, signal));
 }
 
-/** Like `defaultFetch()` without proxies, for commands that must start fast. Only a redirect loads the global `fetch`. */
-export const quickFetch: Fetch = async (url, options) => {
+/** Like `defaultFetch()`, for commands that must start fast. */
+export const quickFetch: Fetch = (url, options) => {
   const credentials = defaultCredentials();
-  const response = await directFetch(credentials)(url, options);
-  if (credentials !== undefined || !REDIRECTS.has(response.status)) return response;
-  await readBody(response);
-  return fetchWithoutCredentials(url, options);
+  return (credentials === undefined ? asFetched(followRedirects) : directFetch(credentials))(url, options);
 };
 
 export async function readBody({ body }: Fetched): Promise<Buffer> {
@@ -90,9 +83,13 @@ export function routedFetch(route: Route): Fetch {
 
 /** Sends each request over a new connection from `open`. */
 function fetchOver(open: Open): Fetch {
+  return asFetched((...call) => requestOver(open, ...call));
+}
+
+function asFetched(send: Send): Fetch {
   return async (url, options) => {
     const { signal = new AbortController().signal } = options;
-    const response = await requestOver(open, new URL(url), options, signal);
+    const response = await send(new URL(url), options, signal);
     const headers = { get: (name: string) => response.headers[name.toLowerCase()]?.toString() ?? null };
     return { status: response.statusCode as number, headers, body: partsOf(response, signal) };
   };
@@ -106,13 +103,25 @@ async function* partsOf(response: IncomingMessage, signal: AbortSignal): AsyncGe
   }
 }
 
-function asResponse(open: Open): FullFetch {
+function asResponse(send: Send): FullFetch {
   return async (url, init = {}) => {
     const signal = init.signal ?? new AbortController().signal;
     const headers = Object.fromEntries(new Headers(init.headers));
     const options = { ...init, body: init.body ?? undefined, headers } as FetchOptions;
-    return toResponse(await requestOver(open, new URL(url), options, signal), signal);
+    return toResponse(await send(new URL(url), options, signal), signal);
   };
+}
+
+async function followRedirects(url: URL, options: FetchOptions, signal: AbortSignal): Promise<IncomingMessage> {
+  for (let left = MAX_REDIRECTS; ; left--) {
+    const response = await requestOver(openDirectly, url, options, signal);
+    const { statusCode = 0, headers } = response;
+    const isRedirect = REDIRECTS.has(statusCode) || (statusCode === SEE_OTHER && (options.method ?? "GET") === "GET");
+    if (!isRedirect || headers.location === undefined || left === 0) return response;
+    response.destroy();
+    url = new URL(headers.location, url);
+    if (!/^https?:$/.test(url.protocol)) throw failure(new Error(`a redirect to ${url.protocol}`), signal);
+  }
 }
 
 async function openDirectly(url: URL, signal: AbortSignal): Promise<Dialed> {

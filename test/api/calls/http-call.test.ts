@@ -1,4 +1,5 @@
 import { type RequestListener } from "node:http";
+import { text } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { createApi } from "../../../src/server/http/server.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
@@ -40,12 +41,20 @@ describe("an HTTP call", () => {
     });
   });
 
-  it("says that Node.js refuses a port, whatever listens there", async () => {
-    const url = new URL("http://127.0.0.1:6000/");
-    await expect(send({ method: "PUT", url, timeoutMs: 60_000 })).rejects.toMatchObject({
-      code: "SYNOD_ERR_UNREACHABLE",
-      message: expect.stringMatching(/refuse to connect to port 6000\. Let the member listen on another/) as string,
+  it.each([
+    ["PUT", 308, "/new", "PUT v"],
+    ["GET", 303, "/new", "GET "],
+    ["PUT", 303, "/new", "answered HTTP 303"],
+    ["GET", 302, "/", "answered HTTP 302"],
+    ["GET", 302, "file:///new", "a redirect to file:"],
+  ] as const)("a %s that gets the redirect %i to %s ends with: %s", async (method, status, location, outcome) => {
+    const url = await urlOf(async (request, response) => {
+      const body = await text(request);
+      if (request.url === "/new") response.end(`${request.method} ${body}`);
+      else response.writeHead(status, { location }).end();
     });
+    const answer = send({ method, url, timeoutMs: 60_000, ...(method === "PUT" && { body: Buffer.from("v") }) });
+    expect(await answer.then(({ body }) => String(body), String)).toContain(outcome);
   });
 
   it("throws the error in the answer", async () => {

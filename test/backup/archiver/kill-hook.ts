@@ -14,7 +14,6 @@ function step(): void {
 for (const name of [
   "http.client.request.created",
   "http.client.response.finish",
-  "undici:request:create",
   "child_process",
 ])
   subscribe(name, step);

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { accessSync, closeSync, constants, openSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { SynodError } from "../../../base/errors/synod-error.ts";
+import { openDatabase } from "../../../net/node-internals.ts";
 
 const SQLITE_BUSY = 5;
 /** SQLITE_IOERR_LOCK and SQLITE_IOERR_RDLOCK: the file system does not support locks at all. */
@@ -50,8 +51,7 @@ function hasLocks(path: string, tryLock: TryLock): boolean {
  */
 const lockFile: TryLock = (path) => {
   requireWritable(path);
-  // An import would fail on an old Node.js, before synod can say which one it needs.
-  const database = new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path, { timeout: 0 });
+  const database = openDatabase(path);
   try {
     // Keep the journal in memory. The transaction creates the database and would otherwise write a journal file first.
     database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
