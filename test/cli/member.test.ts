@@ -60,7 +60,7 @@ it("removes a named member by its id, and retries until the outcome is known", a
       ),
     ) as string,
   ]);
-  expect(asked).toEqual(["GET /v1/members", ...Array.from({ length: 4 }, () => `DELETE /v1/members/${ID}?`)]);
+  expect(asked).toEqual(["GET /v1/members", ...Array.from({ length: 4 }, () => `DELETE /v1/members/${ID}`)]);
 });
 
 it("promotes a named learner in place of a named voter by their ids", async () => {
@@ -72,12 +72,7 @@ it("promotes a named learner in place of a named voter by their ids", async () =
 it("replaces a learner by removing it before it adds the new one", async () => {
   const { url, asked } = await serving();
   expect((await run(url, "replace", "n5", "h:5")).code).toBe(0);
-  expect(asked).toEqual([
-    "GET /v1/members",
-    `DELETE /v1/members/${LEARNER.id}?`,
-    "POST /v1/members",
-    "GET /v1/members",
-  ]);
+  expect(asked).toEqual(["GET /v1/members", `DELETE /v1/members/${LEARNER.id}`, "POST /v1/members", "GET /v1/members"]);
 });
 
 it("does not replace a removed member, and suggests adding the new one", async () => {

@@ -101,12 +101,15 @@ it("`forceCollection` has freed unreachable buffers when it returns", () => {
   expect(before - process.memoryUsage().arrayBuffers).toBeGreaterThan(60 * MIB);
 });
 
-it.runIf(HAS_GLIBC && isBuiltin("node:ffi"))("`trimMalloc` calls glibc through `node:ffi`, and prints no warning", () => {
-  const program = `import { trimMalloc } from ${JSON.stringify(join(ROOT, MODULE))}; console.log(trimMalloc());`;
-  const outputOf = (...flags: string[]): string =>
-    spawnSync(process.execPath, [...flags, "--input-type=module", "-e", program]).output.join("");
-  expect([outputOf(), outputOf("--no-experimental-ffi")]).toEqual(["true\n", "false\n"]);
-});
+it.runIf(HAS_GLIBC && isBuiltin("node:ffi"))(
+  "`trimMalloc` calls glibc through `node:ffi`, and prints no warning",
+  () => {
+    const program = `import { trimMalloc } from ${JSON.stringify(join(ROOT, MODULE))}; console.log(trimMalloc());`;
+    const outputOf = (...flags: string[]): string =>
+      spawnSync(process.execPath, [...flags, "--input-type=module", "-e", program]).output.join("");
+    expect([outputOf(), outputOf("--no-experimental-ffi")]).toEqual(["true\n", "false\n"]);
+  },
+);
 
 it("`openDatabase` prints no warning, and hides none of the application's", () => {
   const program = `import { openDatabase } from ${JSON.stringify(join(ROOT, MODULE))};

@@ -24,10 +24,13 @@ it("the newest promised major version begins with the release of the clone", () 
   expect(OLDEST.at(-1)?.join(".")).toBe(TESTED);
 });
 
-it.each(["CHANGELOG.md", "docs/how-to/platforms.md", "tools/engine-package/README.md"])("%s names the range", (page) => {
-  const text = readFileSync(join(ROOT, page), "utf8");
-  expect(text.match(/\b\d+\.\d+\+/g)).toEqual(OLDEST.map(([major, minor]) => `${major}.${minor}+`));
-});
+it.each(["CHANGELOG.md", "docs/how-to/platforms.md", "tools/engine-package/README.md"])(
+  "%s names the range",
+  (page) => {
+    const text = readFileSync(join(ROOT, page), "utf8");
+    expect(text.match(/\b\d+\.\d+\+/g)).toEqual(OLDEST.map(([major, minor]) => `${major}.${minor}+`));
+  },
+);
 
 it("no snippet and no example has `using`, which Node.js 22 cannot parse", () => {
   const files = globSync(["README.md", "{docs,examples}/**/*.{md,ts}", "{site,tools/*}/*.md"], { cwd: ROOT });

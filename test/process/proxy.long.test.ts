@@ -18,6 +18,8 @@ it("asks members directly when the environment has a proxy, and leaves the envir
       const [member = ""] = await members.start(["a"], { env });
       await members.bootstrap();
       expect(await synod(["kv", "put", "k", "v", "--endpoint", member], env)).toMatchObject({ code: 0 });
+      for (const words of [["status"], ["member", "list"]])
+        expect(await synod([...words, "--endpoint", member], env)).toMatchObject({ code: 0 });
       const locked = await synod(
         ["lock", "l", "--endpoint", member, "--", "sh", "-c", "echo $HTTP_PROXY $NO_PROXY"],
         env,

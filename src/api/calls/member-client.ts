@@ -157,7 +157,8 @@ export class MemberClient {
   }
 
   remove(id: string, options: ChangeOptions = {}): Promise<Members> {
-    const query = new URLSearchParams(Object.entries(fieldsOf(options)).map(([name, value]) => [name, String(value)]));
+    const query = new URLSearchParams();
+    for (const [name, value] of Object.entries(fieldsOf(options))) query.set(name, String(value));
     return this.#change("DELETE", `/v1/members/${encodeURIComponent(id)}?${query.toString()}`);
   }
 

@@ -11,11 +11,7 @@ function step(): void {
   if (--left === 0) process.kill(process.pid, "SIGKILL");
 }
 
-for (const name of [
-  "http.client.request.created",
-  "http.client.response.finish",
-  "child_process",
-])
+for (const name of ["http.client.request.created", "http.client.response.finish", "child_process"])
   subscribe(name, step);
 for (const name of ["open", "rename", "rm", "mkdtemp"] as const) {
   const real = files[name] as (...args: unknown[]) => Promise<unknown>;

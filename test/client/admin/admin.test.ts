@@ -67,7 +67,7 @@ describe("the admin client", () => {
       'POST /v1/members {"address":"h:4"}',
       'POST /v1/members {"address":"h:4","configuration":7,"force":true}',
       'POST /v1/members/n4/promote {"configuration":0,"replaces":"n3"}',
-      "DELETE /v1/members/n%204?",
+      "DELETE /v1/members/n%204",
       "DELETE /v1/members/n4?configuration=7&force=true",
       "POST /v1/members/n2/transfer-leadership {}",
     ]);

@@ -74,6 +74,12 @@ it("decodes a batch only at the place it was written for, and writes no sector o
   );
 });
 
+it("decodes an empty batch whose payload has no memory behind it", () => {
+  const place = { memberId: A, segment: 7, offset: 0 };
+  const batch = { ...(fc.sample(anyBatch, 1)[0] as Batch), payload: new Uint8Array(new ArrayBuffer(0)) };
+  expect(readBatch(encodeBatch(batch, place), place)).toMatchObject({ kind: "batch" });
+});
+
 it("detects every single flipped bit in a batch, and does not mistake it for a torn write", () => {
   fc.assert(
     fc.property(anyBatch, fc.nat(), (batch, bit) => {

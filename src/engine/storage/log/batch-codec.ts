@@ -89,7 +89,7 @@ export function encodeBatch(batch: Batch, place: BatchPlace, buffer = new Sector
     .u32(batch.recordCount)
     .u53(batch.synced.segment)
     .u53(batch.synced.offset)
-    .u32(crc32(batch.payload, seed));
+    .u32(checksumOf(batch.payload, seed));
   writer.u32(crc32OfFew(writer.view(), seed));
   assert(writer.length === HEADER_BYTES, "a batch header has a fixed size");
   return packSectors(writer.view(), batch.payload, tagOf(batch.sequence), buffer);
@@ -110,6 +110,11 @@ export function readBatch(segment: Uint8Array, place: BatchPlace, offset = place
   }
 }
 
+/** For an empty buffer, the zlib of Node.js 22 and 24 can return 0 instead of the seed. */
+function checksumOf(payload: Uint8Array, seed: number): number {
+  return payload.length === 0 ? seed : crc32(payload, seed);
+}
+
 function readWrittenBatch(segment: Uint8Array, offset: number, seed: number): BatchRead {
   const headerBytes = segment.subarray(offset, offset + HEADER_BYTES);
   const { header, payloadBytes, payloadChecksum } = readHeader(headerBytes, seed);
@@ -127,7 +132,8 @@ function readWrittenBatch(segment: Uint8Array, offset: number, seed: number): Ba
   if (torn) return { kind: "torn", sequence: header.sequence, end };
   const bytes = unpackSectors(segment, offset, count);
   const payload = bytes.subarray(HEADER_BYTES, HEADER_BYTES + payloadBytes);
-  if (crc32(payload, seed) !== payloadChecksum) return { kind: "bad", why: "the payload does not match its checksum" };
+  if (checksumOf(payload, seed) !== payloadChecksum)
+    return { kind: "bad", why: "the payload does not match its checksum" };
   if (!isZero(bytes, HEADER_BYTES + payloadBytes, count * SECTOR_PAYLOAD_BYTES))
     return { kind: "bad", why: "the padding is not zero" };
   return { kind: "batch", batch: { ...header, payload }, end };
