@@ -14,7 +14,9 @@ Such a member stops serving and keeps its folder, which may hold the last copy o
 3. Empty its folder: synod member reset ID --discard-fork --endpoint ITS_URL
 4. Clear the alarm: synod fork clear
 
-For a replica of synod-engine, add --machine FILE in step 1, and compare the output with your queries.`;
+A replica of synod-engine also raises the alarm if only its state differs. It is then not fenced, and needs none of
+these steps: restart it with the others' code. If it is fenced, add --machine FILE in step 1, and compare the output
+with your queries.`;
 
 export function forkCommand(): Command {
   return new Command("fork")

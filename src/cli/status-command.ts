@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { STORE_IDENTITY } from "../base/codec/formats.ts";
 import { chooseAdvice } from "../api/archiving.ts";
 import type { ArchiveStatus } from "../api/cluster/types.ts";
 import type { PeerStatus, Status } from "../api/service.ts";
@@ -89,12 +90,13 @@ function archiveNote({ name, revision, unarchivedMs, error, choose, warning }: A
 }
 
 function forkNotes(all: readonly (Status | null)[]): Set<string> {
-  const notes = all
-    .flatMap((status) => status?.forks ?? [])
-    .map(
-      ({ id, name }) =>
-        `\nALARM: the history has forked. ${name} (${id}) may hold the last copy of acknowledged writes. See: synod fork --help\n`,
-    );
+  const notes = all.flatMap((status) =>
+    (status?.forks ?? []).map(({ id, name }) =>
+      status?.machine === STORE_IDENTITY.name
+        ? `\nALARM: the history has forked. ${name} (${id}) may hold the last copy of acknowledged writes. See: synod fork --help\n`
+        : `\nALARM: the state of ${name} (${id}) differs from another member's. See: synod fork --help\n`,
+    ),
+  );
   return new Set(notes);
 }
 

@@ -139,6 +139,7 @@ function describeLeader(event: ServiceEvent, ballot: string): [Style, string] | 
 const REASONS: Readonly<Record<string, string>> = {
   higherBallot: "another member has a higher ballot",
   timeout: "no quorum promised in time",
+  diverged: "its state differs",
   quorumLost: "cannot reach a quorum",
   diskStalled: "its disk stalled",
   transferred: "leadership was handed over",

@@ -21,7 +21,10 @@ export interface MachineIdentity {
 export interface StateMachine<S = unknown, R extends Result = Result> extends MachineIdentity {
   /** Returns a new state, to which nothing was applied. */
   create(): S;
-  /** Such code may be slow, or change between two starts. So the engine times each command, and checks each replay. */
+  /**
+   * Such code may be slow, or differ between starts and between members. So the engine times each command, takes a
+   * snapshot at each stop, and mends a state that differs.
+   */
   readonly runsUserCode?: boolean;
   readonly commands: CommandRules;
   readonly results: ResultRules<R>;

@@ -156,6 +156,7 @@ export class PaxosCore {
   /** The disk failed. This member neither votes nor proposes until its process restarts. */
   #fenced = false;
   #diskFull = false;
+  #diverged = false;
   /** See the input `logKept`. */
   #keptAbove: Slot | null = null;
   /** The record of the last promise to another candidate. */
@@ -390,6 +391,8 @@ export class PaxosCore {
       case "diskFree":
         this.#diskFull = false;
         return;
+      case "diverged":
+        return this.#noteDiverged(input.diverged);
       case "peerDisk":
         return this.#election.setPeerDiskFull(input.peer, input.full);
       case "health":
@@ -539,6 +542,7 @@ export class PaxosCore {
       this.#learner.contactVoters(this.#acceptor.promised);
       return this.#election.lost("later");
     }
+    if (this.#diverged) return this.#election.lost("later");
     if (this.#election.startPreVote()) this.#campaign();
   }
 
@@ -842,6 +846,7 @@ export class PaxosCore {
       !mine ||
       this.#leader !== null ||
       this.#phaseOne !== null ||
+      this.#diverged ||
       this.#diskStall.isStalled() ||
       !isVoter(configuration, self)
     )
@@ -957,6 +962,14 @@ export class PaxosCore {
   #truncate(slot: Slot): void {
     const { log, limits } = this.#context;
     log.truncate(slot, { bytes: limits.retainedLogBytes, onDiskAbove: this.#keptAbove });
+  }
+
+  #noteDiverged(diverged: boolean): void {
+    this.#diverged = diverged;
+    if (!diverged) return;
+    this.#phaseOne = null;
+    if (this.#leader !== null) this.#stepDown("diverged", "later");
+    else this.#election.lost("later");
   }
 
   #fence(): void {

@@ -76,6 +76,8 @@ export type Input =
    * when the change is complete (rule 16a, change done) or has failed.
    */
   | { readonly type: "changeConfiguration"; readonly request: ChangeRequest }
+  /** While a member's state is wrong, it votes but does not lead (rule 6, same slot, same state). */
+  | { readonly type: "diverged"; readonly diverged: boolean }
   /** Campaign now, without waiting for a timeout. For tests and operators. The pre-vote still comes first. */
   | { readonly type: "campaign" };
 
@@ -202,7 +204,7 @@ export type PaxosEvent =
   | {
       readonly type: "steppedDown";
       readonly ballot: Ballot;
-      readonly reason: "higherBallot" | "quorumLost" | "diskStalled" | "transferred" | "syncFailed" | "removed";
+      readonly reason: "higherBallot" | "quorumLost" | "diskStalled" | "transferred" | "syncFailed" | "removed" | "diverged";
     }
   /**
    * The leader proposes a configuration, for all slots above `slot`. It may be a new change, or one adopted from an

@@ -58,7 +58,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     void this.failed.then((error) => this.#warn(error));
   }
 
-  /** Resolves if the member stays fenced, as after a fork, or if the cluster has removed it. It never rejects. */
+  /** Resolves if the member serves no more: it is fenced, its state stays wrong, or it was removed. It never rejects. */
   get failed(): Promise<SynodError> {
     return this.#failed.promise;
   }
@@ -98,7 +98,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     return () => void listeners.delete(listener);
   }
 
-  /** Refuses new calls, hands leadership over, waits briefly for open calls, and stops. The data stays. */
+  /** Refuses new calls, hands leadership over, waits briefly for open calls, saves the state, and stops. */
   close(): Promise<void> {
     this.#calls.refuse(closed());
     this.#closing.abort();
@@ -131,6 +131,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
       sharesThread: true,
       logOutput: { fd: 2 },
       onVoteLost: this.#failed.resolve,
+      onDiverged: (error: SynodError, staysOut: boolean) => (staysOut ? this.#stayOut(error) : this.#warn(error)),
     };
     const machine = adapt(this.#machine, { changed: () => this.#changed(), warning: (error) => this.#warn(error) });
     this.#running = await startMember(options, machine, (parts) => new MemberService<Member<UserState>>(parts));
@@ -139,6 +140,12 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     service.events(follow);
     follow();
     return this.#running;
+  }
+
+  #stayOut(error: SynodError): void {
+    this.#listeners.change.clear();
+    this.#calls.close(error);
+    this.#failed.resolve(error);
   }
 
   #setLeader(leader: string | null): void {

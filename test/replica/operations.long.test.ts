@@ -59,17 +59,23 @@ it("the guide's rolling update changes the behaviour once all members have it", 
   await expect(start(old, "b")).rejects.toMatchObject({ code: "SYNOD_ERR_VERSION" });
 });
 
-it("a state that differs raises the alarm of a fork, although all results agree and no command follows", async () => {
+it("a state that differs is mended once, then raises the alarm, and a rollback ends that", async () => {
   const cluster = await plan("a", "b", "c");
   const adding = (extra: number) =>
     defineMachine({ ...counter, apply: (state, by: number) => void (state.count += by + extra) });
   const [a, , c] = await cluster.startThree(adding(0), adding(1));
-  c.on("warning", () => {});
+  const warning = new Promise((resolve) => c.on("warning", resolve));
+  const diverged = { code: "SYNOD_ERR_DIVERGED" };
   await a.execute(1);
-  expect((await c.failed).message).toContain("history differs");
-  await expect(c.query.count()).rejects.toMatchObject({ code: "SYNOD_ERR_FENCED" });
-  expect(await a.query.count()).toBe(1);
-  expect(await synod(cluster, "status")).toContain("synod fork");
+  expect(await warning).toMatchObject(diverged);
+  expect(await c.query.count()).toBe(1);
+  await a.execute(1);
+  expect(await c.failed).toMatchObject(diverged);
+  await expect(c.ready()).rejects.toMatchObject(diverged);
+  expect(await synod(cluster, "status")).toContain("ALARM: the state of c");
+  await c.close();
+  expect(await (await cluster.start(adding(0), "c")).query.count()).toBe(2);
+  expect(await synod(cluster, "status")).not.toContain("ALARM");
 });
 
 it("a member that lost its disk returns from the user's snapshot, and a broken restore harms no folder", async () => {
@@ -141,19 +147,23 @@ it("TLS, metrics, synod status and synod member work", async () => {
   expect(await a.execute(1)).toBe(1);
 });
 
-it.for([1, 2])("code of version %i that rewrites the past serves nothing, and a rollback works", async (version) => {
-  const { start, startThree } = await plan("a", "b", "c");
-  const doubling = defineMachine({ ...counter, version, apply: (state, by: number) => (state.count += 2 * by) });
-  const all = await startThree(counter);
-  for (const replica of all) await replica.execute(1);
-  for (const index of [0, 1, 2] as const) {
-    await all[index].close();
-    const changed = await start(doubling, "abc".charAt(index));
-    changed.on("warning", () => {});
-    await expect(changed.query.count()).rejects.toThrow("Start the earlier code again");
-    await changed.close();
-    expect(await (await start(counter, "abc".charAt(index))).query.count()).toBe(3);
-  }
+it("a close in the middle of an entry saves the whole entry", async () => {
+  const filling = (size: number) =>
+    defineMachine({
+      initial: [] as object[],
+      apply(state, _: null) {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 40);
+        state.push(Array.from({ length: size }, (_, id) => ({ id })));
+      },
+      queries: { sizes: (state) => state.map((list) => (list as []).length) },
+    });
+  const { start } = await plan("a");
+  const replica = await start(filling(1_000), "a");
+  await replica.execute(null);
+  const burst = Promise.allSettled(Array.from({ length: 30 }, () => replica.execute(null)));
+  await replica.close();
+  await burst;
+  expect(await (await start(filling(1), "a")).query.sizes()).toEqual(Array(31).fill(1_000));
 });
 
 it("synod recover and synod fork export read the last folder with the user's module", async () => {

@@ -186,6 +186,10 @@ export const ERRORS = {
     503,
     "This member's history differs from another member's, and its side has no quorum. Ask another member.",
   ),
+  SYNOD_ERR_DIVERGED: temporary(
+    503,
+    "This replica's state differs from another's, and no majority confirms it. Restart it with the others' code.",
+  ),
   SYNOD_ERR_FENCED: final(
     503,
     "This member has stopped serving and voting to protect the cluster. GET /v1/status says why. Ask another member.",

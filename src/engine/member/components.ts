@@ -15,6 +15,7 @@ import { MemberSnapshots } from "./snapshots/member-snapshots.ts";
 import { MemberHealth } from "./health/member-health.ts";
 import { SpaceGuard } from "./health/space-guard.ts";
 import { ForkGuard } from "./forks/fork-guard.ts";
+import { StateGuard } from "./forks/state-guard.ts";
 import { VersionUpgrade } from "./membership/version-upgrade.ts";
 import { TimeKeeper } from "./writes/time-keeper.ts";
 import { WriteRouter } from "./writes/write-router.ts";
@@ -28,6 +29,8 @@ export class Components {
   readonly snapshots: MemberSnapshots;
   readonly space: SpaceGuard;
   readonly forks: ForkGuard;
+  /** Only for a user's machine. */
+  readonly states: StateGuard | null;
   readonly writes: WriteRouter;
   readonly forwardedWrites: ForwardedWrites;
   readonly time: TimeKeeper;
@@ -47,6 +50,7 @@ export class Components {
     this.memory = new MemoryGuard(context);
     this.snapshots = new MemberSnapshots(context, {
       install,
+      accepts: (peer, slot) => this.states?.accepts(peer, slot) ?? true,
       busy: () => this.writes.sizes.held > 0,
       unreadable: (error) => this.repair.found(error),
     });
@@ -60,9 +64,10 @@ export class Components {
       endReads: (error) => this.endReads(error),
       fence: (fence) => this.fence(fence),
     });
+    this.states = context.machine.runsUserCode ? new StateGuard(context, this) : null;
     this.forwardedWrites = new ForwardedWrites(context, this.writes);
     this.time = new TimeKeeper(context, this.writes);
-    this.upgrade = new VersionUpgrade(context, this.writes);
+    this.upgrade = new VersionUpgrade(context, this.writes, this.states);
     this.membership = new MemberRequests(context, this.health);
     this.latency = new LatencyMeter(context);
     this.logServer = new LogServer(context, (error) => {
@@ -89,12 +94,16 @@ export class Components {
         });
       case "memberAnswer":
         return this.membership.answered(from, message.id, message.answer);
-      case "snapshotChunk":
       case "snapshotRequest":
+        this.states?.snapshotWanted(message.minSlot);
+        return this.snapshots.take(from, message);
+      case "snapshotChunk":
       case "snapshotUnavailable":
         return this.snapshots.take(from, message);
       case "history":
         return this.forks.received(from, message);
+      case "state":
+        return this.states?.received(from, message);
       case "disk":
         return this.space.peerReported(from, message.full);
       case "health":
@@ -129,6 +138,7 @@ export class Components {
 
   #open(peer: MemberId): void {
     this.#context.peers.open(peer);
+    this.states?.linkUp(peer);
     this.health.linkUp(peer);
     this.space.report([peer]);
     this.memory.report([peer]);
@@ -149,6 +159,7 @@ export class Components {
     this.writes.linkClosed(peer);
     this.membership.linkClosed(peer);
     this.upgrade.linkClosed(peer);
+    this.states?.linkDown(peer);
     this.#context.schedule();
   }
 

@@ -46,8 +46,10 @@ export class Context {
   fence: Fence | null = null;
   /** A peer has another history, and this member has no quorum on its side. Only `ForkGuard` sets it. */
   disputed = false;
-  /** The replay has not yet led to the state that this member had before. Only `ForkGuard` sets it. */
+  /** The replay has not yet led to the state that this member had before. Only `StateGuard` sets it. */
   unverified = false;
+  /** The state may differ from that of a majority, although the log does not. Only `StateGuard` sets it. */
+  doubted = false;
   /** Only `MemberHealth` sets it. */
   diskStalled = false;
   /** Whether a turn is about to run. Only `schedule` sets it. */
@@ -151,6 +153,7 @@ export class Context {
     if (this.left) return new SynodError("SYNOD_ERR_LEFT");
     if (this.applier.replacing) return new SynodError("SYNOD_ERR_STARTING");
     if (this.disputed) return new SynodError("SYNOD_ERR_FORKED");
+    if (this.doubted) return new SynodError("SYNOD_ERR_DIVERGED");
     if (this.diskStalled) return new SynodError("SYNOD_ERR_DISK_STALLED");
     return null;
   }

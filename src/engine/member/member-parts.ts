@@ -64,6 +64,8 @@ export interface MemberObserver<R extends Result = Result> {
   roundTrip?(peer: MemberId, seconds: number): void;
   /** The member stopped voting and serving. With `mayPass`, a restart loses nothing and may mend it. */
   fenced(fence: Fence, mayPass: boolean): void;
+  /** The state of a user's machine differs from the cluster's. With `staysOut`, only a restart mends it. */
+  diverged?(error: SynodError, staysOut: boolean): void;
   /** Something failed that an operator may want to know about. The member keeps running. */
   warning(message: string, error?: unknown): void;
 }

@@ -37,6 +37,8 @@ const ROUNDING_MS = 0.001;
 const MAX_STALLED_MESSAGES = bound("stalledMessages", 16);
 /** How often a member that stops looks for open requests. It is only the resolution of that wait. */
 const DRAIN_POLL_MS = 5;
+/** A stop gives the last snapshot of a user's machine time for this speed. */
+const SLOWEST_SNAPSHOT_BYTES_PER_MS = 2_000;
 
 /**
  * Runs one member: passes inputs to the Paxos core and carries out the effects that the core returns.
@@ -62,7 +64,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#sweeper = new Sweeper(this.#components, context.listeners);
     this.#leaderTimers = new LeaderTimers(context);
     this.#stopTicks = context.clock.every(context.tickMs, () => this.#tick());
-    this.#components.forks.applied();
+    this.#components.states?.applied();
     context.schedule();
   }
 
@@ -189,14 +191,15 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   /** Answers the writes of an entry that this member proposed. */
   #applied({ proposalId }: ChosenEntry, results: readonly Result[]): void {
-    const { writes, forks } = this.#components;
-    if (proposalId !== null) {
+    const { writes, states } = this.#components;
+    states?.applied();
+    if (proposalId !== null && this.#context.doubted) writes.failed(proposalId, "unknown");
+    else if (proposalId !== null) {
       this.#context.parts.observer.applied?.(results);
       // Ask first: once the answers have made room, the writes that waited for it no longer count as paced.
       if (writes.isPacing) this.#context.schedule();
       writes.applied(proposalId, results);
     }
-    forks.applied();
     for (const listener of this.#context.listeners) listener.applied?.(results);
   }
 
@@ -330,9 +333,9 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     // Effects that are still pending refer to the old state, so carry them out first.
     this.#carryOut(this.#context.core.takeEffects());
     this.#context.applier.install(handle, state);
-    this.#components.forks.applied();
     this.#context.core.step({ type: "snapshotInstalled", handle });
     this.#components.forks.chosen();
+    this.#components.states?.replaced();
     for (const listener of this.#context.listeners) listener.replaced?.();
   }
 
@@ -389,6 +392,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   async stop(): Promise<void> {
     if (this.#context.stopped) return;
     this.#components.forks.report();
+    this.#components.states?.tick();
     this.#context.stopped = true;
     this.#stopTicks();
     this.#components.writes.stop();
@@ -444,7 +448,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   }
 
   get forks(): readonly Fork[] {
-    return this.#components.forks.forks;
+    return [...this.#components.forks.forks, ...(this.#components.states?.alarms ?? [])];
   }
 
   get boots(): readonly Boot[] {
@@ -521,6 +525,12 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   waitMs(wait: Wait): number {
     return this.#context.waitMs(wait);
+  }
+
+  /** How long a stop may take. */
+  get stopMs(): number {
+    const { machine, memory } = this.state;
+    return this.waitMs("stop") + (machine.runsUserCode ? Math.ceil(memory.heap / SLOWEST_SNAPSHOT_BYTES_PER_MS) : 0);
   }
 
   /** This member's own sync time, and its two main timeouts in force. */

@@ -65,6 +65,7 @@ export class Sweeper {
     this.#reportedAtMs = nowMs;
     for (const listener of this.#listeners) listener.everySecond?.();
     forks.tick();
+    this.#components.states?.tick();
     health.tick();
     space.tick();
     upgrade.advance();

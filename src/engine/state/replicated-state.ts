@@ -105,6 +105,11 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return this.#slot;
   }
 
+  /** Members that differ in this have forked. With `runsUserCode`, it must cover only the commands and their slots. */
+  get historyChecksum(): number {
+    return this.checksum;
+  }
+
   /** An override must add `super.memory.heap`, which counts the sessions. */
   get memory(): StateMemory {
     return { heap: this.#sessions.bytes, buffers: 0, expendable: 0, leftOver: 0, deletions: 0 };
@@ -163,7 +168,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return result;
   }
 
-  /** Mixes an integer into the checksum, such as a hash of the whole state. Members that differ raise a fork alarm. */
+  /** Mixes an integer into the checksum, such as a hash of the whole state. Members that differ raise an alarm. */
   protected mixIntoChecksum(value: number): void {
     this.#checksum = mixInteger(this.#checksum, value);
   }
@@ -339,6 +344,8 @@ export abstract class ReplicatedState<R extends Result = Result> {
 
   #upgradeVersion(version: number): EngineResult {
     assert(version <= this.machine.versions.newest, "the state version is raised once all members understand it");
+    // The next release may drop the code for the older version, and then no replay can begin before this entry.
+    if (this.machine.runsUserCode && version > this.#version) this.workSinceSnapshot = Infinity;
     this.#version = Math.max(this.#version, version);
     return { type: "stateVersionUpgraded", version: this.#version };
   }

@@ -111,8 +111,8 @@ export interface Storage extends MemberFolder {
 export interface Progress {
   /** Any JSON. At first it is what was last saved, or null if that is lost. */
   peers: unknown;
-  /** Any JSON, about the newest state that this member has reached. */
-  applied?: unknown;
+  /** Any JSON, about the newest state that this member shared with a majority. */
+  confirmed?: unknown;
   /** Saves all, if any has changed. It never fails: the earlier bounds then stay. Closing the storage saves too. */
   save(): Promise<void>;
 }

@@ -47,6 +47,7 @@ const STEP_DOWN_REASONS: readonly StepDownReason[] = [
   "transferred",
   "syncFailed",
   "removed",
+  "diverged",
 ];
 
 /** prom-client cannot stop the observers behind these, so all members of a thread share one set. */

@@ -41,6 +41,8 @@ export interface MemberOptions {
    * may repeat.
    */
   readonly onVoteLost?: (why: SynodError) => void;
+  /** See `MemberObserver.diverged`. */
+  readonly onDiverged?: (error: SynodError, staysOut: boolean) => void;
   /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
   readonly waitForFolder?: number;
   /** Cancels a start that waits for the data folder or for discovery, or that replays the log. */

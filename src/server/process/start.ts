@@ -209,7 +209,7 @@ class MemberProcess<S extends MemberService> {
       service: this.#service,
       restart: this.#restart.promise,
       stop: () => (this.#stopping ??= this.#stop()),
-      stopTimeoutMs: () => this.#service.member?.waitMs("stop") ?? WAITS.stop.leastMs,
+      stopTimeoutMs: () => this.#service.member?.stopMs ?? WAITS.stop.leastMs,
     };
   }
 
@@ -429,6 +429,10 @@ class MemberProcess<S extends MemberService> {
       codec: this.#codec,
       observer: {
         ...memberObserver(this.#service, this.#log),
+        diverged: (error, staysOut) => {
+          this.#log.error(`${error.code}: ${error.message}`);
+          options.onDiverged?.(error, staysOut);
+        },
         fenced: (fence, mayPass) => {
           this.#reportFence(fence, mayPass);
           if (fence.kind !== "disk") void this.#transport?.close();

@@ -131,6 +131,7 @@ const ELECTION_LOST_REASONS = {
 
 const STEP_DOWN_REASONS = {
   higherBallot: "there is a higher ballot",
+  diverged: "its state differs",
   quorumLost: "it lost contact with its quorum",
   diskStalled: "its disk does not respond",
   transferred: "it handed over",

@@ -42,6 +42,8 @@ const LOG_BYTES_PER_MS = 32_768;
  * same slot, same state).
  */
 export class Applier {
+  /** While it is set, entries are queued but not applied. */
+  paused = false;
   readonly #clock: Pick<Timers, "nowMs">;
   #state: ReplicatedState;
   #handle: Omit<SnapshotHandle, "checksum" | "promised">;
@@ -162,7 +164,7 @@ export class Applier {
   }
 
   #applyQueue(listener: ApplyListener): boolean {
-    if (this.#queue.length === 0 || this.#replacing) return false;
+    if (this.#queue.length === 0 || this.#replacing || this.paused) return false;
     const untilMs = this.#clock.nowMs() + BUDGET_MS;
     while (this.#done < this.#queue.length) {
       if (!this.#applyHead(untilMs, listener)) return true;

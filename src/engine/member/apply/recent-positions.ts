@@ -13,10 +13,12 @@ export class RecentPositions {
   readonly #firstSlot: number;
   readonly #revisions: number[] = [];
   readonly #checksums: number[] = [];
+  /** Empty unless the machine runs a user's code. */
+  readonly #histories: number[] = [];
   #count = 0;
   #lastCommandSlot = 0;
 
-  constructor(loadedSlot: number, state: Position) {
+  constructor(loadedSlot: number, state: ReplicatedState) {
     this.loadedSlot = loadedSlot;
     this.#firstSlot = state.slot;
     this.add(state);
@@ -28,18 +30,30 @@ export class RecentPositions {
   }
 
   /** The state now includes the next slot. */
-  add(state: Position): void {
+  add(state: ReplicatedState): void {
     this.#revisions[this.#count % KEPT_SLOTS] = state.revision;
     this.#checksums[this.#count % KEPT_SLOTS] = state.checksum;
+    if (state.machine.runsUserCode) this.#histories[this.#count % KEPT_SLOTS] = state.historyChecksum;
     this.#lastCommandSlot = state.slot;
     this.#count += 1;
   }
 
   /** Null if the slot is forgotten, or not applied yet. */
   at(slot: number): Position | null {
-    const index = Math.max(0, slot - this.loadedSlot);
-    if (slot < this.#firstSlot || index >= this.#count || index < this.#count - KEPT_SLOTS) return null;
-    const place = index % KEPT_SLOTS;
+    const place = this.#placeOf(slot);
+    if (place === null) return null;
     return { slot, revision: this.#revisions[place] as number, checksum: this.#checksums[place] as number };
+  }
+
+  /** Like `at`, for `ReplicatedState.historyChecksum`. */
+  historyAt(slot: number): number | null {
+    const place = this.#placeOf(slot);
+    return place === null ? null : (this.#histories[place] ?? (this.#checksums[place] as number));
+  }
+
+  #placeOf(slot: number): number | null {
+    const index = Math.max(0, slot - this.loadedSlot);
+    const isKept = slot >= this.#firstSlot && index < this.#count && index >= this.#count - KEPT_SLOTS;
+    return isKept ? index % KEPT_SLOTS : null;
   }
 }

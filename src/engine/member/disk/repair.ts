@@ -78,6 +78,8 @@ export class Repair {
   #start(): void {
     // A repair needs space, and must not use up the reserve (rule 15, full disk).
     if (this.#context.parts.storage.stats().full) return;
+    // It also writes a snapshot, which would make a wrong state permanent.
+    if (this.#context.doubted) return;
     this.#running = this.#attempt()
       .catch((error: unknown) => this.#failed(error))
       .finally(() => (this.#running = null));

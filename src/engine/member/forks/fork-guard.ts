@@ -14,14 +14,6 @@ import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } f
 /** A member that has just started gets this many ticks to find its own side, before it gives way to the other. */
 const PATIENCE_TICKS = 2;
 
-/** Only this kind of fence ends with a restart. */
-const OTHER_REPLAY: Fence = {
-  kind: "disk",
-  reason:
-    "its log now leads to another state than before the restart. The machine has changed, or is not deterministic. " +
-    "The folder is intact. Start the earlier code again, and change apply only for a higher version.",
-};
-
 export interface ForkGuardDeps {
   /** The rest of the member may use the link to this peer, until `close`. */
   open(peer: MemberId): void;
@@ -62,8 +54,6 @@ export class ForkGuard {
   /** A dissenter outlasts its link, until the log has an alarm about it. */
   readonly #dissenters = new Map<MemberId, Dissenter>();
   readonly #recordsAtStart: number;
-  /** The newest state that peers may hear of. */
-  #verified: Checkpoint;
   #boots: readonly Boot[];
   #reportedEpoch: Epoch | undefined;
   #disputedTicks = 0;
@@ -75,9 +65,6 @@ export class ForkGuard {
     const { storage } = context.parts;
     this.#recordsAtStart = storage.stats().records;
     this.#boots = (storage.progress.peers as readonly Boot[] | null) ?? [];
-    const { slot = 0 as Slot, checksum = 0 } = storage.recovered.snapshot ?? {};
-    this.#verified = { slot, checksum };
-    context.unverified = slot < (this.#reached?.slot ?? 0);
   }
 
   /** The members with another history: those in the alarms of the state, and those that only this member has met. */
@@ -136,25 +123,6 @@ export class ForkGuard {
     if (timeline.epochs.at(-1) !== this.#reportedEpoch) this.report();
   }
 
-  /** The state has reached another slot. */
-  applied(): void {
-    const { applier, state, machine, parts, unverified, fence } = this.#context;
-    if (unverified) {
-      // Peers hear nothing of these states. They would raise an alarm that outlasts a rollback of the code.
-      const { slot, checksum } = this.#reached as Checkpoint;
-      if (applier.slot < slot || fence !== null) return;
-      const replayed = applier.positions.at(slot);
-      if (replayed !== null && replayed.checksum !== checksum) return this.#deps.fence(OTHER_REPLAY);
-      this.#context.unverified = false;
-    }
-    this.#verified = { slot: applier.slot, checksum: state.checksum };
-    if (machine.runsUserCode) parts.storage.progress.applied = this.#verified;
-  }
-
-  get #reached(): Checkpoint | undefined {
-    return this.#context.parts.storage.progress.applied as Checkpoint | undefined;
-  }
-
   /** Call this about once a second. */
   tick(): void {
     if (this.#isOut) return;
@@ -182,7 +150,7 @@ export class ForkGuard {
       through,
       epochs: epochsFrom(epochs, report?.through ?? 0),
       name: parts.storage.identity.name,
-      applied: this.#verified,
+      applied: { slot: applier.slot, checksum: applier.positions.historyAt(applier.slot) as number },
       votes: mayBeFirst ? this.#votes() : [],
       boots: mayBeFirst ? [this.#boot, ...this.#boots] : newsIn(this.#boots),
       heard: report !== null,
@@ -196,9 +164,9 @@ export class ForkGuard {
     const checkpoints = link.ahead === null ? [newest] : [link.ahead, newest];
     link.ahead = checkpoints.find(({ slot }) => slot > this.#context.applier.slot) ?? null;
     for (const { slot, checksum } of checkpoints) {
-      const own = slot > this.#verified.slot ? undefined : this.#context.applier.positions.at(slot)?.checksum;
+      const own = this.#context.applier.positions.historyAt(slot);
       if (own === checksum) link.sameAt = slot;
-      else if (own !== undefined) return slot;
+      else if (own !== null) return slot;
     }
     return null;
   }

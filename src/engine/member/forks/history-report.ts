@@ -19,6 +19,7 @@ const MAX_REPORT_BYTES = 32 * 1024;
 export interface HistoryReport extends Timeline {
   /** The sender's name. An alarm needs it even after the sender was removed. */
   readonly name: string;
+  /** With `ReplicatedState.historyChecksum`. */
   readonly applied: Checkpoint;
   readonly votes: readonly Vote[];
   readonly boots: readonly Boot[];

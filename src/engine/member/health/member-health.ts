@@ -168,7 +168,8 @@ export class MemberHealth {
 
   #report(when: "always" | "ifChanged"): void {
     const problem = this.problem();
-    const behind = this.#isBehind;
+    // So a member whose state differs is not promoted, and is the last choice for a handover.
+    const behind = this.#isBehind || problem === "diverged";
     if (when === "ifChanged" && this.#told?.problem === problem && this.#told.behind === behind) return;
     this.#told = { problem, behind };
     this.#context.core.step({ type: "health", member: this.#context.self, works: works(problem), behind });
@@ -178,10 +179,11 @@ export class MemberHealth {
 }
 
 /** A problem that other components have found. */
-function ownProblem({ stopped, fence, applier, left, disputed }: Context): Problem | null {
+function ownProblem({ stopped, fence, applier, left, disputed, doubted }: Context): Problem | null {
   if (stopped) return "stopping";
   if (fence !== null) return "fenced";
   if (disputed) return "forked";
   if (left) return "removed";
+  if (doubted) return "diverged";
   return applier.replacing ? "loading" : null;
 }

@@ -23,6 +23,7 @@ const NOT_READY = {
   cannotCommit: "the leader cannot commit, because too few voters work",
   behind: "it has not caught up with the leader",
   newLeader: "the new leader is not ready to serve yet",
+  diverged: "its state differs from another member's, and no majority confirms it",
 } as const;
 
 const REASONS = { ...NOT_WORKING, ...NOT_READY };

@@ -2,6 +2,7 @@ import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import { encodeEngineCommand } from "../../state/commands.ts";
 import type { Context } from "../context.ts";
+import type { StateGuard } from "../forks/state-guard.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 
 /**
@@ -17,14 +18,16 @@ import type { WriteRouter } from "../writes/write-router.ts";
 export class VersionUpgrade {
   readonly #context: Context;
   readonly #writes: WriteRouter;
+  readonly #states: StateGuard | null;
   /** The state version that each linked peer has confirmed its data folder allows. */
   readonly #allowed = new Map<MemberId, number>();
   #allowing = false;
   #proposing = false;
 
-  constructor(context: Context, writes: WriteRouter) {
+  constructor(context: Context, writes: WriteRouter, states: StateGuard | null = null) {
     this.#context = context;
     this.#writes = writes;
+    this.#states = states;
   }
 
   /** Moves the version upgrade forward if possible. Called about once a second, and when a link has come up. */
@@ -38,6 +41,8 @@ export class VersionUpgrade {
 
   /** The newest version that all members understand, or the current version while any member is disconnected. */
   #understood(): number {
+    // A member whose state differs may need the earlier code.
+    if (this.#states?.allAgree === false) return this.#context.state.version;
     const understood = this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? 0);
     return Math.max(this.#context.state.version, Math.min(this.#context.newestVersion, ...understood));
   }
@@ -64,7 +69,7 @@ export class VersionUpgrade {
 
   /** The leader asks this member to lock out releases that do not support `version`. */
   asked(from: MemberId, version: number): void {
-    if (version > this.#context.newestVersion) return;
+    if (version > this.#context.newestVersion || this.#context.doubted) return;
     void this.#allow(version, () => this.#context.peers.send(from, { type: "versionAllowed", version }));
   }
 

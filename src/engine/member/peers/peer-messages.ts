@@ -21,6 +21,7 @@ import { type HealthReport, readProblem, writeProblem } from "../health/verdict.
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
 import { type HistoryReport, readHistoryReport, writeHistoryReport } from "../forks/history-report.ts";
+import { readStateReport, type StateReport, writeStateReport } from "../forks/state-report.ts";
 import type { Reading } from "../writes/log-clock.ts";
 
 /** The outcome of one forwarded write. `index` is its position in its batch. */
@@ -61,6 +62,8 @@ export type PeerMessage =
   | { readonly type: "memberAnswer"; readonly id: number; readonly answer: MemberAnswer }
   /** The first message on every link, and then sent every second (rule 6, same slot, same state). */
   | ({ readonly type: "history" } & HistoryReport)
+  /** The members of a user's machine send it on each open link, every second. */
+  | ({ readonly type: "state" } & StateReport)
   /** Whether the sender's disk is full (rule 15, full disk). */
   | { readonly type: "disk"; readonly full: boolean }
   /** The sender's health (rule 9a, health). Sent every second, and when it changes. */
@@ -96,6 +99,7 @@ const PONG = 14;
 export const HEALTH = 15;
 const TIME = 16;
 const TIME_CONFIRMED = 17;
+const STATE = 18;
 
 /**
  * Most messages are small. They share buffers of this size, because allocating memory for each one costs more than
@@ -138,6 +142,8 @@ export function encodePeerMessage(message: PeerMessage, results: ResultRules): U
       return writer.u8(SNAPSHOT_UNAVAILABLE).u53(message.minSlot).take();
     case "history":
       return writeHistoryReport(writer.u8(HISTORY), message).take();
+    case "state":
+      return writeStateReport(writer.u8(STATE), message).take();
     case "memberRequest":
       return writeMemberRequest(writer.u8(MEMBER_REQUEST).u53(message.id), message.request).take();
     case "memberAnswer":
@@ -223,6 +229,8 @@ function readNodeMessage(reader: ByteReader, kind: number, results: ResultRules)
       return { type: "snapshotUnavailable", minSlot: readSlot(reader) };
     case HISTORY:
       return { type: "history", ...readHistoryReport(reader) };
+    case STATE:
+      return { type: "state", ...readStateReport(reader) };
     case MEMBER_REQUEST:
       return { type: "memberRequest", id: reader.u53(), request: readMemberRequest(reader) };
     case MEMBER_ANSWER:
@@ -286,6 +294,7 @@ const URGENT: ReadonlySet<PeerMessage["type"]> = new Set([
   "memberRequest",
   "memberAnswer",
   "history",
+  "state",
   "disk",
   "health",
   "memory",

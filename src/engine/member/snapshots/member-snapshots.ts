@@ -23,6 +23,8 @@ const MAX_SEGMENTS_AT_START = bound("segmentsAtStart", 32);
 export interface MemberSnapshotsDeps {
   /** A fetched snapshot is durable: replace the member's state with it. */
   install(handle: SnapshotHandle): Promise<void>;
+  /** See `StateGuard.accepts`. */
+  accepts(peer: MemberId, slot: Slot): boolean;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
   /** A snapshot on this member's own disk could not be read. */
@@ -76,6 +78,11 @@ export class MemberSnapshots {
     return this.#taker.needsRoom;
   }
 
+  /** See `SnapshotTaker.isOverdue`. */
+  get isOverdue(): boolean {
+    return this.#taker.isOverdue;
+  }
+
   get fetching(): boolean {
     return this.#fetch !== null;
   }
@@ -119,9 +126,11 @@ export class MemberSnapshots {
     from: MemberId,
     message: Extract<PeerMessage, { type: "snapshotRequest" | "snapshotChunk" | "snapshotUnavailable" }>,
   ): void {
-    if (message.type === "snapshotRequest") void this.#server.answer(from, message);
-    else if (message.type === "snapshotChunk") this.#fetch?.take(from, message);
-    else this.#fetch?.unavailable(from);
+    // The fetch asks again after a message that is ignored.
+    if (message.type === "snapshotUnavailable") this.#fetch?.unavailable(from);
+    else if (message.type === "snapshotRequest" && !this.#context.doubted) void this.#server.answer(from, message);
+    else if (message.type === "snapshotChunk" && this.#deps.accepts(from, message.handle.slot))
+      this.#fetch?.take(from, message);
   }
 
   /** Takes a snapshot if one is due, and retries or ends a fetch. */
@@ -167,7 +176,7 @@ export class MemberSnapshots {
   async stop(): Promise<void> {
     this.#fetch?.abandon();
     await this.#server.close();
-    await this.#taker.running;
+    await this.#taker.stop();
   }
 
   needs(slot: Slot): boolean {

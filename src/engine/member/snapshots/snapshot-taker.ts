@@ -35,19 +35,34 @@ export class SnapshotTaker {
     this.#requested = true;
   }
 
-  get running(): Promise<void> | null {
-    return this.#running;
+  /** A user's machine gets a last snapshot, so that new code replays nothing. It never throws. */
+  async stop(): Promise<void> {
+    const { machine, applier, clock, fence, unverified, doubted } = this.#context;
+    await this.#running;
+    if (!machine.runsUserCode || fence !== null || unverified || doubted) return;
+    while (applier.midEntry && applier.run()) await new Promise<void>((resolve) => clock.defer(resolve));
+    this.#start();
+    await this.#running;
   }
 
   /** Whether a snapshot is being written or due. */
   get busy(): boolean {
     if (this.#running !== null || this.#requested) return true;
     const { parts, state, applier, core } = this.#context;
-    const { snapshotBytes, bytesSinceSnapshot, recordsSinceSnapshot } = parts.storage.stats();
-    const recordsCost = (recordsSinceSnapshot / EVERY_RECORDS) * this.#everyBytes;
-    const replayCost = bytesSinceSnapshot + recordsCost + state.workSinceSnapshot;
+    const { snapshotBytes } = parts.storage.stats();
+    const replayCost = this.#logCost + state.workSinceSnapshot;
     const limit = Math.min(Math.max(this.#everyBytes, snapshotBytes), this.#roomBytes);
     return replayCost >= limit && applier.slot > core.status().snapshotSlot;
+  }
+
+  /** Whether the log has outgrown its share of the disk. */
+  get isOverdue(): boolean {
+    return this.#logCost >= this.#roomBytes;
+  }
+
+  get #logCost(): number {
+    const { bytesSinceSnapshot, recordsSinceSnapshot } = this.#context.parts.storage.stats();
+    return bytesSinceSnapshot + (recordsSinceSnapshot / EVERY_RECORDS) * this.#everyBytes;
   }
 
   /** Whether more log could fill the disk before the running snapshot is complete. Then nothing could free it. */
@@ -65,16 +80,21 @@ export class SnapshotTaker {
   }
 
   tick(): void {
-    const { clock, applier, core, disputed, unverified, fence, parts } = this.#context;
-    if (this.#running !== null || clock.nowMs() < this.#notBeforeMs || !this.busy) return;
+    if (this.#running === null && this.#context.clock.nowMs() >= this.#notBeforeMs && this.busy) this.#start();
+  }
+
+  #start(): void {
+    const { clock, applier, core, state, disputed, doubted, unverified, fence, parts } = this.#context;
     const { slot, canSnapshot } = applier;
-    if (disputed || !canSnapshot || slot <= core.status().snapshotSlot) return;
+    if (disputed || doubted || !canSnapshot || slot <= core.status().snapshotSlot) return;
     // A snapshot would make a wrong replay permanent. But a full disk may need one before the replay can end.
     if (unverified && (fence !== null || !parts.storage.stats().full)) return;
     this.#requested = false;
     this.#maxLogBytes = 2 * this.#roomBytes;
+    const mustSucceed = state.workSinceSnapshot === Infinity;
     this.#running = this.take()
       .catch((error: unknown) => {
+        this.#requested ||= mustSucceed;
         this.#notBeforeMs = clock.nowMs() + RETRY_MS;
         this.#context.parts.observer.warning("a snapshot could not be taken", error);
       })

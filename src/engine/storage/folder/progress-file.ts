@@ -12,21 +12,21 @@ export interface SyncedMark extends Identity {
 
 export interface SavedProgress extends SyncedMark {
   readonly peers: unknown;
-  readonly applied: unknown;
+  readonly confirmed: unknown;
 }
 
 /** Null if the file is missing, damaged or unreadable. It holds only lower bounds, so a member can do without it. */
 export async function readProgress(fileSystem: FileSystem, folder: string): Promise<SavedProgress | null> {
   const document = await readSealed(fileSystem, join(folder, PROGRESS_FILE)).catch(() => null);
-  const { name, id, cluster, batch, peers = null, applied } = document ?? {};
+  const { name, id, cluster, batch, peers = null, confirmed } = document ?? {};
   if (typeof name !== "string" || typeof id !== "string" || !isMemberId(id) || typeof batch !== "number") return null;
-  return { name, id, cluster: typeof cluster === "string" ? cluster : null, batch, peers, applied };
+  return { name, id, cluster: typeof cluster === "string" ? cluster : null, batch, peers, confirmed };
 }
 
 /** Writes the progress file. No write of the log ever waits for it. */
 export class ProgressFile implements Progress {
   peers: unknown;
-  applied: unknown;
+  confirmed: unknown;
   readonly #fileSystem: FileSystem;
   readonly #path: string;
   readonly #mark: () => SyncedMark;
@@ -41,7 +41,7 @@ export class ProgressFile implements Progress {
     this.#fileSystem = fileSystem;
     this.#path = join(folder, PROGRESS_FILE);
     this.peers = saved?.peers ?? null;
-    this.applied = saved?.applied;
+    this.confirmed = saved?.confirmed;
     this.#mark = mark;
   }
 
@@ -70,7 +70,7 @@ export class ProgressFile implements Progress {
 
   async #write(): Promise<void> {
     this.#queued = false;
-    const document = { ...this.#mark(), peers: this.peers, applied: this.applied };
+    const document = { ...this.#mark(), peers: this.peers, confirmed: this.confirmed };
     const json = JSON.stringify(document);
     if (json === this.#saved) return;
     try {

@@ -36,6 +36,7 @@ export class Host implements Endpoint {
   filter: (message: PeerMessage, from: number) => PeerMessage | null = (message) => message;
   readonly #cluster: Cluster;
   #member: Member | null = null;
+  #closeStorage = async (): Promise<void> => {};
   #boot = 1;
 
   constructor(cluster: Cluster, number: number) {
@@ -73,6 +74,7 @@ export class Host implements Endpoint {
       },
       options: { segmentBytes: 65_536, drawMemberId: () => memberIdOf(this.number), timers: clock },
     });
+    this.#closeStorage = () => storage.close();
     const configuration = scenarioConfiguration(founders);
     const first = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0), origin: foundedAt(0) };
     const bootstrap = storage.bootstrap ?? { ...first, ...addedIn };
@@ -120,6 +122,11 @@ export class Host implements Endpoint {
       every: timer(true),
       defer,
     };
+  }
+
+  async stop(): Promise<void> {
+    await this.#cluster.answer((done) => void this.member.stop().then(this.#closeStorage).then(() => done(true)));
+    this.kill();
   }
 
   kill(): void {

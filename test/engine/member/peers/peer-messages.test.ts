@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { STANDINGS } from "../../../../src/engine/member/forks/state-report.ts";
 import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
 import { DecodeError } from "../../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../../src/base/codec/byte-writer.ts";
@@ -118,6 +119,7 @@ const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ type: type("memberRequest"), id: anyNumber, request: anyMemberRequest }),
   fc.record({ type: type("memberAnswer"), id: anyNumber, answer: anyMemberAnswer }),
   fc.record({ type: type("health"), problem: fc.constantFrom(...PROBLEMS), behind: fc.boolean(), hears: fc.boolean() }),
+  fc.record({ type: type("state"), slot: anySlot, checksum: fc.nat(), confirmed: fc.record({ slot: anySlot, checksum: fc.nat() }), standing: fc.constantFrom(...STANDINGS), asks: fc.boolean() }),
   fc.record({ type: type("disk"), full: fc.boolean() }),
   fc.record({ type: type("allowVersion"), version: fc.nat() }),
   fc.record({ type: type("versionAllowed"), version: fc.nat() }),

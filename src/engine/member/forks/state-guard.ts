@@ -1,0 +1,249 @@
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import { isQuorum, quorumSize } from "../../../paxos/configuration.ts";
+import type { MemberId, Slot } from "../../../paxos/ids.ts";
+import type { Fork } from "../../state/commands.ts";
+import type { Fence } from "../../storage/folder/fence-file.ts";
+import type { Context } from "../context.ts";
+import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
+import type { WriteRouter } from "../writes/write-router.ts";
+import type { Checkpoint } from "./history-report.ts";
+import type { Standing, StateReport } from "./state-report.ts";
+
+const OTHER_REPLAY =
+  "its log now leads to another state than before the restart. The machine has changed, or is not deterministic. " +
+  "The folder is intact. Start the earlier code again, and call close(). New code then replays nothing.";
+const ALARM =
+  "This member's state differs from the cluster's, although their logs agree. " +
+  "Either apply has changed without a new version, or it is not deterministic.";
+const WAITS = `${ALARM} The member serves nothing until it has the state of a majority. Stop any update, and roll back.`;
+const STAYS_OUT = `${ALARM} It has taken the majority's state once already. Restart it with the others' code.`;
+
+export interface StateGuardDeps {
+  readonly snapshots: MemberSnapshots;
+  readonly writes: WriteRouter;
+  endReads(error: SynodError): void;
+  fence(fence: Fence): void;
+}
+
+interface Link {
+  report: StateReport;
+  /** The oldest and the newest report whose slots this member has yet to apply. */
+  ahead: StateReport[];
+  /** Both had the same state at this slot; -1 before that is known. */
+  sameAt: number;
+}
+
+/**
+ * Compares the states of a user's machine, on links whose logs agree (rule 6, same slot, same state).
+ *
+ * A member that differs still votes, because its log is right. But nothing of its state leaves it, or reaches its disk.
+ * So the earlier code finds the right state by a replay. Once for each start, it also takes the state of a majority.
+ */
+export class StateGuard {
+  readonly #context: Context;
+  readonly #deps: StateGuardDeps;
+  readonly #links = new Map<MemberId, Link>();
+  /** The peers with another state. They outlast their links, so that an outvoted one raises no doubt again. */
+  readonly #dissenters = new Set<MemberId>();
+  /** The newest state that this member shared with a majority. It is saved, and a replay must lead to it again. */
+  #confirmed: Checkpoint;
+  /** This member serves again once a majority has confirmed this slot. */
+  #doubtedAt = 0;
+  #isWrong = false;
+  #standing: Standing = "sound";
+  #hasMended = false;
+
+  constructor(context: Context, deps: StateGuardDeps) {
+    this.#context = context;
+    this.#deps = deps;
+    const { progress, recovered } = context.parts.storage;
+    this.#confirmed = (progress.confirmed as Checkpoint | undefined) ?? { slot: 0 as Slot, checksum: 0 };
+    context.unverified = (recovered.snapshot?.slot ?? 0) < this.#confirmed.slot;
+  }
+
+  /** The members that raise the alarm. */
+  get alarms(): readonly Fork[] {
+    return this.#context.core.peers
+      .filter(({ id }) => isOut(this.#standingOf(id)))
+      .map(({ id, name }) => ({ id, name }));
+  }
+
+  /** Whether every member is known to have this state. */
+  get allAgree(): boolean {
+    const { others, unverified, doubted } = this.#context;
+    const agrees = (peer: MemberId): boolean =>
+      this.#standingOf(peer) === "sound" && this.#mayAgree(peer) && this.#links.get(peer)?.sameAt !== -1;
+    return !unverified && !doubted && others.every(({ id }) => agrees(id));
+  }
+
+  /** Whether a peer's snapshot may replace the state. */
+  accepts(peer: MemberId, slot: Slot): boolean {
+    if (!this.#context.doubted) return true;
+    const report = this.#links.get(peer)?.report;
+    return !this.#hasMended && report?.standing === "sound" && report.confirmed.slot >= slot;
+  }
+
+  /** A peer that mends its state needs a snapshot of a later slot. An idle cluster would not reach one. */
+  snapshotWanted(slot: Slot): void {
+    if (this.#context.mayPropose && slot > this.#context.core.status().lastSlot) this.#deps.writes.proposeTime();
+  }
+
+  linkUp(peer: MemberId): void {
+    this.#send([peer], true);
+  }
+
+  linkDown(peer: MemberId): void {
+    this.#links.delete(peer);
+    this.#settle();
+  }
+
+  received(peer: MemberId, report: StateReport): void {
+    if (!this.#context.peers.has(peer)) return;
+    const { ahead = [], sameAt = -1 } = this.#links.get(peer) ?? {};
+    this.#links.set(peer, { report, ahead: [...ahead.slice(0, 1), report], sameAt });
+    this.#compareDue();
+    this.#settle();
+  }
+
+  /** The state has reached another slot. */
+  applied(): void {
+    const { applier, unverified, peers } = this.#context;
+    const endsReplay = unverified && applier.slot >= this.#confirmed.slot;
+    if (endsReplay) {
+      this.#context.unverified = false;
+      this.#isWrong = this.#matches(this.#confirmed) === false;
+    }
+    if (this.#compareDue() || endsReplay) this.#settle();
+    if (endsReplay) this.#send(peers.all(), true);
+  }
+
+  /** A peer's snapshot has replaced the state, so the comparisons begin anew. */
+  replaced(): void {
+    this.#hasMended ||= this.#context.doubted;
+    this.#isWrong = false;
+    this.#doubtedAt = 0;
+    this.#dissenters.clear();
+    for (const link of this.#links.values()) link.sameAt = -1;
+    this.applied();
+    this.#settle();
+  }
+
+  /** Call this about once a second. */
+  tick(): void {
+    const { peers, others } = this.#context;
+    for (const peer of this.#dissenters) if (!others.some(({ id }) => id === peer)) this.#dissenters.delete(peer);
+    this.#settle();
+    this.#mend();
+    this.#send(peers.all(), this.#context.doubted);
+  }
+
+  #send(to: Iterable<MemberId>, asks: boolean): void {
+    const { applier, peers, unverified } = this.#context;
+    // Peers hear nothing of a replay that may yet turn out wrong.
+    if (unverified) return;
+    const report = { ...this.#checkpoint(applier.slot), confirmed: this.#confirmed, standing: this.#standing };
+    for (const peer of to) peers.send(peer, { type: "state", ...report, asks });
+  }
+
+  /** Returns false if no report was due. */
+  #compareDue(): boolean {
+    const { applier, unverified } = this.#context;
+    let wasDue = false;
+    for (const [peer, link] of unverified ? [] : this.#links)
+      while ((link.ahead[0]?.slot ?? Infinity) <= applier.slot) {
+        this.#compare(peer, link, link.ahead.shift() as StateReport);
+        wasDue = true;
+      }
+    return wasDue;
+  }
+
+  #compare(peer: MemberId, link: Link, report: StateReport): void {
+    if (report.asks) this.#send([peer], false);
+    const matches = report.standing === "wrong" ? null : this.#matches(report);
+    if (matches === true) {
+      link.sameAt = report.slot;
+      this.#dissenters.delete(peer);
+    } else if (matches === false && !this.#dissenters.has(peer)) {
+      this.#dissenters.add(peer);
+      this.#doubtedAt = Math.max(this.#doubtedAt, report.slot);
+    }
+    // The newer majority counts. An outvoted peer can gain one, when other members restart with its code.
+    if (report.confirmed.slot <= this.#confirmed.slot) return;
+    this.#isWrong ||= this.#matches(report.confirmed) === false;
+    this.#confirm(report.confirmed.slot);
+  }
+
+  #confirm(slot: number): void {
+    const { unverified, parts } = this.#context;
+    if (unverified || this.#isWrong || slot <= this.#confirmed.slot) return;
+    parts.storage.progress.confirmed = this.#confirmed = this.#checkpoint(slot as Slot);
+  }
+
+  /** Counts the voters that agree, and decides whether this member serves. */
+  #settle(): void {
+    const { core, self, applier, peers, parts } = this.#context;
+    const sameAt = ({ id }: { id: MemberId }): number =>
+      id === self ? applier.slot : (this.#links.get(id)?.sameAt ?? 0);
+    const slots = core.configuration.voters.map(sameAt).sort((a, b) => b - a);
+    this.#confirm(slots[quorumSize(core.configuration) - 1] ?? 0);
+    const [before, now] = [this.#standing, (this.#standing = this.#judge())];
+    // No majority is left whose state this member could take.
+    if (this.#isWrong && !this.#hasMended && !this.#isMajority((voter) => this.#standingOf(voter) !== "wrong"))
+      this.#deps.fence({ kind: "disk", reason: OTHER_REPLAY });
+    if (now === before) return;
+    this.#context.doubted = now !== "sound";
+    this.#context.step({ type: "diverged", diverged: isOut(now) });
+    this.#send(peers.all(), true);
+    if (now === "sound") applier.paused = false;
+    else this.#deps.endReads(new SynodError("SYNOD_ERR_DIVERGED"));
+    const staysOut = this.#isWrong && this.#hasMended;
+    if (this.#context.fence === null && (staysOut || (isOut(now) && !isOut(before))))
+      parts.observer.diverged?.(new SynodError("SYNOD_ERR_DIVERGED", staysOut ? STAYS_OUT : WAITS), staysOut);
+  }
+
+  #judge(): Standing {
+    if (this.#isWrong) return "wrong";
+    if (this.#confirmed.slot >= this.#doubtedAt) return "sound";
+    return this.#isMajority((voter) => voter === this.#context.self || this.#mayAgree(voter)) ? "doubted" : "diverged";
+  }
+
+  /** A state never goes back. So this one stands still until the leader has a later snapshot that is confirmed. */
+  #mend(): void {
+    const { applier, linkedLeader: leader, fence } = this.#context;
+    // Entries pile up during the pause, so the others must be able to do without this member.
+    const mayPause = fence === null && this.#isMajority((voter) => this.#standingOf(voter) === "sound");
+    applier.paused = this.#isWrong && !this.#hasMended && mayPause;
+    if (applier.paused && leader !== null) this.#deps.snapshots.fetch(leader, (applier.slot + 1) as Slot);
+    // Without snapshots, only a fence ends the growth of the log.
+    if (this.#isWrong && this.#hasMended && this.#deps.snapshots.isOverdue)
+      this.#deps.fence({ kind: "disk", reason: STAYS_OUT });
+  }
+
+  /** The newest confirmed state stands in for one that is forgotten. */
+  #checkpoint(slot: Slot): Checkpoint {
+    const position = this.#context.applier.positions.at(slot);
+    return position === null ? this.#confirmed : { slot, checksum: position.checksum };
+  }
+
+  /** Null if this member has forgotten its state at that slot. */
+  #matches({ slot, checksum }: Checkpoint): boolean | null {
+    const own = this.#context.applier.positions.at(slot);
+    return own && own.checksum === checksum;
+  }
+
+  #mayAgree(peer: MemberId): boolean {
+    return this.#context.peers.has(peer) && !this.#dissenters.has(peer) && this.#standingOf(peer) !== "wrong";
+  }
+
+  #standingOf(member: MemberId): Standing | undefined {
+    return member === this.#context.self ? this.#standing : this.#links.get(member)?.report.standing;
+  }
+
+  #isMajority(counts: (voter: MemberId) => boolean): boolean {
+    return isQuorum(this.#context.core.configuration, counts);
+  }
+}
+
+function isOut(standing: Standing | undefined): boolean {
+  return standing === "diverged" || standing === "wrong";
+}

@@ -1,0 +1,37 @@
+import { type ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
+import { readSlot } from "../../../paxos/encoding.ts";
+import type { Checkpoint } from "./history-report.ts";
+
+/**
+ * What a member knows about its own state.
+ *
+ * - `sound`: no peer differs, or a majority has sided with this member since.
+ * - `doubted`: a peer differs, and the other voters have yet to answer.
+ * - `diverged`: too few voters are left that could side with it.
+ * - `wrong`: it contradicts a state that a majority has confirmed. It is no witness any more.
+ */
+export const STANDINGS = ["sound", "doubted", "diverged", "wrong"] as const;
+export type Standing = (typeof STANDINGS)[number];
+
+/** The state of a user's machine at the sender's last applied slot. */
+export interface StateReport extends Checkpoint {
+  /** The newest state that the sender shared with a majority of voters. Checksums run on, so it covers earlier slots. */
+  readonly confirmed: Checkpoint;
+  readonly standing: Standing;
+  /** Whether the receiver should report as soon as it has applied `slot`. */
+  readonly asks: boolean;
+}
+
+export function writeStateReport(writer: ByteWriter, report: StateReport): ByteWriter {
+  writer.u53(report.slot).u32(report.checksum).u53(report.confirmed.slot).u32(report.confirmed.checksum);
+  return writer.u8(STANDINGS.indexOf(report.standing)).u8(Number(report.asks));
+}
+
+/** Throws `DecodeError`. */
+export function readStateReport(reader: ByteReader): StateReport {
+  const checkpoint = (): Checkpoint => ({ slot: readSlot(reader), checksum: reader.u32() });
+  const [applied, confirmed, standing] = [checkpoint(), checkpoint(), STANDINGS[reader.u8()]];
+  if (standing === undefined) throw new DecodeError("unknown standing");
+  return { ...applied, confirmed, standing, asks: reader.boolean() };
+}

@@ -1,0 +1,270 @@
+import { describe, expect, it } from "vitest";
+import { writeSessionToken } from "../../../../src/engine/state/commands.ts";
+import { adapt, COMMAND, type UserState } from "../../../../src/replica/adapter.ts";
+import { resultOf } from "../../../../src/replica/apply.ts";
+import type { ApplyContext } from "../../../../src/replica/machine.ts";
+import { encode } from "../../../../src/replica/state/encoding.ts";
+import { SeededRandom } from "../../../../src/simulation/scenario/seeded-random.ts";
+import { Cluster, type Host } from "./cluster.ts";
+
+type Sum = { total: number };
+type Code = Host["machine"];
+
+const code = (apply: (state: Sum, by: number, context: ApplyContext) => unknown, version = 1): Code =>
+  adapt({ initial: { total: 0 }, version, apply });
+const RIGHT = code((state, by) => ((state.total += by), by));
+const NEXT = code((state, by, { version }) => ((state.total += by * version), by), 2);
+const WRONG = {
+  result: code((state, by) => ((state.total += 2 * by), 2 * by), 2),
+  state: code((state, by) => ((state.total += 2 * by), by), 2),
+  rejection: code(() => JSON.parse(""), 2),
+};
+const ENDS = ["stop", "kill"] as const;
+const ALL_READY = ["ready", "ready", "ready"];
+
+const totalOf = ({ member }: Host): number => (member.state as UserState).read((state) => (state as Sum).total);
+const snapshotsOf = ({ disk }: Host): string[] => disk.paths().filter((path) => path.endsWith(".snap"));
+
+/** A cluster with the right code, and a total of 100 that every disk knows to be confirmed. */
+async function running(size = 3) {
+  const cluster = new Cluster(size);
+  const [a, b, c] = cluster.hosts as [Host, Host, Host];
+  for (const host of cluster.hosts) host.machine = RIGHT;
+  await cluster.start(...cluster.hosts);
+  await cluster.elect(a);
+  const write = ({ member }: Host, command: Uint8Array) => cluster.answer((done) => member.write(command, done));
+  await write(a, encode({ total: 0 }, "initial", (head) => head.u8(COMMAND.start).u32(1)));
+  const { session } = (await write(a, Uint8Array.of(COMMAND.openSession))) as { session: number };
+  let sequence = 0;
+  /** Returns the outcome, or the code of an error. */
+  function add(host: Host, by: number, { again = false } = {}) {
+    const token = { session, sequence: again ? sequence : ++sequence, acknowledged: sequence - 1 };
+    const command = encode(by, "command", (head) => writeSessionToken(head.u8(COMMAND.execute), token).u53(0).u53(0));
+    return write(host, command) as Promise<string | { outcome: Uint8Array }>;
+  }
+  async function deploy(host: Host, machine: Code, end: (typeof ENDS)[number] = "stop") {
+    await host[end]();
+    host.machine = machine;
+    await cluster.start(host);
+  }
+  /** Makes `host` differ twice, so that it has used its one repair. Adds 2. */
+  async function outvote(host: Host, machine = WRONG.result) {
+    await deploy(host, machine);
+    for (let round = 0; round < 2; round++) await add(a, 1).then(() => cluster.passes(8_000));
+  }
+  await add(a, 100);
+  await cluster.passes(35_000);
+  return { cluster, a, b, c, add, deploy, outvote, totals: () => cluster.hosts.map(totalOf) };
+}
+
+describe("one member", () => {
+  it.for(Object.entries(WRONG))("keeps its state through a clean stop, if new code has another %s", async ([, next]) => {
+    const { cluster, a, add, deploy, totals } = await running(1);
+    await add(a, 1);
+    await deploy(a, next);
+    expect([cluster.verdicts, totals()]).toEqual([["ready"], [101]]);
+  });
+
+  it.for(Object.entries(WRONG))("refuses a replay with another %s, and keeps nothing of it", async ([, next]) => {
+    const { cluster, a, deploy, totals } = await running(1);
+    await deploy(a, next, "kill");
+    expect(a.member.fenceNow?.reason).toContain("Start the earlier code again");
+    await deploy(a, RIGHT);
+    await deploy(a, next);
+    expect([cluster.verdicts, totals()]).toEqual([["ready"], [100]]);
+  });
+
+  it("needs no old branch once the version has risen, although the first snapshot fails", async () => {
+    const { cluster, a, deploy, totals } = await running(1);
+    a.disk.fail = ({ path }) => path.includes(".snap");
+    await deploy(a, NEXT);
+    expect([a.member.state.version, snapshotsOf(a)]).toEqual([2, []]);
+    a.disk.fail = () => false;
+    await cluster.passes(3_000);
+    await deploy(a, WRONG.state, "kill");
+    expect([cluster.verdicts, totals()]).toEqual([["ready"], [100]]);
+  });
+});
+
+describe.for(Object.entries(WRONG))("code with another %s", ([, wrong]) => {
+  const cases = ENDS.flatMap((end) =>
+    ["leader", "follower"].flatMap((role) => [100, 1_500, 8_000].map((ms) => ({ end, role, ms }))),
+  );
+
+  it.for(cases)("is rolled back with a $end of the $role after $ms ms", async ({ end, role, ms }) => {
+    const { cluster, a, c, add, deploy, totals } = await running();
+    await deploy(c, wrong);
+    if (role === "leader") await cluster.elect(c);
+    await add(a, 1);
+    await cluster.passes(ms);
+    await deploy(c, RIGHT, end);
+    await cluster.passes(6_000);
+    expect([cluster.verdicts, totals()]).toEqual([ALL_READY, [101, 101, 101]]);
+  });
+
+  it("takes the majority's state after a crash, in place of its own replay", async () => {
+    const { cluster, c, deploy, totals } = await running();
+    await deploy(c, wrong, "kill");
+    await cluster.passes(4_000);
+    expect([cluster.verdicts, totals()]).toEqual([ALL_READY, [100, 100, 100]]);
+  });
+
+  it("cannot rewrite the past by crashing into all members", async () => {
+    const { cluster, deploy, totals } = await running();
+    for (const host of cluster.hosts) Object.assign(host, { machine: wrong }).kill();
+    await cluster.start(...cluster.hosts);
+    expect(cluster.verdicts).toEqual(["disk", "disk", "disk"]);
+    for (const host of cluster.hosts) await deploy(host, RIGHT);
+    expect([cluster.verdicts, totals()]).toEqual([ALL_READY, [100, 100, 100]]);
+  });
+});
+
+describe("a member that differs for the second time", () => {
+  it("raises the alarm, answers nothing, does not lead, and writes no snapshot, but votes", async () => {
+    const { cluster, a, b, c, add, outvote } = await running();
+    await outvote(c);
+    const snapshots = snapshotsOf(c);
+    expect(cluster.verdicts).toEqual(["ready !3", "ready !3", "diverged !3"]);
+    expect(await add(c, 1)).toBe("SYNOD_ERR_DIVERGED");
+    for (const read of ["read", "readLocally"] as const)
+      expect(await cluster.answer((done) => c.member[read](done))).toBe("SYNOD_ERR_DIVERGED");
+    a.member.transferLeadership(c.member.self);
+    await cluster.passes(3_000, () => c.member.leads);
+    cluster.cut(a, b);
+    b.filter = (message) => (message.type === "paxos" && message.message.type === "preVoteReply" ? null : message);
+    a.kill();
+    await cluster.passes(3_000, () => c.member.leads);
+    expect(c.member.leads).toBe(false);
+    b.filter = (message) => message;
+    for (let count = 0; count < 200; count++) await add(b, 1);
+    expect(totalOf(b)).toBe(302);
+    await c.stop();
+    expect(snapshotsOf(c)).toEqual(snapshots);
+  });
+
+  it("sends no snapshot", async () => {
+    const { cluster, c, outvote, a } = await running();
+    await outvote(c);
+    const sent = new Set<string>();
+    a.filter = (message) => (sent.add(message.type), message);
+    const request = { type: "snapshotRequest", minSlot: 1, slot: 0, offset: 0, length: 0 };
+    c.filter = (message) => (message.type === "ping" ? (request as typeof message & typeof request) : message);
+    await cluster.passes(12_000);
+    expect(sent).not.toContain("snapshotChunk");
+  });
+
+  it("keeps the version from rising, until it has the right code", async () => {
+    const { cluster, a, b, c, deploy, outvote, totals } = await running();
+    await outvote(c);
+    for (const host of [a, b]) await deploy(host, NEXT);
+    await cluster.passes(5_000);
+    await deploy(a, RIGHT);
+    for (const host of [c, a]) await deploy(host, NEXT);
+    await cluster.passes(2_000);
+    expect([cluster.verdicts, totals(), c.member.state.version]).toEqual([ALL_READY, [102, 102, 102], 2]);
+  });
+});
+
+it("a leader that differs gives no result once it knows, and steps down", async () => {
+  const { cluster, a, b, c, add, deploy } = await running();
+  await deploy(c, WRONG.result);
+  await cluster.elect(c);
+  const results: unknown[] = [];
+  for (const untilMs = cluster.world.nowMs + 3_000; cluster.world.nowMs < untilMs; await cluster.passes(20)) {
+    const outcome = await add(a, 1);
+    if (c.member.problem === "diverged" && typeof outcome !== "string") results.push(resultOf(outcome.outcome));
+  }
+  expect([new Set(results), a.member.leads || b.member.leads]).toEqual([new Set([1]), true]);
+});
+
+it("the right leader keeps its ballot while a follower differs", async () => {
+  const { a, c, outvote } = await running();
+  const { ballot } = a.member.status();
+  await outvote(c);
+  expect(a.member.status().ballot).toEqual(ballot);
+});
+
+it.for(["a rollback", "the third member"])("two that differ serve nothing and take nothing, until %s", async (cure) => {
+  const { cluster, a, b, c, add, deploy } = await running();
+  await deploy(c, WRONG.state);
+  b.kill();
+  await add(a, 1);
+  await cluster.passes(20_000);
+  const seen = () => [a, c].map((host) => `${host.member.problem} ${totalOf(host)}`);
+  expect(seen()).toEqual(["diverged 101", "diverged 102"]);
+  await (cure === "a rollback" ? deploy(c, RIGHT) : cluster.start(b));
+  await cluster.passes(8_000);
+  expect(seen()).toEqual(["null 101", "null 101"]);
+});
+
+it("a member takes no snapshot that only the leader vouches for", async () => {
+  const { cluster, a, c, add, deploy } = await running();
+  await deploy(c, WRONG.result);
+  await add(a, 1);
+  await cluster.passes(300);
+  const confirmedThrough = a.member.appliedSlot + 1;
+  a.filter = (message) => (message.type === "state" && message.slot > confirmedThrough ? null : message);
+  await cluster.passes(12_000);
+  expect([snapshotsOf(a).length, totalOf(c)]).toEqual([1, 102]);
+});
+
+it("a rollback mends a second member that was updated in spite of the alarm", async () => {
+  const { cluster, a, b, c, add, deploy, outvote, totals } = await running();
+  await outvote(c);
+  await deploy(b, WRONG.result);
+  await add(a, 1);
+  await cluster.passes(5_000);
+  for (const host of [b, c]) await deploy(host, RIGHT);
+  expect([cluster.verdicts, totals()]).toEqual([ALL_READY, [103, 103, 103]]);
+});
+
+it("wrong code on a majority wins", async () => {
+  const { cluster, a, b, c, add, deploy, totals } = await running();
+  for (const host of [b, c]) await deploy(host, WRONG.state);
+  await add(a, 1);
+  await cluster.passes(8_000);
+  expect([cluster.verdicts, totals()]).toEqual([ALL_READY, [102, 102, 102]]);
+});
+
+it("a member whose log differs is a fork, although the ballots agree", async () => {
+  const { cluster, a, c, add } = await running();
+  const [five, six] = [5, 6].map((by) => Buffer.from(encode(by + 0.123, "command"))) as [Buffer, Buffer];
+  const receive = c.receive.bind(c);
+  c.receive = (from, sent) => {
+    const bytes = Buffer.from(sent);
+    if (bytes.includes(five)) six.copy(bytes, bytes.indexOf(five));
+    receive(from, bytes);
+  };
+  await add(a, 5.123);
+  await cluster.passes(12_000);
+  expect([c.member.fenceNow?.kind, totalOf(c)]).toEqual(["forked", 106.123]);
+});
+
+const SEEDS = Array.from({ length: Number(process.env["SYNOD_RANDOM_RUNS"] ?? 6) }, (_, seed) => seed);
+
+it.for(SEEDS)("wrong code on a minority loses nothing through random restarts (seed %i)", async (seed) => {
+  const random = new SeededRandom(seed);
+  const any = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
+  const { cluster, add, deploy, totals } = await running(any([3, 5]));
+  const suspects = cluster.hosts.slice(0, cluster.hosts.length >> 1);
+  let total = 100;
+  for (let step = 0; step < 25; step++) {
+    const host = any(cluster.hosts);
+    if (random.below(2) === 0) {
+      await host[any(ENDS)]();
+      if (suspects.includes(host)) host.machine = any([RIGHT, ...Object.values(WRONG)]);
+      await cluster.passes(random.below(2_000));
+      await host.start();
+    } else {
+      total += 1;
+      for (let tries = 0; typeof (await add(any(cluster.hosts), 1, { again: tries > 0 })) === "string"; tries++) {
+        expect(tries, cluster.verdicts.join()).toBeLessThan(100);
+        await cluster.passes(300);
+      }
+    }
+    await cluster.passes(any([1, 100, 3_000]));
+  }
+  for (const host of suspects) await deploy(host, RIGHT, any(ENDS));
+  await cluster.passes(10_000);
+  expect([new Set(cluster.verdicts), new Set(totals())]).toEqual([new Set(["ready"]), new Set([total])]);
+});
