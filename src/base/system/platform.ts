@@ -32,7 +32,7 @@ export function requireMemberPlatform(caller: string): void {
   if (other !== undefined || !isSupported(process.version, range))
     throw new SynodError(
       "SYNOD_ERR_BAD_REQUEST",
-      `${caller} needs Node.js ${range}, and this is ${other ?? process.version}. ` + "Only the client runs here.",
+      `${caller} needs Node.js ${range}, and this is ${other ?? process.version}. Only the client runs here.`,
     );
   requireDurableFolders();
 }
