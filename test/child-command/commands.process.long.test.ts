@@ -20,7 +20,8 @@ const RUNNERS = [
 const VARIABLES = [
   "spring.profiles.active=prod",
   "with-dash=a=b\nc",
-  "1=one",
+  // Node.js 22 and 24 cannot read such a variable.
+  ...(Number.parseInt(process.versions.node) >= 26 ? ["1=one"] : []),
   "BASH_FUNC_greet%%=() { echo hello; }",
   "IFS=:",
   "OPTIND=7",
