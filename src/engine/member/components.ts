@@ -50,7 +50,7 @@ export class Components {
     this.memory = new MemoryGuard(context);
     this.snapshots = new MemberSnapshots(context, {
       install,
-      accepts: (peer, slot) => this.states?.accepts(peer, slot) ?? true,
+      accepts: (peer, chunk) => this.states?.accepts(peer, chunk) ?? true,
       busy: () => this.writes.sizes.held > 0,
       unreadable: (error) => this.repair.found(error),
     });

@@ -5,9 +5,15 @@ import type { Fork } from "../../state/commands.ts";
 import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { Context } from "../context.ts";
 import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
+import type { Chunk } from "../snapshots/snapshot-fetch.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 import type { Checkpoint } from "./history-report.ts";
 import type { Standing, StateReport } from "./state-report.ts";
+
+/** A doubt raises the alarm after this many ticks. A voter that could end it may be unable to catch up. */
+const PATIENCE_TICKS = 5;
+/** After a restart with a long log, a member needs time to mend. */
+const MEND_TICKS = 600;
 
 const OTHER_REPLAY =
   "its log now leads to another state than before the restart. The machine has changed, or is not deterministic. " +
@@ -49,7 +55,9 @@ export class StateGuard {
   #confirmed: Checkpoint;
   /** This member serves again once a majority has confirmed this slot. */
   #doubtedAt = 0;
-  #isWrong = false;
+  #doubtedTicks = 0;
+  /** How this member found that it contradicts a confirmed state. */
+  #wrongBy: "replay" | "peer" | null = null;
   #standing: Standing = "sound";
   #hasMended = false;
 
@@ -76,11 +84,11 @@ export class StateGuard {
     return !unverified && !doubted && others.every(({ id }) => agrees(id));
   }
 
-  /** Whether a peer's snapshot may replace the state. */
-  accepts(peer: MemberId, slot: Slot): boolean {
+  /** Whether this part of a peer's snapshot may pass. An empty one makes the peer keep it until it is confirmed. */
+  accepts(peer: MemberId, { handle, bytes }: Chunk): boolean {
     if (!this.#context.doubted) return true;
     const report = this.#links.get(peer)?.report;
-    return !this.#hasMended && report?.standing === "sound" && report.confirmed.slot >= slot;
+    return !this.#hasMended && report?.standing === "sound" && (bytes.length === 0 || report.confirmed.slot >= handle.slot);
   }
 
   /** A peer that mends its state needs a snapshot of a later slot. An idle cluster would not reach one. */
@@ -111,7 +119,7 @@ export class StateGuard {
     const endsReplay = unverified && applier.slot >= this.#confirmed.slot;
     if (endsReplay) {
       this.#context.unverified = false;
-      this.#isWrong = this.#matches(this.#confirmed) === false;
+      if (this.#matches(this.#confirmed) === false) this.#wrongBy = "replay";
     }
     if (this.#compareDue() || endsReplay) this.#settle();
     if (endsReplay) this.#send(peers.all(), true);
@@ -120,7 +128,7 @@ export class StateGuard {
   /** A peer's snapshot has replaced the state, so the comparisons begin anew. */
   replaced(): void {
     this.#hasMended ||= this.#context.doubted;
-    this.#isWrong = false;
+    this.#wrongBy = null;
     this.#doubtedAt = 0;
     this.#dissenters.clear();
     for (const link of this.#links.values()) link.sameAt = -1;
@@ -132,8 +140,11 @@ export class StateGuard {
   tick(): void {
     const { peers, others } = this.#context;
     for (const peer of this.#dissenters) if (!others.some(({ id }) => id === peer)) this.#dissenters.delete(peer);
+    this.#doubtedTicks = this.#context.doubted ? this.#doubtedTicks + 1 : 0;
     this.#settle();
     this.#mend();
+    // Without snapshots, only a fence ends the growth of the log.
+    if (this.#doubtedTicks > MEND_TICKS && this.#deps.snapshots.isOverdue) this.#deps.fence({ kind: "disk", reason: ALARM });
     this.#send(peers.all(), this.#context.doubted);
   }
 
@@ -169,13 +180,13 @@ export class StateGuard {
     }
     // The newer majority counts. An outvoted peer can gain one, when other members restart with its code.
     if (report.confirmed.slot <= this.#confirmed.slot) return;
-    this.#isWrong ||= this.#matches(report.confirmed) === false;
+    if (this.#matches(report.confirmed) === false) this.#wrongBy ??= "peer";
     this.#confirm(report.confirmed.slot);
   }
 
   #confirm(slot: number): void {
     const { unverified, parts } = this.#context;
-    if (unverified || this.#isWrong || slot <= this.#confirmed.slot) return;
+    if (unverified || this.#wrongBy !== null || slot <= this.#confirmed.slot) return;
     parts.storage.progress.confirmed = this.#confirmed = this.#checkpoint(slot as Slot);
   }
 
@@ -188,7 +199,7 @@ export class StateGuard {
     this.#confirm(slots[quorumSize(core.configuration) - 1] ?? 0);
     const [before, now] = [this.#standing, (this.#standing = this.#judge())];
     // No majority is left whose state this member could take.
-    if (this.#isWrong && !this.#hasMended && !this.#isMajority((voter) => this.#standingOf(voter) !== "wrong"))
+    if (this.#wrongBy === "replay" && !this.#isMajority((voter) => this.#standingOf(voter) !== "wrong"))
       this.#deps.fence({ kind: "disk", reason: OTHER_REPLAY });
     if (now === before) return;
     this.#context.doubted = now !== "sound";
@@ -196,27 +207,25 @@ export class StateGuard {
     this.#send(peers.all(), true);
     if (now === "sound") applier.paused = false;
     else this.#deps.endReads(new SynodError("SYNOD_ERR_DIVERGED"));
-    const staysOut = this.#isWrong && this.#hasMended;
+    const staysOut = now === "wrong" && this.#hasMended;
     if (this.#context.fence === null && (staysOut || (isOut(now) && !isOut(before))))
       parts.observer.diverged?.(new SynodError("SYNOD_ERR_DIVERGED", staysOut ? STAYS_OUT : WAITS), staysOut);
   }
 
   #judge(): Standing {
-    if (this.#isWrong) return "wrong";
+    if (this.#wrongBy !== null) return "wrong";
     if (this.#confirmed.slot >= this.#doubtedAt) return "sound";
+    if (this.#standing === "diverged" || this.#doubtedTicks >= PATIENCE_TICKS) return "diverged";
     return this.#isMajority((voter) => voter === this.#context.self || this.#mayAgree(voter)) ? "doubted" : "diverged";
   }
 
   /** A state never goes back. So this one stands still until the leader has a later snapshot that is confirmed. */
   #mend(): void {
-    const { applier, linkedLeader: leader, fence } = this.#context;
-    // Entries pile up during the pause, so the others must be able to do without this member.
-    const mayPause = fence === null && this.#isMajority((voter) => this.#standingOf(voter) === "sound");
-    applier.paused = this.#isWrong && !this.#hasMended && mayPause;
+    const { applier, linkedLeader: leader, fence, plan } = this.#context;
+    const mayMend = this.#standing === "wrong" && !this.#hasMended && fence === null;
+    const othersServe = this.#isMajority((voter) => this.#standingOf(voter) === "sound");
+    applier.paused = mayMend && othersServe && applier.waitingBytes < plan.aheadBytes;
     if (applier.paused && leader !== null) this.#deps.snapshots.fetch(leader, (applier.slot + 1) as Slot);
-    // Without snapshots, only a fence ends the growth of the log.
-    if (this.#isWrong && this.#hasMended && this.#deps.snapshots.isOverdue)
-      this.#deps.fence({ kind: "disk", reason: STAYS_OUT });
   }
 
   /** The newest confirmed state stands in for one that is forgotten. */

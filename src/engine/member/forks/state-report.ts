@@ -8,7 +8,7 @@ import type { Checkpoint } from "./history-report.ts";
  *
  * - `sound`: no peer differs, or a majority has sided with this member since.
  * - `doubted`: a peer differs, and the other voters have yet to answer.
- * - `diverged`: too few voters are left that could side with it.
+ * - `diverged`: too few voters are left that could side with it, or they take too long.
  * - `wrong`: it contradicts a state that a majority has confirmed. It is no witness any more.
  */
 export const STANDINGS = ["sound", "doubted", "diverged", "wrong"] as const;

@@ -4,7 +4,7 @@ import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import type { Storage } from "../../storage/interface.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
-import { SnapshotFetch } from "./snapshot-fetch.ts";
+import { type Chunk, SnapshotFetch } from "./snapshot-fetch.ts";
 import { SNAPSHOT_PART_BYTES, SnapshotServer } from "./snapshot-server.ts";
 import { SnapshotTaker } from "./snapshot-taker.ts";
 import type { Context } from "../context.ts";
@@ -24,7 +24,7 @@ export interface MemberSnapshotsDeps {
   /** A fetched snapshot is durable: replace the member's state with it. */
   install(handle: SnapshotHandle): Promise<void>;
   /** See `StateGuard.accepts`. */
-  accepts(peer: MemberId, slot: Slot): boolean;
+  accepts(peer: MemberId, chunk: Chunk): boolean;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
   /** A snapshot on this member's own disk could not be read. */
@@ -129,7 +129,7 @@ export class MemberSnapshots {
     // The fetch asks again after a message that is ignored.
     if (message.type === "snapshotUnavailable") this.#fetch?.unavailable(from);
     else if (message.type === "snapshotRequest" && !this.#context.doubted) void this.#server.answer(from, message);
-    else if (message.type === "snapshotChunk" && this.#deps.accepts(from, message.handle.slot))
+    else if (message.type === "snapshotChunk" && this.#deps.accepts(from, message))
       this.#fetch?.take(from, message);
   }
 

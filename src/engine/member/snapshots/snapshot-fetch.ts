@@ -33,7 +33,7 @@ export interface SnapshotFetchDeps {
   failed(error: unknown): void;
 }
 
-type Chunk = Extract<PeerMessage, { type: "snapshotChunk" }>;
+export type Chunk = Extract<PeerMessage, { type: "snapshotChunk" }>;
 
 /**
  * Fetches one snapshot from one peer. Requests a window of bytes ahead of those that are written to disk. Requests

@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { SnapshotTaker } from "../../../../src/engine/member/snapshots/snapshot-taker.ts";
 import { writeSessionToken } from "../../../../src/engine/state/commands.ts";
 import { adapt, COMMAND, type UserState } from "../../../../src/replica/adapter.ts";
 import { resultOf } from "../../../../src/replica/apply.ts";
@@ -142,6 +143,14 @@ describe("a member that differs for the second time", () => {
     expect(snapshotsOf(c)).toEqual(snapshots);
   });
 
+  it("fences itself before its log fills the disk", async () => {
+    const { cluster, c, outvote } = await running();
+    await outvote(c);
+    vi.spyOn(SnapshotTaker.prototype, "isOverdue", "get").mockReturnValueOnce(true);
+    await cluster.passes(610_000);
+    expect(cluster.verdicts).toEqual(["ready !3", "ready !3", "disk"]);
+  });
+
   it("sends no snapshot", async () => {
     const { cluster, c, outvote, a } = await running();
     await outvote(c);
@@ -195,6 +204,23 @@ it.for(["a rollback", "the third member"])("two that differ serve nothing and ta
   await (cure === "a rollback" ? deploy(c, RIGHT) : cluster.start(b));
   await cluster.passes(8_000);
   expect(seen()).toEqual(["null 101", "null 101"]);
+});
+
+it("the alarm rises although a third member is linked, if that one cannot decide", async () => {
+  const { cluster, a, b, c, add, deploy } = await running();
+  await deploy(c, WRONG.result);
+  for (const host of [a, c]) host.filter = (message, from) => (from === b.number && message.type === "state" ? null : message);
+  await add(a, 1);
+  await cluster.passes(8_000);
+  expect(cluster.verdicts[2]).toBe("diverged !1 !3");
+});
+
+it("a member mends while the leader takes snapshots faster than they are confirmed", async () => {
+  const { cluster, a, c, add, deploy } = await running();
+  await deploy(c, code((state, by) => ((state.total += by), by && 7)));
+  await add(a, 1);
+  for (let count = 0; count < 1_400; count++) await add(a, 0).then(() => cluster.passes(5));
+  expect(cluster.verdicts).toEqual(ALL_READY);
 });
 
 it("a member takes no snapshot that only the leader vouches for", async () => {
