@@ -147,7 +147,7 @@ describe("a member that differs for the second time", () => {
     const { cluster, c, outvote } = await running();
     await outvote(c);
     vi.spyOn(SnapshotTaker.prototype, "isOverdue", "get").mockReturnValueOnce(true);
-    await cluster.passes(610_000);
+    await cluster.passes(900_000, () => c.member.fenceNow !== null);
     expect(cluster.verdicts).toEqual(["ready !3", "ready !3", "disk"]);
   });
 
@@ -206,12 +206,14 @@ it.for(["a rollback", "the third member"])("two that differ serve nothing and ta
   expect(seen()).toEqual(["null 101", "null 101"]);
 });
 
-it("the alarm rises although a third member is linked, if that one cannot decide", async () => {
+it("a leader in doubt gives no result, and the alarm rises if the third member cannot decide", async () => {
   const { cluster, a, b, c, add, deploy } = await running();
   await deploy(c, WRONG.result);
   for (const host of [a, c]) host.filter = (message, from) => (from === b.number && message.type === "state" ? null : message);
   await add(a, 1);
-  await cluster.passes(8_000);
+  await cluster.passes(2_000);
+  expect([a.member.leads, await add(b, 1)]).toEqual([true, "SYNOD_ERR_OUTCOME_UNKNOWN"]);
+  await cluster.passes(6_000);
   expect(cluster.verdicts[2]).toBe("diverged !1 !3");
 });
 
