@@ -1,8 +1,9 @@
 import { ByteReader } from "../base/codec/byte-reader.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { ApplyContext, Machine } from "./machine.ts";
+import { screened } from "./state/built-ins.ts";
 import { decode, encode } from "./state/encoding.ts";
-import { ACCESS, isSameLeaf, kindOf } from "./state/plain-data.ts";
+import { kindOf } from "./state/plain-data.ts";
 import type { State } from "./state/state.ts";
 
 /** The first byte of an outcome. */
@@ -18,16 +19,9 @@ export function applyCommand(
 ): Uint8Array {
   try {
     return state.change(
-      (draft) => machine.apply(draft, command as never, context),
-      (result, untouched) => {
-        const outcome = outcomeOf(ACCEPTED, result);
-        if (untouched === null) onChange?.();
-        else if (isNewState(result, untouched))
-          throw new TypeError(
-            "apply returned a new state. Change the one that it gets, or rename the result's fields.",
-          );
-        return outcome;
-      },
+      (draft) => machine.apply(draft, screened(command) as never, context),
+      (result) => outcomeOf(ACCEPTED, result),
+      onChange,
     );
   } catch (thrown) {
     return outcomeOf(REJECTED, describe(thrown));
@@ -56,20 +50,4 @@ export function describe(thrown: unknown): { message: string; name?: string; cod
   } catch {
     return { message: "The thrown value cannot be printed." };
   }
-}
-
-/** Recognizes the `{ ...state, count: 1 }` of a reducer: it has the state's fields and their types, with other values. */
-function isNewState(result: unknown, state: object): boolean {
-  if (result === state || kindOf(result) !== "object" || kindOf(state) !== "object") return false;
-  const { has, get } = ACCESS.object;
-  const fields = Object.entries(result as object);
-  // A queue answers `{ jobs: [] }` when it has nothing to give.
-  if (fields.every(([, value]) => Array.isArray(value) && value.length === 0)) return false;
-  const typeOf = (value: unknown): string => `${kindOf(value)} ${typeof value}`;
-  const fits = (old: unknown, value: unknown): boolean => typeOf(old ?? value) === typeOf(value);
-  return (
-    fields.every(([key, value]) => has(state, key) && fits(get(state, key), value)) &&
-    fields.some(([key, value]) => !isSameLeaf(get(state, key), value)) &&
-    fields.length === Object.keys(state).length
-  );
 }

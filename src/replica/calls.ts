@@ -15,6 +15,7 @@ import {
   type QueryOptions,
 } from "./options.ts";
 import { type Call, Retrier } from "./retrier.ts";
+import { screened } from "./state/built-ins.ts";
 import { encode } from "./state/encoding.ts";
 import { copy } from "./state/plain-data.ts";
 
@@ -77,7 +78,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
       name,
       async (...given: never[]) => {
         const parameters = copy(given, ["parameters"]);
-        return await this.#read(checked, (state) => query.call(queries, state, ...parameters));
+        return await this.#read(checked, (state) => query.call(queries, state, ...screened(parameters)));
       },
     ]);
     return Object.fromEntries(calls) as QueryCalls<Q>;

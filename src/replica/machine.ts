@@ -10,6 +10,7 @@ import {
 } from "../base/input/checks.ts";
 import { encode } from "./state/encoding.ts";
 import { isContainer, kindOf } from "./state/plain-data.ts";
+import { Tree } from "./state/tree.ts";
 
 /** What `apply` may know besides the state and the command. It comes from the log, so all members get the same. */
 export interface ApplyContext {
@@ -66,6 +67,7 @@ export const checkMachine = object<Machine>(
   {
     name: optional(textLike(/^[\w.-]{1,50}$/, "1 to 50 letters, digits, dots or dashes")),
     initial(value, path) {
+      new Tree().check(value, path);
       encode(value, path);
       if (isContainer(kindOf(value))) return value;
       throw wrong(path, "must be an object, array, Map or Set, so that apply can change it. Try { value: … }");

@@ -4,6 +4,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 import { describe } from "./apply.ts";
 import type { Machine } from "./machine.ts";
+import { guarded, screened } from "./state/built-ins.ts";
 import { Decoder } from "./state/encoding.ts";
 import { badData, copy, isContainer, kindOf } from "./state/plain-data.ts";
 import { type FrozenState, piecesOf, State, synchronously } from "./state/state.ts";
@@ -57,9 +58,12 @@ export class UserTable implements StateTable {
   *#write(writer: ByteWriter, frozen: FrozenState): Generator<void> {
     const { snapshots } = this.#machine;
     try {
-      for (const part of snapshots ? synchronously(snapshots.save(frozen.draft())) : [])
-        yield* writePieces(writer, piecesOf(copy(part, ["part"])));
-      if (snapshots) return;
+      if (snapshots) {
+        const parts = guarded(() => synchronously(snapshots.save(frozen.draft()))[Symbol.iterator]());
+        for (let part; !(part = guarded(() => parts.next())).done; )
+          yield* writePieces(writer, piecesOf(copy(part.value, ["part"])));
+        return;
+      }
     } catch (cause) {
       // Without snapshots, the log would fill the disk.
       this.#observer.warning?.(failureOf("snapshots.save", cause, "This snapshot has the built-in format instead."));
@@ -88,7 +92,7 @@ export class UserTable implements StateTable {
 
   #restore(parts: unknown[]): State {
     try {
-      const root = synchronously(this.#machine.snapshots?.restore(parts, this.#version()));
+      const root = guarded(() => synchronously(this.#machine.snapshots?.restore(screened(parts), this.#version())));
       if (!isContainer(kindOf(root))) throw badData(["It"], "is missing, or returned no state");
       return new State(copy(root, ["state"]));
     } catch (cause) {

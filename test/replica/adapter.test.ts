@@ -31,8 +31,10 @@ describe("a mistake", () => {
     ["type Generator", function* () {}],
     ["call stack", overflow],
     ["synchronous", () => Promise.reject(new Error("late"))],
-    ["contains itself", (state) => void (state["self"] = state)],
+    ["state and state.self are the same object", (state) => void (state["self"] = state)],
     ["takes more than", () => new Uint8Array(2 ** 20)],
+    ["A getter changed", (state) => void (state["late"] = { get it() { return delete state["list"]; } })],
+    ["Object.freeze", Object.freeze],
     ["holes", (state) => ((state["list"] as number[])[1e9] = 1)],
     ...NOT_PLAIN.flatMap((value): [string, (state: Fields) => unknown][] => [
       ["state.bad.0", (state) => void (state["bad"] = [value])],
@@ -55,28 +57,16 @@ describe("a mistake", () => {
     expect(log.commands).toEqual([]);
   });
 
-  it("is a returned state, unless nothing in it differs", async () => {
-    const { calls } = new OneLog({
-      ...counter,
-      apply: (state: { count: number }, by: number) => ({ count: state.count + by }),
-    });
-    await expect(calls.execute(1)).rejects.toThrow("returned a new state");
-    expect(await calls.execute(0)).toEqual({ count: 0 });
-  });
-
-  it.each([{ owner: null }, { owner: "ada", since: new Date(0) }])("is a reducer's copy of %o", async (initial) => {
-    const { calls } = new OneLog({ initial, apply: (state: Fields, owner) => ({ ...state, owner }) });
-    await expect(calls.execute("bob")).rejects.toThrow("returned a new state");
-  });
-
-  it("is not the answer of a queue that has nothing to give", async () => {
-    const { calls } = new OneLog({ initial: { jobs: ["taken"] }, apply: () => ({ jobs: [] }) });
-    expect(await calls.execute("claim")).toEqual({ jobs: [] });
+  it("is never the shape of a result", async () => {
+    const apply = ({ messages }: { messages: number[] }): unknown => ({ messages: messages.slice(1) });
+    const { calls, state } = new OneLog({ initial: { messages: [1, 2] }, apply });
+    expect([await calls.execute(0), state.read((all) => all)]).toEqual([{ messages: [2] }, { messages: [1, 2] }]);
   });
 
   it.each<object>([
     { initial: 0 },
     { initial: [cycle] },
+    { initial: Array(2).fill({}) },
     { async apply() {} },
     { *apply() {} },
     { queries: { async count() {} } },
@@ -92,6 +82,7 @@ it("announces only real changes, so that a listener can ask for work without wak
   const initial = { jobs: [], isIdle: true, at: new Date(0), bytes: new Uint8Array(1) };
   const edits: [changes: number, edit: (state: typeof initial) => unknown][] = [
     [0, (state) => state.jobs.shift()],
+    [0, (state) => [state.jobs.splice(0, 5), state.jobs.reverse(), Object.assign(state, { ...state })]],
     [0, (state) => (state.isIdle = true)],
     [0, (state) => [state.at, state.bytes]],
     [1, (state) => (state.isIdle = false)],
@@ -156,6 +147,12 @@ describe("a snapshot", () => {
     expect(restored.read((state) => (state as string[]).map(({ length }) => length))).toEqual([3e6, 1]);
     expect([restored.memory, restored.started, log.warnings]).toEqual([memory, true, warnings]);
   });
+});
+
+it("restores the saved tree, even if snapshots.restore uses one object for equal values", () => {
+  const snapshots = { save: () => [], restore: () => Array(2).fill([]) };
+  const restored = new OneLog({ initial: [[], []], apply() {}, snapshots }).restored();
+  expect(restored.read((state) => ((state as number[][])[0]?.push(1), state))).toEqual([[1], []]);
 });
 
 it("keeps the state when another member's initial state comes late", async () => {

@@ -1,4 +1,5 @@
 import { describe } from "../apply.ts";
+import { guarded } from "../state/built-ins.ts";
 import { copy } from "../state/plain-data.ts";
 import { State, synchronously } from "../state/state.ts";
 import { type Difference, differences, show } from "./difference.ts";
@@ -57,7 +58,7 @@ export class Evaluation {
     const watched = new Proxy(draft as object, { get: (target, key) => (read.add(key), Reflect.get(target, key)) });
     let result: unknown;
     try {
-      result = within(surroundings, () => run(watched), used);
+      result = within(surroundings, () => guarded(() => run(watched)), used);
       if (result === watched) result = draft;
     } catch (thrown) {
       return { threw: true, given: thrown, value: thrown, state, read, used };

@@ -3,6 +3,7 @@ import type { SeededRandom } from "../../simulation/scenario/seeded-random.ts";
 import { Violation } from "../../simulation/scenario/violation.ts";
 import { applyCommand, describe, resultOf } from "../apply.ts";
 import type { ApplyContext, Machine } from "../machine.ts";
+import { guarded, screened } from "../state/built-ins.ts";
 import { copy, weigh } from "../state/plain-data.ts";
 import { State, synchronously } from "../state/state.ts";
 import { differences, isSame, show } from "./difference.ts";
@@ -13,7 +14,7 @@ import { type Surroundings, within } from "./surroundings.ts";
 
 /** The words of JavaScript's own errors. Their class says too little, because `apply` may throw a TypeError on purpose. */
 const CRASH =
-  /^(ReferenceError|DataCloneError|TypeError: (Cannot (read|set|destructure) propert|.*(is not (a function|iterable)|on proxy)))/;
+  /^(ReferenceError|DataCloneError|TypeError: (Cannot (read|set|destructure) propert|.*(is not (a function|iterable)|on proxy|built-ins)))/;
 
 /** A command that a client has sent. */
 export interface Sent {
@@ -74,7 +75,7 @@ export class Model {
     const run = (draft: unknown): unknown => {
       let drawn = 0;
       const random = (): number => (draws[drawn++] ??= context.random());
-      return this.#machine.apply(draft, copy(command, []) as never, { ...context, random });
+      return this.#machine.apply(draft, screened(copy(command, [])) as never, { ...context, random });
     };
     const state = this.stateAt(this.steps.length);
     const step = this.evaluate({ name: "apply", title, state, run, surroundings: this.surroundings(context.timeMs) });
@@ -156,7 +157,8 @@ export class Model {
         for (const part of synchronously(snapshots.save(draft))) parts.push(copy(part, ["part"]));
         return parts;
       };
-      restored = copy(synchronously(snapshots.restore(new State(state, 0).read(save), version)), ["state"]);
+      const parts = new State(state, 0).read(save);
+      restored = copy(guarded(() => synchronously(snapshots.restore(screened(parts), version))), ["state"]);
     } catch (cause) {
       const advice = `snapshots.save or snapshots.restore cannot handle the state ${show(state)}.`;
       throw new Mistake(`A snapshot failed with ${show(describe(cause).message)}.`, advice, [], { cause });

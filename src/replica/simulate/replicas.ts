@@ -3,6 +3,7 @@ import type { Clock } from "../../base/time/clock.ts";
 import { Member } from "../../engine/member/member.ts";
 import type { MemberParts } from "../../engine/member/member-parts.ts";
 import type { StateMachine } from "../../engine/state-machine.ts";
+import { screened } from "../state/built-ins.ts";
 import type { SeededRandom } from "../../simulation/scenario/seeded-random.ts";
 import { Violation } from "../../simulation/scenario/violation.ts";
 import type { Computer, Program } from "../../simulation/simulator/computer.ts";
@@ -122,7 +123,7 @@ export class Replicas implements Program<Member<UserState>> {
         title: () => `${client} asks ${query}(${parameters.map(show).join(", ")})`,
         state: model.stateAt(position),
         surroundings: model.surroundings(this.nowMs),
-        run: (draft) => (this.machine.queries as Queries<unknown>)[query]?.(draft, ...(parameters as never[])),
+        run: (draft) => (this.machine.queries as Queries<unknown>)[query]?.(draft, ...screened(parameters as never[])),
       });
     });
   }

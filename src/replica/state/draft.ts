@@ -1,29 +1,31 @@
 import { LIMITS } from "../../base/limits.ts";
+import { notice, watch } from "./built-ins.ts";
 import { Overlay } from "./overlay.ts";
-import { badData, type Container, copy, FIELD, isContainer, kindOf } from "./plain-data.ts";
-
-/** Says what a draft sees in place of each inner container. Only a draft that is never committed has one. */
-type Pin = (node: unknown) => unknown;
+import { badData, type Container, copy, field, isContainer, kindOf } from "./plain-data.ts";
+import { OVERLAY, type Tree } from "./tree.ts";
 
 /** A draft behaves like `base`, but keeps all changes in its overlay. The user's code gets its `proxy`. */
-export function draftOf(base: unknown, pin?: Pin): Overlay {
-  const kind = kindOf(base) as Container;
-  const Class = kind === "array" ? ArrayDraft : kind === "map" || kind === "set" ? CollectionDraft : ObjectDraft;
-  const draft = new Class(base, kind);
-  draft.pin = pin;
-  return draft;
+export function draftOf(base: unknown, tree: Tree, depth = 1, kind = kindOf(base) as Container): Overlay {
+  if (kind === "array") return new ArrayDraft(base, kind, tree, depth);
+  if (kind === "map" || kind === "set") return new CollectionDraft(base, kind, tree, depth);
+  return new ObjectDraft(base, kind, tree, depth);
 }
 
 const MAX_RECORD_FIELDS = 16;
-/** Even the first key of a large object takes long to find, so it is asked only once. */
-const large = new WeakSet<object>();
+/** Even the first key of a large object takes long to find, so its keys are counted only once. */
+const sizes = new WeakMap<object, number>();
 
-function isSmallRecord(node: object): boolean {
-  if (large.has(node)) return false;
-  const values = Object.values(node);
-  if (values.length <= MAX_RECORD_FIELDS) return values.every((value) => kindOf(value) === "primitive");
-  large.add(node);
-  return false;
+function isSmallRecord(node: Record<string, unknown>): boolean {
+  if ((sizes.get(node) ?? 0) > MAX_RECORD_FIELDS) return false;
+  let size = 0;
+ let isFlat = true;
+  for (const key in node) if (++size <= MAX_RECORD_FIELDS) isFlat &&= kindOf(notice(node[notice(key)])) === "primitive";
+  if (size > MAX_RECORD_FIELDS) sizes.set(node, size);
+  return isFlat && size <= MAX_RECORD_FIELDS;
+}
+
+function refuse(what: string, advice = "Use a copy"): never {
+  throw new TypeError(`${what} cannot work on proxy objects, such as those of the state. ${advice}.`);
 }
 
 /** `console.log` looks past the traps of a proxy, at its target. */
@@ -34,52 +36,50 @@ const TARGET = {
 };
 const ARRAY_TARGET = Object.assign([], TARGET);
 
-/** Each draft is the handler of its own proxy. A trap that returns false makes the operation throw. */
+/** Each draft is the handler of its own proxy. */
 abstract class Draft extends Overlay implements ProxyHandler<object> {
   readonly proxy: object = new Proxy(this.kind === "array" ? ARRAY_TARGET : TARGET, this);
-  pin: Pin | undefined;
 
   protected open(value: object): unknown {
     const kind = kindOf(value);
     // Native code refuses a proxy in place of bytes or a date.
     if (!isContainer(kind)) return copy(value, []);
-    const node = this.pin?.(value) ?? value;
+    const { pin } = this.tree;
+    const node = (pin?.(value) ?? value) as Record<string, unknown>;
     // A query that sorts many records is several times faster without their proxies.
-    return this.pin && kind === "object" && isSmallRecord(node) ? { ...node } : draftOf(node, this.pin);
+    if (pin && kind === "object" && isSmallRecord(node)) return { ...node };
+    return draftOf(node, this.tree, this.depth + 1, kind);
   }
 
-  protected inherited(key: string | symbol): unknown {
-    return this.getPrototypeOf()?.[key];
+  protected inherited(name: string | symbol): unknown {
+    return this.kind === "dictionary" ? undefined : Reflect.get(this.getPrototypeOf() as object, name, this.proxy);
   }
 
-  getPrototypeOf(): Record<string | symbol, unknown> | null {
+  getPrototypeOf(): object | null {
     return Object.getPrototypeOf(this.base);
   }
 
   setPrototypeOf(): boolean {
-    return false;
+    return refuse("Setting __proto__", "Keep arbitrary keys in a Map");
   }
 
-  defineProperty(): boolean {
-    return false;
+  defineProperty(_: object, name: string | symbol): boolean {
+    return refuse(`Defining the property "${String(name)}"`);
   }
 
   preventExtensions(): boolean {
-    return false;
+    return refuse("Object.freeze and its relatives");
   }
 }
 
 class ObjectDraft extends Draft {
-  protected keyOf(name: string | symbol): unknown {
-    return name;
-  }
-
   get(_: object, name: string | symbol): unknown {
-    const key = this.keyOf(name);
-    return this.holds(key) ? this.read(key) : this.inherited(name);
+    if (name === OVERLAY) return this;
+    return this.holds(name) ? this.read(name) : watch(this.inherited(name));
   }
 
   set(_: object, name: string | symbol, value: unknown): boolean {
+    if (name === "__proto__" && this.kind === "object" && !this.holds(name)) return this.setPrototypeOf();
     this.write(name, value);
     return true;
   }
@@ -90,81 +90,180 @@ class ObjectDraft extends Draft {
   }
 
   has(_: object, name: string | symbol): boolean {
-    return this.holds(this.keyOf(name)) || this.inherited(name) !== undefined;
+    return this.holds(name) || this.inherited(name) !== undefined;
   }
 
   /** A real object sorts them, because integer keys come first. */
   ownKeys(): string[] {
-    const keys = [...this.keys(Object.keys(this.base as object))] as string[];
-    return this.hasNewKeys ? Object.keys(Object.fromEntries(keys.map((key) => [key, 0]))) : keys;
+    const keys = Object.keys(this.base as object).map(notice);
+    return this.hasOtherKeys ? Object.keys(Object.fromEntries([...this.keys(keys)].map((key) => [key, 0]))) : keys;
   }
 
-  getOwnPropertyDescriptor(target: object, name: string | symbol): PropertyDescriptor | undefined {
-    if (!this.holds(this.keyOf(name))) return undefined;
-    const value = this.get(target, name);
-    return this.kind === "array" && name === "length" ? { value, writable: true } : { ...FIELD, value };
+  getOwnPropertyDescriptor(_: object, name: string | symbol): PropertyDescriptor | undefined {
+    return this.holds(name) ? field(this.read(name)) : undefined;
+  }
+
+  override commit(): void {
+    const size = sizes.get(this.base as object);
+    if (size !== undefined) sizes.set(this.base as object, size + this.growth);
+    super.commit();
   }
 }
 
-/** Its items have the keys from `#start` to `#end`, so that `shift` moves none of them. A hole becomes `undefined`. */
-class ArrayDraft extends ObjectDraft {
+/** Infinity if the name is no index. */
+function indexOf(name: string | symbol): number {
+  return typeof name === "string" && String(Number(name) >>> 0) === name ? Number(name) : Infinity;
+}
+
+/** An item keeps its key when its index changes, so it moves without being read. A hole becomes `undefined`. */
+class ArrayDraft extends Draft {
+  /** The items have the keys from `#start` to `#end`, unless `#order` lists them. */
   #start = 0;
   #end = (this.base as unknown[]).length;
+  #order: number[] | undefined;
 
-  protected override keyOf(name: string | symbol): unknown {
-    return typeof name === "string" && String(Number(name) >>> 0) === name ? this.#start + Number(name) : name;
+  get(_: object, name: string | symbol): unknown {
+    if (name === "length") return this.#length;
+    const index = indexOf(name);
+    if (index < this.#length) return this.#at(index);
+    switch (name) {
+      case OVERLAY:
+        return this;
+      case "shift":
+        return () => this.#splice([0, 1])[0];
+      case "unshift":
+        return (...items: unknown[]) => (this.#splice([0, 0, ...items]), this.#length);
+      case "splice":
+        return (...given: unknown[]) => this.#splice(given);
+      case "filter":
+        return (test: Function, self: unknown) => this.#filter(test, self);
+      case "reverse":
+        return () => (this.#reorder().reverse(), this.proxy);
+      default:
+        return this.inherited(name);
+    }
   }
 
-  override get(target: object, name: string | symbol): unknown {
-    if (name === "length") return this.#end - this.#start;
-    return name === "shift" ? () => this.#shift() : super.get(target, name);
-  }
-
-  override set(_: object, name: string | symbol, value: unknown): boolean {
-    const key = this.keyOf(name);
-    if (name === "length" && Number(value) >>> 0 === value) this.#resize(this.#start + value);
-    else if (typeof key === "number") {
-      if (key >= this.#end) this.#resize(key + 1);
-      this.write(key, value);
+  set(_: object, name: string | symbol, value: unknown): boolean {
+    const index = indexOf(name);
+    if (name === "length" && Number(value) >>> 0 === value) this.#resize(value);
+    else if (index !== Infinity) {
+      if (index >= this.#length) this.#resize(index + 1);
+      this.write(this.#keyAt(index), value);
     } else throw badData(["An array"], `cannot take this value for "${String(name)}"`);
     return true;
   }
 
-  override deleteProperty(target: object, name: string | symbol): boolean {
-    return !this.holds(this.keyOf(name)) || this.set(target, name, undefined);
+  deleteProperty(target: object, name: string | symbol): boolean {
+    return indexOf(name) >= this.#length || this.set(target, name, undefined);
   }
 
-  override ownKeys(): string[] {
-    return [...Array.from({ length: this.#end - this.#start }, (_, index) => String(index)), "length"];
+  has(_: object, name: string | symbol): boolean {
+    return indexOf(name) < this.#length || name in Array.prototype;
+  }
+
+  ownKeys(): string[] {
+    return [...Array.from({ length: this.#length }, (_, index) => String(index)), "length"];
+  }
+
+  getOwnPropertyDescriptor(_: object, name: string | symbol): PropertyDescriptor | undefined {
+    if (name === "length") return { value: this.#length, writable: true };
+    return indexOf(name) < this.#length ? field(this.#at(Number(name))) : undefined;
+  }
+
+  override nameOf(key: number): number {
+    return this.#order?.indexOf(key) ?? key - this.#start;
+  }
+
+  protected override isChanged(): boolean {
+    return super.isChanged() || this.#order?.some((key, index) => key !== index) === true;
   }
 
   override commit(): void {
     const items = this.base as unknown[];
     items.length = this.#end;
     super.commit();
-    if (this.#start > 0) items.splice(0, this.#start);
+    if (this.#order) {
+      const byKey = items.slice();
+      items.length = this.#order.length;
+      this.#order.forEach((key, index) => (items[index] = byKey[key]));
+    } else if (this.#start > 0) items.splice(0, this.#start);
   }
 
-  #shift(): unknown {
-    if (this.#start === this.#end) return undefined;
-    const first = this.read(this.#start);
-    this.remove(this.#start++);
-    return first;
+  get #length(): number {
+    return this.#order?.length ?? this.#end - this.#start;
   }
 
-  #resize(end: number): void {
-    if (end - this.#end > LIMITS.arrayGap.value) throw badData(["An array"], "would get too many holes. Use a Map");
-    while (this.#end > end) this.remove(--this.#end);
-    while (this.#end < end) this.write(this.#end++, undefined);
+  #keyAt(index: number): number {
+    return this.#order?.[index] ?? this.#start + index;
   }
+
+  #at(index: number): unknown {
+    return this.read(this.#keyAt(index));
+  }
+
+  #reorder(): number[] {
+    return (this.#order ??= Array(this.#length).fill(0).map((_, index) => this.#start + index));
+  }
+
+  #newKey(value: unknown): number {
+    this.write(this.#end, value);
+    return this.#end++;
+  }
+
+  /** The native method would pass two traps for each item. */
+  #filter(test: Function, self: unknown): unknown[] {
+    const kept = [];
+    for (let index = 0, end = this.#length; index < end && index < this.#length; index++) {
+      const item = this.#at(index);
+      if (test.call(self, item, index, this.proxy)) kept.push(item);
+    }
+    return kept;
+  }
+
+  #splice(given: unknown[]): unknown[] {
+    const [length, items] = [this.#length, given.slice(2)];
+    const first = Math.trunc(given[0] as number) || 0;
+    const from = first < 0 ? Math.max(length + first, 0) : Math.min(first, length);
+    const wanted = given.length === 1 ? length : Math.trunc(given[1] as number) || 0;
+    const count = Math.min(Math.max(wanted, 0), length - from);
+    // A few items move faster one by one than all keys are listed.
+    if (count === items.length || length - from < length / 100)
+      return Array.prototype.splice.call(this.proxy, from, count, ...items);
+    const taken = [];
+    for (let index = from; index < from + count; index++) {
+      taken.push(this.#at(index));
+      this.remove(this.#keyAt(index));
+    }
+    if (!this.#order && from === 0 && items.length === 0) this.#start += count;
+    else this.#reorder().splice(from, count, ...items.map((item) => this.#newKey(item)));
+    return taken;
+  }
+
+  #resize(length: number): void {
+    if (length - this.#length > LIMITS.arrayGap.value) throw badData(["An array"], "would get too many holes. Use a Map");
+    while (this.#length > length) this.remove(this.#order?.pop() ?? --this.#end);
+    while (this.#length < length) {
+      const key = this.#newKey(undefined);
+      this.#order?.push(key);
+    }
+  }
+}
+
+/** A `break` would end a generator, but the iterator of a Map goes on afterward. */
+function unclosable(generator: Iterable<unknown>): Iterable<unknown> {
+  return Object.assign(generator, { return: undefined });
 }
 
 /** A Map or a Set. */
 class CollectionDraft extends Draft {
   get(_: object, name: string | symbol): unknown {
+    if (name === OVERLAY) return this;
+    // Node's comparisons ask for these. They would not see the entries, and would take any two drafts for equal.
+    if (name === Symbol.toStringTag || name === "constructor") refuse("A comparison or a type check of a Map or Set", "Pass new Map(it) or new Set(it)");
     if (name === "size") return (this.base as Set<unknown>).size + this.growth;
     const native = this.inherited(name);
-    if (typeof native !== "function" || name in Object.prototype) return native;
+    if (typeof native !== "function" || name in Object.prototype) return watch(native);
     return (first: unknown, second: unknown) => this.#call(native, first, second);
   }
 
@@ -196,11 +295,11 @@ class CollectionDraft extends Draft {
         for (const key of this.#keys()) this.remove(key);
         return undefined;
       case "keys":
-        return this.#keys();
+        return unclosable(this.#keys());
       case "values":
-        return this.#each((_, value) => value);
+        return unclosable(this.#each((_, value) => value));
       case "entries":
-        return this.#each((key, value) => [key, value]);
+        return unclosable(this.#each((key, value) => [key, value]));
       case "forEach":
         return void [...this.#each((key, value) => (first as Function).call(second, value, key, this.proxy))];
       default:

@@ -1,34 +1,71 @@
-import { ACCESS, type Access, type Container, copyEntry, isSameLeaf, weigh } from "./plain-data.ts";
+import { notice } from "./built-ins.ts";
+import { ACCESS, type Access, type Container, isSameLeaf, ownWeight, weigh } from "./plain-data.ts";
+import type { Place, Tree } from "./tree.ts";
+
+/** Stands in for a Map whose keys are indexes. A scan of a long array would spend most of its time in a real one. */
+class ByIndex {
+  readonly #values: unknown[] = [];
+  readonly #keys: number[] = [];
+
+  get(key: unknown): unknown {
+    return this.#values[key as number];
+  }
+
+  set(key: unknown, value: unknown): void {
+    this.#values[key as number] = value;
+    this.#keys.push(key as number);
+  }
+
+  forEach(visit: (value: unknown, key: unknown) => void): void {
+    for (const key of this.#keys) visit(this.#values[key], key);
+  }
+}
 
 /** The changes that one command makes to one container. Only `commit` touches the container itself. */
 export abstract class Overlay {
   abstract readonly proxy: object;
   readonly base: unknown;
   readonly kind: Container;
+  readonly tree: Tree;
+  /** The level at which the command found it. */
+  readonly depth: number;
+  /** Where the command has left it. It has no place if the command dropped it. */
+  place: Place | undefined;
   readonly #access: Access;
-  /** The drafts of the containers that were read, and are still in their place. */
-  #children: Map<unknown, Overlay> | undefined;
+  /** What `open` gave for the values of the base, wherever they are now. */
+  #opened: Map<unknown, unknown> | ByIndex | undefined;
   #replaced: Map<unknown, unknown> | undefined;
   #removed: Set<unknown> | undefined;
   /** These keys come after those of the base. A key that was removed and added again is in both. */
   #added: Map<unknown, unknown> | undefined;
   #writes: (readonly [key: unknown, value: unknown])[] | undefined;
 
-  constructor(base: unknown, kind: Container) {
+  constructor(base: unknown, kind: Container, tree: Tree, depth: number) {
     this.base = base;
     this.kind = kind;
+    this.tree = tree;
+    this.depth = depth;
     this.#access = ACCESS[kind];
   }
 
   /** Returns an overlay for a value in the base, or else a copy of it. */
   protected abstract open(value: object): unknown;
 
+  /** The name under which the user's code knows a key. */
+  nameOf(key: unknown): unknown {
+    return key;
+  }
+
   protected get growth(): number {
     return (this.#added?.size ?? 0) - (this.#removed?.size ?? 0);
   }
 
-  protected get hasNewKeys(): boolean {
-    return this.#added !== undefined;
+  protected get hasOtherKeys(): boolean {
+    return this.#added !== undefined || this.#removed !== undefined;
+  }
+
+  protected isChanged(): boolean {
+    return this.#writes !== undefined || this.#removed !== undefined;
   }
 
   protected holds(key: unknown): boolean {
@@ -40,58 +77,60 @@ export abstract class Overlay {
     if (this.#added?.has(key)) return this.#added.get(key);
     if (this.#replaced?.has(key)) return this.#replaced.get(key);
     const value = this.#access.get(this.base, key);
-    if (typeof value !== "object" || value === null) return value;
-    const child = this.#children?.get(key) ?? this.open(value);
-    if (!(child instanceof Overlay)) return this.write(key, child);
-    (this.#children ??= new Map()).set(key, child);
-    return child.proxy;
+    if (typeof value !== "object" || value === null) return notice(value);
+    let child = (this.#opened ??= this.kind === "array" ? new ByIndex() : new Map()).get(key);
+    if (child === undefined) this.#opened.set(key, (child = this.open(value)));
+    return child instanceof Overlay ? child.proxy : child;
   }
 
-  protected write(key: unknown, value: unknown): unknown {
-    // As in `state.list = state.list ?? []`, which must not cost a copy.
-    if (value !== undefined && this.#children?.get(key)?.proxy === value) return value;
-    this.#children?.delete(key);
+  protected write(key: unknown, value: unknown): void {
+    this.tree.allowChange();
     (this.#keeps(key) ? (this.#replaced ??= new Map()) : (this.#added ??= new Map())).set(key, value);
-    return value;
   }
 
   protected remove(key: unknown): boolean {
+    this.tree.allowChange();
     if (!this.#keeps(key)) return this.#added?.delete(key) === true;
-    this.#children?.delete(key);
     this.#replaced?.delete(key);
     (this.#removed ??= new Set()).add(key);
     return true;
   }
 
   protected *keys(ofBase: Iterable<unknown>): Iterable<unknown> {
-    for (const key of ofBase) if (!this.#removed?.has(key)) yield key;
+    for (const key of ofBase) if (!this.#removed?.has(key)) yield notice(key);
     yield* this.#added?.keys() ?? [];
   }
 
-  /**
-   * Checks and copies all that was written here and below, and adds the overlays with changes to `changed`. Returns the
-   * weight that the state will gain. Throws `SYNOD_ERR_BAD_DATA`.
-   */
-  prepare(path: unknown[], changed: Overlay[]): number {
-    let gain = 0;
-    this.#children?.forEach((child, key) => (gain += child.prepare([...path, key], changed)));
-    // Even reading a date or bytes replaces them with a copy.
-    this.#replaced?.forEach(
-      (value, key, all) => isSameLeaf(this.#access.get(this.base, key), value) && all.delete(key),
-    );
-    if (!this.#replaced?.size && !this.#removed && !this.#added) return gain;
-    changed.push(this);
-    const drop = (_: unknown, key: unknown): void => void (gain -= this.#weigh(key, this.#access.get(this.base, key)));
-    const put = (value: unknown, key: unknown): void => {
-      const copied = copyEntry(key, value, path);
-      (this.#writes ??= []).push([key, copied]);
-      gain += this.#weigh(key, copied);
-    };
-    this.#removed?.forEach(drop);
-    this.#replaced?.forEach(drop);
-    this.#replaced?.forEach(put);
-    this.#added?.forEach(put);
-    return gain;
+  /** Gives a place to all that the command has read or written here. Returns whether there is something to commit. */
+  prepare(place: Place): boolean {
+    const { tree } = this;
+    this.#opened?.forEach((child, key) => {
+      if (!this.#isInPlace(key)) return;
+      if (child instanceof Overlay) tree.keep(child, place, key);
+      else (this.#replaced ??= new Map()).set(key, child);
+    });
+    this.#replaced?.forEach((value, key) => {
+      const node = tree.take(value, place, key);
+      if (!isSameLeaf(this.#access.get(this.base, key), node)) return void (this.#writes ??= []).push([key, node]);
+      // It replaces itself, which is no change.
+      tree.gain -= this.#loss(key);
+      this.#replaced?.delete(key);
+    });
+    this.#added?.forEach((value, key) => (this.#writes ??= []).push([key, tree.add(this.kind, value, place, key)]));
+    if (place.depth > this.depth)
+      for (const key of this.#keysOfBase())
+        if (this.#isInPlace(key) && !this.#opened?.get(key)) tree.fit(this.#access.get(this.base, key), place, key);
+    return this.isChanged();
+  }
+
+  /** The weight of what has left the state from here. Every overlay that stays must have its place by now. */
+  loss(): number {
+    let loss = 0;
+    for (const key of this.place ? (this.#removed ?? []) : this.#keysOfBase())
+      loss += (this.kind === "array" ? 0 : ownWeight(key)) + (this.kind === "set" ? 0 : this.#loss(key));
+    if (!this.place) return loss + ownWeight(this.base);
+    if (this.#replaced) for (const key of this.#replaced.keys()) loss += this.#loss(key);
+    return loss;
   }
 
   /** Makes the prepared changes. It runs none of the user's code, so it cannot fail halfway. */
@@ -100,11 +139,21 @@ export abstract class Overlay {
     this.#writes?.forEach(([key, value]) => this.#access.set(this.base, key, value));
   }
 
+  #loss(key: unknown): number {
+    const child = this.#opened?.get(key);
+    if (child instanceof Overlay) return child.place ? 0 : child.loss();
+    return weigh(this.#access.get(this.base, key));
+  }
+
+  #keysOfBase(): Iterable<unknown> {
+    return Array.isArray(this.base) ? this.base.keys() : this.#access.contents(this.base).keys;
+  }
+
   #keeps(key: unknown): boolean {
     return this.#access.has(this.base, key) && !this.#removed?.has(key);
   }
 
-  #weigh(key: unknown, value: unknown): number {
-    return (this.kind === "array" ? 0 : weigh(key)) + (this.kind === "set" ? 0 : weigh(value));
+  #isInPlace(key: unknown): boolean {
+    return !this.#removed?.has(key) && !this.#replaced?.has(key);
   }
 }

@@ -23,7 +23,13 @@ export interface Access<Node = unknown, Key = unknown> {
   delete(node: Node, key: Key): unknown;
 }
 
-export const FIELD = { writable: true, enumerable: true, configurable: true };
+/** An object is a key by its identity, which no snapshot can keep. */
+export const BAD_KEY = "has an object or a symbol as a key. Use a string or a number";
+export const TOO_DEEP = `contains itself, or has more than ${LIMITS.dataDepth.value} levels`;
+
+export function field(value: unknown): PropertyDescriptor {
+  return { value, writable: true, enumerable: true, configurable: true };
+}
 
 const OBJECT: Access<Record<string, unknown>, string> = {
   create: () => ({}),
@@ -34,7 +40,7 @@ const OBJECT: Access<Record<string, unknown>, string> = {
   has: Object.hasOwn,
   get: (node, key) => node[key],
   set: (node, key, value) =>
-    key === "__proto__" ? Object.defineProperty(node, key, { ...FIELD, value }) : (node[key] = value),
+    key === "__proto__" ? Object.defineProperty(node, key, field(value)) : (node[key] = value),
   delete: (node, key) => delete node[key],
 };
 const MAP: Access<Map<unknown, unknown>> = {
@@ -48,7 +54,14 @@ const MAP: Access<Map<unknown, unknown>> = {
 export const ACCESS: Readonly<Record<Container, Access>> = {
   object: OBJECT,
   dictionary: { ...OBJECT, create: () => Object.create(null) },
-  array: { ...OBJECT, create: () => [], contents: (node: []) => ({ keys: [], values: [...node] }), delete() {} },
+  array: {
+    create: () => [],
+    contents: (node: unknown[]) => ({ keys: [], values: [...node] }),
+    has: (node: unknown[], index: number) => index < node.length,
+    get: (node: unknown[], index: number) => node[index],
+    set: (node: unknown[], index: number, value) => (node[index] = value),
+    delete() {},
+  },
   map: MAP,
   set: {
     ...MAP,
@@ -74,10 +87,13 @@ export function kindOf(value: unknown): Kind | undefined {
   if (typeof value === "function" || typeof value === "symbol") return undefined;
   if (typeof value !== "object" || value === null) return "primitive";
   const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === Object.prototype) return "object";
   if (prototype === null) return "dictionary";
   if (isPlainObject(value)) return "object";
+  // An assignment to `__proto__` can make data the prototype.
+  if (!Object.hasOwn(prototype, "constructor") || typeof prototype.constructor !== "function") return undefined;
   // Fake timers replace the class of dates.
-  return CLASSES.get(prototype.constructor?.name) ?? (value instanceof Date ? "date" : undefined);
+  return CLASSES.get(prototype.constructor.name) ?? (value instanceof Date ? "date" : undefined);
 }
 
 export function isContainer(kind: Kind | undefined): kind is Container {
@@ -86,6 +102,7 @@ export function isContainer(kind: Kind | undefined): kind is Container {
 
 /** Like `Object.is`, but it compares dates and bytes by their contents. */
 export function isSameLeaf(a: unknown, b: unknown): boolean {
+  if (typeof a !== "object") return Object.is(a, b);
   const kind = kindOf(a);
   if (kind === "bytes" && kindOf(b) === kind) return Buffer.compare(a as Uint8Array, b as Uint8Array) === 0;
   return kind === "date" && kindOf(b) === kind ? Object.is(Number(a), Number(b)) : Object.is(a, b);
@@ -104,34 +121,33 @@ export function copy<T>(value: T, path: unknown[]): T {
     const type = value?.constructor?.name || Object(value)[Symbol.toStringTag];
     throw badData(path, `is not plain data, but of the type ${type}`);
   }
-  const maxDepth = LIMITS.dataDepth.value;
-  if (path.length > maxDepth) throw badData(path, `contains itself, or has more than ${maxDepth} levels`);
-  return build(kind, ACCESS[kind].contents(value), path) as T;
+  if (path.length > LIMITS.dataDepth.value) throw badData(path, TOO_DEEP);
+  return build(kind, ACCESS[kind].contents(value), (inner, key) => {
+    if (kindOf(key) !== "primitive") throw badData(path, BAD_KEY);
+    path.push(key);
+    const copied = copy(inner, path);
+    path.pop();
+    return copied;
+  }) as T;
 }
 
-/** Makes a container. With a `path`, it gets copies of the values. */
-export function build(kind: Container, { keys, values }: Contents, path?: unknown[]): unknown {
+/** Makes a container, which holds what `take` returns for each value. */
+export function build(kind: Container, { keys, values }: Contents, take = (value: unknown, _key: unknown) => value): unknown {
   const access = ACCESS[kind];
   const node = access.create();
   for (let index = 0; index < keys.length || index < values.length; index++) {
     const key = kind === "array" ? index : keys[index];
-    access.set(node, key, path ? copyEntry(key, values[index], path) : values[index]);
+    access.set(node, key, take(values[index], key));
   }
   return node;
 }
 
-/** Copies what the container at `path` holds under `key`. */
-export function copyEntry(key: unknown, value: unknown, path: unknown[]): unknown {
-  // An object is a key by its identity, which no snapshot can keep.
-  if (kindOf(key) !== "primitive") throw badData(path, "has an object or a symbol as a key. Use a string or a number");
-  path.push(key);
-  const copied = copy(value, path);
-  path.pop();
-  return copied;
+export function nameOfPath(path: readonly unknown[]): string {
+  return path.map(String).join(".").slice(0, 100);
 }
 
 export function badData(path: readonly unknown[], problem: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_DATA", `${path.map(String).join(".").slice(0, 100)} ${problem}.`);
+  return new SynodError("SYNOD_ERR_BAD_DATA", `${nameOfPath(path)} ${problem}.`);
 }
 
 /** About how many bytes of memory a value takes, without those that it holds. All members count the same. */

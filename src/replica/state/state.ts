@@ -1,9 +1,10 @@
 import { bound } from "../../base/codec/bound.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { guarded } from "./built-ins.ts";
 import { draftOf } from "./draft.ts";
 import { Encoder } from "./encoding.ts";
-import type { Overlay } from "./overlay.ts";
 import { ACCESS, build, type Container, type Contents, copy, kindOf, weigh } from "./plain-data.ts";
+import { Tree } from "./tree.ts";
 
 /** Encoding this much takes about a millisecond (rule 26, bounded work). */
 const STEP_BYTES = bound("plainDataStepBytes", 32 * 1024);
@@ -42,22 +43,23 @@ export class State {
 
   /** Runs `look` on a draft that is then discarded, and returns a copy of its result. */
   read<T>(look: (draft: unknown) => T): T {
-    return copy(synchronously(look(draftOf(this.#root, (node) => node).proxy)), ["result"]);
+    const { proxy } = draftOf(this.#root, new Tree((node) => node));
+    return copy(guarded(() => synchronously(look(proxy))), ["result"]);
   }
 
   /** Runs `edit` on a draft, and passes its result to `finish`. Keeps the changes unless anything throws. */
-  change<T>(edit: (draft: unknown) => unknown, finish: (result: unknown, untouched: object | null) => T): T {
-    const draft = draftOf(this.#root);
-    const result = synchronously(edit(draft.proxy));
-    const changed: Overlay[] = [];
-    const gain = draft.prepare(["state"], changed);
-    const finished = finish(result, changed.length === 0 ? draft.proxy : null);
-    for (const overlay of changed) {
+  change<T>(edit: (draft: unknown) => unknown, finish: (result: unknown) => T, onChange?: () => void): T {
+    const tree = new Tree();
+    const { proxy } = draftOf(this.#root, tree);
+    const finished = finish(guarded(() => synchronously(edit(proxy))));
+    tree.check(proxy, "state");
+    for (const overlay of tree.changed) {
       const { base, kind } = overlay;
       for (const before of this.#views) if (!before.has(base)) before.set(base, ACCESS[kind].contents(base));
       overlay.commit();
     }
-    this.#weight += gain;
+    this.#weight += tree.gain;
+    if (tree.changed.length > 0) onChange?.();
     return finished;
   }
 
@@ -73,7 +75,7 @@ export class State {
       build(kind, before.get(node) ?? ACCESS[kind].contents(node));
     return {
       pieces: () => piecesOf(this.#root, before),
-      draft: () => draftOf(pin(this.#root), pin).proxy,
+      draft: () => draftOf(pin(this.#root), new Tree(pin)).proxy,
       release: () => void this.#views.delete(before),
     };
   }

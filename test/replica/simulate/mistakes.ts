@@ -96,6 +96,11 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
 
   "a misspelt field in some commands": crashing(/reading 'size'/, (state) => Reflect.get(state, "acounts").size),
   "a clone of a draft in some commands": crashing(/not be cloned/, (state) => structuredClone(state.accounts)),
+  "an inherited name": crashing(/built-ins/, (state) => Object.assign(state.constructor, { ada: 1 })),
+  "one object in two places": {
+    load: () => noting((state) => state.accounts),
+    says: /state\.accounts and state\.note are the same object/,
+  },
   "a Map that is used as an object": crashing(/on proxy/, (state) => Object.assign(state.accounts, { ada: 1 })),
 
   "a class in the state": { load: () => noting(() => new URL("http://a")), says: /state\.note is not plain data/ },

@@ -1,4 +1,5 @@
-import { inspect } from "node:util";
+import { deepStrictEqual } from "node:assert";
+import { inspect, isDeepStrictEqual } from "node:util";
 import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -19,7 +20,7 @@ function decodeAll(pieces: Iterable<Uint8Array>, decoder = new Decoder()): Decod
   return decoder;
 }
 
-const key = fc.constantFrom("b", "a", "c", "7", "2", "length");
+const key = fc.constantFrom("b", "a", "c", "7", "2", "length", "then", "prototype", "constructor", "toString");
 const { value, container } = fc.letrec<{ value: unknown; container: unknown }>((tie) => {
   const entries = fc.array(fc.tuple(key, tie("value")), { maxLength: 4 });
   const leaf = fc.oneof(
@@ -41,22 +42,64 @@ const { value, container } = fc.letrec<{ value: unknown; container: unknown }>((
     ),
   };
 });
-const step = fc.record({ path: fc.array(fc.nat(5), { maxLength: 2 }), pick: fc.nat(), key, other: key, value });
+const route = fc.array(fc.nat(5), { maxLength: 3 });
+const step = fc.record({ path: route, from: route, source: fc.nat(7), pick: fc.noBias(fc.nat()), key, other: key, value });
+
+const entriesOf = (node: object): [unknown, object][] =>
+  (node instanceof Map ? [...node] : Object.entries(node)).filter(([, each]) => each instanceof Object);
+/** Its objects, once for each place. A cycle ends at its first repetition. */
+const objectsOf = (node: object, above: object[] = []): object[] =>
+  above.includes(node) ? [node] : [node, ...entriesOf(node).flatMap(([, each]) => objectsOf(each, [...above, node]))];
+
+/** Finds an object, and a way to take it out. It reads nothing else, because a draft treats unread values apart. */
+function follow(root: object, path: number[]): [found: object, detach: () => unknown] {
+  let [found, detach] = [root, (): unknown => 0];
+  for (const index of path) {
+    const node = found;
+    const keys = node instanceof Map ? [...node.keys()] : Reflect.ownKeys(node);
+    const key = keys[index % keys.length];
+    const inner: unknown = node instanceof Map ? node.get(key) : Reflect.get(node, key);
+    if (typeof inner !== "object" || inner === null) continue;
+    found = inner;
+    detach = () => node instanceof Map ? node.delete(key) : Array.isArray(node) ? node.splice(key, 1) : Reflect.deleteProperty(node, key);
+  }
+  return [found, detach];
+}
+
+/** A step fails if it shows a cycle or an inherited function. */
+function attempt(look: () => string): unknown {
+  try {
+    return look();
+  } catch (error) {
+    return (error as { code?: string }).code;
+  }
+}
+
+function compare(node: object, other: unknown): unknown[] {
+  const [plain] = copy([node, other], []);
+  const json = JSON.stringify(node, (_, each: unknown) => (typeof each === "bigint" ? String(each) : each));
+  const facts = [show(node), json, Array.isArray(node), node === other];
+  if (objectsOf([node, other]).some((each) => each instanceof Map || each instanceof Set)) return facts;
+  return [...facts, isDeepStrictEqual(node, plain), isDeepStrictEqual(plain, node), isDeepStrictEqual(node, other)];
+}
 
 /** Does the same to a draft and to ordinary data. */
 function run(
   root: unknown,
-  { path, pick, key, other, value: given }: typeof step extends fc.Arbitrary<infer S> ? S : never,
+  { path, from, source, pick, key, other, value: given }: typeof step extends fc.Arbitrary<infer S> ? S : never,
 ): string {
-  let found = root as object;
-  for (const index of path) {
-    const inner = (found instanceof Map ? [...found.values()] : Object.values(found)).filter(
-      (each) => each instanceof Object,
-    );
-    found = inner[index % inner.length] ?? found;
-  }
-  const [node, value] = [found, structuredClone(given)];
-  const one = (...edits: (() => unknown)[]): string => show(copy(edits[pick % edits.length]?.(), []));
+  const [[node], [old, detach]] = [follow(root as object, path), follow(root as object, from)];
+  const sources = [
+    () => old,
+    () => (detach(), old),
+    () => (detach(), [{ old }]),
+    () => (detach(), entriesOf(old).map(([, each]) => each)),
+  ];
+  const value = (old === root ? undefined : sources[source]?.()) ?? structuredClone(given);
+  const one = (...edits: (() => unknown)[]): string => {
+    const result = (edits[pick % (edits.length + 1)] ?? (() => compare(node, value)))();
+    return result === node || result === value ? "unread" : show(copy(result, []));
+  };
   if (node instanceof Date) return one(() => node.setTime(pick));
   if (node instanceof Uint8Array) return one(() => node.fill(pick));
   if (node instanceof Set)
@@ -70,6 +113,11 @@ function run(
       () => node.set(key, value),
       () => node.delete(key),
       () => node.clear(),
+      () => {
+        const keys = node.keys();
+        const [first] = keys;
+        return [first, ...keys];
+      },
       () => node.set(key, node.get(other)),
       () => [node.delete(key), node.set(key, value), node.size],
       () => node.forEach((_, each) => (each === key ? node.delete(other) : node.set(key, 1))),
@@ -82,6 +130,12 @@ function run(
       () => node.unshift(value),
       () => node.reverse(),
       () => node.splice(1, 2, value),
+      () => node.splice((pick % 11) - 5, (pick % 7) - 2, ...[value, 1].slice(pick % 3)),
+      () => node.splice((pick % 11) - 5),
+      () => node.sort((a, b) => (typeof a).length - (typeof b).length),
+      () => node.filter((_, index, all) => (index === 1 ? all.pop() : index)),
+      () => [node.indexOf(value), node.includes(node.at(-1)), key in node, typeof Reflect.get(node, key)],
+      () => node.fill(value, -2),
       () => node.push(node[0]),
       () => (node.length >>= 1),
       () => [Object.keys(node), node.concat(node)],
@@ -97,18 +151,26 @@ function run(
 }
 
 describe("a state", () => {
-  it("behaves like ordinary data, forgets failed commands, and keeps its frozen views", () => {
-    const commands = fc.array(fc.tuple(fc.array(step), fc.boolean()));
-    const property = fc.property(container, commands, (initial, commands) => {
+  it("behaves like ordinary data or refuses a command, and keeps its frozen views", () => {
+    const commands = fc.array(fc.tuple(fc.array(step, { maxLength: 6 }), fc.nat(4)));
+    const property = fc.property(fc.tuple(container, container, container), commands, (initial, commands) => {
       const state = new State(copy(initial, []));
       let model = copy(initial, []);
-      const views = commands.map(([steps, fails]) => {
+      const views = commands.map(([steps, luck]) => {
         const view = [state.freeze(), show(model), state.weight] as const;
-        const edit = (root: unknown): string[] => steps.map((each) => run(root, each));
-        if (fails) expect(() => change(state, (draft) => [edit(draft), Symbol()])).toThrow("not plain data");
-        else expect([state.read(edit), change(state, edit)]).toEqual(Array(2).fill(edit(model)));
-        model = copy(model, []);
-        expect([show(whole(state)), state.weight]).toEqual([show(model), weigh(model)]);
+        const edit = (root: unknown): unknown[] => steps.map((each) => attempt(() => run(root, each)));
+        const next = copy(model, []);
+        const [results, objects] = [edit(next), objectsOf(next)];
+        const isTree = new Set(objects).size === objects.length && !objects.some((each) => each instanceof Function);
+        const { values, weight } = decodeAll(state.pieces());
+        if (isTree && luck > 0) model = next;
+        for (const each of [state, new State(values[0], weight)]) {
+          expect(each.read(edit)).toEqual(results);
+          if (luck === 0) expect(() => change(each, (draft) => [edit(draft), Symbol()])).toThrow("not plain data");
+          else if (isTree) expect(change(each, edit)).toEqual(results);
+          else expect(() => change(each, edit)).toThrow(/the same object|type Function/);
+          expect([show(whole(each)), each.weight]).toEqual([show(model), weigh(model)]);
+        }
         return view;
       });
       for (const [view, ...expected] of views) {
@@ -117,7 +179,7 @@ describe("a state", () => {
         expect(show(view.draft())).toBe(expected[0]);
       }
     });
-    fc.assert(property, { numRuns: 100 });
+    fc.assert(property, { numRuns: Number(process.env.RUNS ?? 200) });
   });
 
   it("encodes a large state in small steps, while commands change it", () => {
@@ -142,7 +204,7 @@ describe("a state", () => {
     const expected = structuredClone(shared);
     type Data = Record<"a" | "b", typeof shared>;
     const spoil = ({ list, bytes, date }: typeof shared): unknown => [list.push(2), bytes.fill(2), date.setTime(2)];
-    change(state, (draft: Data) => (draft.a = draft.b = shared));
+    for (const name of ["a", "b"] as const) change(state, (draft: Data) => (draft[name] = shared));
     let kept = shared;
     spoil(change(state, (draft: Data) => (kept = draft.a)) as typeof shared);
     [shared, kept, (whole(state) as Data).a].forEach(spoil);
@@ -167,9 +229,71 @@ describe("a state", () => {
     );
   });
 
-  it("treats __proto__ as an ordinary key, and keeps an object without a prototype", () => {
-    const state = new State({ bare: Object.create(null) });
-    change(state, (draft: Record<string, unknown>) => (draft["__proto__"] = { admin: true }));
+  const sample = (): State =>
+    new State({ a: { in: {} }, list: [{}, {}, {}], map: new Map([[1, {}]]), date: new Date(0), bytes: new Uint8Array(1) });
+  const script = (text: string) => (s: unknown): unknown => runInNewContext(text, { s });
+
+  it.each([
+    ["s.list.push(s.map.get(1))", "list.3", "map.1"],
+    ["s.list.unshift(s.list[2])", "list.3", "list.0"],
+    ["s.list.shift(); s.b = s.list[0]", "list.0", "b"],
+    ["s.b = s.c = {}", "c", "b"],
+    ["s.b = Array(2).fill({})", "b.0", "b.1"],
+    ["s.b = s.date", "date", "b"],
+    ["s.b = s.bytes", "bytes", "b"],
+    ["s.b = s.c = new Date(0)", "c", "b"],
+    ["s.b = { ...s.a }", "a.in", "b.in"],
+    ["s.b = new Map(s.map)", "map.1", "b.1"],
+    ["s.b = s.a; s.c = s.a.in; delete s.a", "b.in", "c"],
+  ])("names both places of a shared object: %s", (text, first, second) => {
+    expect(() => change(sample(), script(text))).toThrow(`state.${first} and state.${second} are the same object`);
+  });
+
+  it("lets a result share an object, and a command until it returns", () => {
+    const text = "s.b = s.a; s.a.in = 1; delete s.a; [s.b, s.b]";
+    expect(change(sample(), script(text))).toEqual([{ in: 1 }, { in: 1 }]);
+  });
+
+  it.each(["splice(5, 1)", "splice(-2, 1)", "unshift(1)", "reverse()", "sort(() => -1)", "filter((_, at) => at)"])(
+    "moves values without a copy: %s",
+    (call) => {
+      const list = Array.from({ length: 300 }, (_, id) => ({ id }));
+      const [root, plain] = [{ list: [...list] }, { list }];
+      const edit = script(`const got = s.list.${call}; s.list = got.length > 1 ? got : s.list`);
+      change(new State(root), edit);
+      edit(plain);
+      expect(root.list.map((each) => plain.list.indexOf(each))).toEqual([...plain.list.keys()]);
+    },
+  );
+
+  it.each(["s.a = [s.a]", "s.a = { m: s.a }", "s.a = new Map([[1, s.a]])"])("limits the depth of what moves: %s", (text) => {
+    const [state, edit] = [sample(), Function("s", text) as () => void];
+    for (let levels = 3; levels < 100; levels++) change(state, edit);
+    expect(() => change(state, edit)).toThrow("more than 100 levels");
+    expect(weigh(whole(state))).toBe(state.weight);
+  });
+
+  it.each([new Map([[1, [2]]]), new Set([1])])("refuses Node's comparisons of %o, which would miss its entries", (it) => {
+    change(new State(copy([it, it], [])), ([first, second]: [never, never]) => {
+      for (const [a, b] of [[first, it], [it, first], [first, second]])
+        expect(() => isDeepStrictEqual(a, b)).toThrow("Pass new Map(it)");
+      deepStrictEqual(it instanceof Map ? new Map(first) : new Set(first), it);
+    });
+  });
+
+  it("gives a query the same record, whatever size it once had", () => {
+    const state = new State([{ ...Array(17).fill(0) }]);
+    const clone = (draft: unknown): unknown => structuredClone((draft as unknown[])[0]);
+    expect(() => state.read(clone)).toThrow("cloned");
+    change(state, script("delete s[0][0]"));
+    expect(state.read(clone)).toEqual(new State(whole(state)).read(clone));
+  });
+
+  it("keeps __proto__ as an own key, and an object without a prototype", () => {
+    const state = new State({ bare: Object.create(null), ["__proto__"]: 0 });
+    change(state, script("s.__proto__ = { admin: true }"));
+    expect(() => change(sample(), script("s.__proto__ = {}"))).toThrow("Setting __proto__");
+    expect(() => change(sample(), script("(s.b = {}).__proto__ = []"))).toThrow("not plain data");
     expect(show(decodeAll(state.freeze().pieces()).values[0])).toBe(
       "{ bare: [Object: null prototype] {}, ['__proto__']: { admin: true } }",
     );
