@@ -179,7 +179,7 @@ describe("a state", () => {
         expect(show(view.draft())).toBe(expected[0]);
       }
     });
-    fc.assert(property, { numRuns: Number(process.env.RUNS ?? 200) });
+    fc.assert(property, { numRuns: 200 });
   });
 
   it("encodes a large state in small steps, while commands change it", () => {
