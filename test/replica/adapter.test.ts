@@ -8,6 +8,7 @@ type Fields = Record<string, unknown>;
 const throwing = (value: unknown) => (): never => {
   throw value;
 };
+const twice = (value: object): object[] => [value, value];
 const overflow = (): number => 1 + overflow();
 const cycle: Fields = {};
 cycle["self"] = cycle;
@@ -33,7 +34,15 @@ describe("a mistake", () => {
     ["synchronous", () => Promise.reject(new Error("late"))],
     ["state and state.self are the same object", (state) => void (state["self"] = state)],
     ["takes more than", () => new Uint8Array(2 ** 20)],
-    ["A getter changed", (state) => void (state["late"] = { get it() { return delete state["list"]; } })],
+    [
+      "A getter changed",
+      (state) =>
+        void (state["late"] = {
+          get it() {
+            return delete state["list"];
+          },
+        }),
+    ],
     ["Object.freeze", Object.freeze],
     ["holes", (state) => ((state["list"] as number[])[1e9] = 1)],
     ...NOT_PLAIN.flatMap((value): [string, (state: Fields) => unknown][] => [
@@ -66,7 +75,7 @@ describe("a mistake", () => {
   it.each<object>([
     { initial: 0 },
     { initial: [cycle] },
-    { initial: Array(2).fill({}) },
+    { initial: twice({}) },
     { async apply() {} },
     { *apply() {} },
     { queries: { async count() {} } },
@@ -150,7 +159,7 @@ describe("a snapshot", () => {
 });
 
 it("restores the saved tree, even if snapshots.restore uses one object for equal values", () => {
-  const snapshots = { save: () => [], restore: () => Array(2).fill([]) };
+  const snapshots = { save: () => [], restore: () => twice([]) };
   const restored = new OneLog({ initial: [[], []], apply() {}, snapshots }).restored();
   expect(restored.read((state) => ((state as number[][])[0]?.push(1), state))).toEqual([[1], []]);
 });

@@ -158,7 +158,10 @@ export class Model {
         return parts;
       };
       const parts = new State(state, 0).read(save);
-      restored = copy(guarded(() => synchronously(snapshots.restore(screened(parts), version))), ["state"]);
+      restored = copy(
+        guarded(() => synchronously(snapshots.restore(screened(parts), version))),
+        ["state"],
+      );
     } catch (cause) {
       const advice = `snapshots.save or snapshots.restore cannot handle the state ${show(state)}.`;
       throw new Mistake(`A snapshot failed with ${show(describe(cause).message)}.`, advice, [], { cause });

@@ -52,7 +52,8 @@ export function notice<T>(value: T): T {
 
 /** Notices all strings in a call's input. It also looks inside them, because the call may split a path or a text. */
 export function screened<T>(input: T): T {
-  if (typeof input === "string") notice(input.length >= "valueOf".length && HAS_COMMON.test(input) ? "constructor" : input);
+  if (typeof input === "string")
+    notice(input.length >= "valueOf".length && HAS_COMMON.test(input) ? "constructor" : input);
   else if (typeof input !== "object" || ArrayBuffer.isView(input)) return input;
   else if (Symbol.iterator in Object(input)) for (const each of input as Iterable<unknown>) screened(each);
   else for (const key in input) screened(input[screened(key)]);
@@ -74,7 +75,10 @@ export function guarded<T>(run: () => T): T {
 /** It calls no method, and takes no array apart, because these may be broken. */
 function restore(before: Map<object, Before>): void {
   let changed: PropertyKey | undefined;
-  for (const { 0: target, 1: { keysOf, prototype, fields } } of before) {
+  for (const {
+    0: target,
+    1: { keysOf, prototype, fields },
+  } of before) {
     if (getPrototypeOf(target) !== prototype && setPrototypeOf(target, prototype)) changed = "__proto__";
     for (const key of keysOf(target)) if (!(key in fields)) deleteProperty(target, (changed = key));
     for (const key in fields) {

@@ -18,7 +18,7 @@ const sizes = new WeakMap<object, number>();
 function isSmallRecord(node: Record<string, unknown>): boolean {
   if ((sizes.get(node) ?? 0) > MAX_RECORD_FIELDS) return false;
   let size = 0;
- let isFlat = true;
+  let isFlat = true;
   for (const key in node) if (++size <= MAX_RECORD_FIELDS) isFlat &&= kindOf(notice(node[notice(key)])) === "primitive";
   if (size > MAX_RECORD_FIELDS) sizes.set(node, size);
   return isFlat && size <= MAX_RECORD_FIELDS;
@@ -203,7 +203,9 @@ class ArrayDraft extends Draft {
   }
 
   #reorder(): number[] {
-    return (this.#order ??= Array(this.#length).fill(0).map((_, index) => this.#start + index));
+    return (this.#order ??= Array(this.#length)
+      .fill(0)
+      .map((_, index) => this.#start + index));
   }
 
   #newKey(value: unknown): number {
@@ -241,7 +243,8 @@ class ArrayDraft extends Draft {
   }
 
   #resize(length: number): void {
-    if (length - this.#length > LIMITS.arrayGap.value) throw badData(["An array"], "would get too many holes. Use a Map");
+    if (length - this.#length > LIMITS.arrayGap.value)
+      throw badData(["An array"], "would get too many holes. Use a Map");
     while (this.#length > length) this.remove(this.#order?.pop() ?? --this.#end);
     while (this.#length < length) {
       const key = this.#newKey(undefined);
@@ -260,7 +263,8 @@ class CollectionDraft extends Draft {
   get(_: object, name: string | symbol): unknown {
     if (name === OVERLAY) return this;
     // Node's comparisons ask for these. They would not see the entries, and would take any two drafts for equal.
-    if (name === Symbol.toStringTag || name === "constructor") refuse("A comparison or a type check of a Map or Set", "Pass new Map(it) or new Set(it)");
+    if (name === Symbol.toStringTag || name === "constructor")
+      refuse("A comparison or a type check of a Map or Set", "Pass new Map(it) or new Set(it)");
     if (name === "size") return (this.base as Set<unknown>).size + this.growth;
     const native = this.inherited(name);
     if (typeof native !== "function" || name in Object.prototype) return watch(native);

@@ -132,7 +132,11 @@ export function copy<T>(value: T, path: unknown[]): T {
 }
 
 /** Makes a container, which holds what `take` returns for each value. */
-export function build(kind: Container, { keys, values }: Contents, take = (value: unknown, _key: unknown) => value): unknown {
+export function build(
+  kind: Container,
+  { keys, values }: Contents,
+  take = (value: unknown, _key: unknown) => value,
+): unknown {
   const access = ACCESS[kind];
   const node = access.create();
   for (let index = 0; index < keys.length || index < values.length; index++) {

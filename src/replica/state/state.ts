@@ -44,7 +44,10 @@ export class State {
   /** Runs `look` on a draft that is then discarded, and returns a copy of its result. */
   read<T>(look: (draft: unknown) => T): T {
     const { proxy } = draftOf(this.#root, new Tree((node) => node));
-    return copy(guarded(() => synchronously(look(proxy))), ["result"]);
+    return copy(
+      guarded(() => synchronously(look(proxy))),
+      ["result"],
+    );
   }
 
   /** Runs `edit` on a draft, and passes its result to `finish`. Keeps the changes unless anything throws. */

@@ -1,9 +1,33 @@
 import { LIMITS } from "../../base/limits.ts";
-import type { Overlay } from "./overlay.ts";
-import { ACCESS, BAD_KEY, badData, build, type Container, copy, isContainer, kindOf, nameOfPath, ownWeight, TOO_DEEP } from "./plain-data.ts";
+import {
+  ACCESS,
+  BAD_KEY,
+  badData,
+  build,
+  type Container,
+  copy,
+  isContainer,
+  kindOf,
+  nameOfPath,
+  ownWeight,
+  TOO_DEEP,
+} from "./plain-data.ts";
 
 /** A draft's proxy answers this key with its overlay. */
 export const OVERLAY = Symbol("overlay");
+
+/** What a tree needs from the class in overlay.ts. */
+interface Overlay {
+  readonly proxy: object;
+  readonly base: unknown;
+  readonly kind: Container;
+  readonly tree: Tree;
+  place: Place | undefined;
+  nameOf(key: unknown): unknown;
+  prepare(place: Place): boolean;
+  loss(): number;
+  commit(): void;
+}
 
 export interface Place {
   readonly up: Place | undefined;

@@ -3,12 +3,40 @@ import { OneLog } from "../one-log.ts";
 
 type Nested = { [key: string]: Nested };
 
-const values = (): object => ({ object: {}, array: [], map: new Map(), set: new Set(), date: new Date(0), bytes: new Uint8Array(1), text: "", number: 1 });
+const values = (): object => ({
+  object: {},
+  array: [],
+  map: new Map(),
+  set: new Set(),
+  date: new Date(0),
+  bytes: new Uint8Array(1),
+  text: "",
+  number: 1,
+});
 const PATHS = [
-  "constructor.keys", "constructor.is", "constructor.keys.x", "constructor.prototype.has", "constructor.__proto__.call",
-  "__proto__.x", "__proto__.0", "__proto__.get", "__proto__.value", "__proto__.return", "__proto__.forEach", "__proto__.__proto__",
-  "toString.call", "toString.name", "valueOf.__proto__", "hasOwnProperty.call",
-  "prototype.x", "length.x", "then.x", "at.call", "has.call", "getTime.x", "buffer.slice.x",
+  "constructor.keys",
+  "constructor.is",
+  "constructor.keys.x",
+  "constructor.prototype.has",
+  "constructor.__proto__.call",
+  "__proto__.x",
+  "__proto__.0",
+  "__proto__.get",
+  "__proto__.value",
+  "__proto__.return",
+  "__proto__.forEach",
+  "__proto__.__proto__",
+  "toString.call",
+  "toString.name",
+  "valueOf.__proto__",
+  "hasOwnProperty.call",
+  "prototype.x",
+  "length.x",
+  "then.x",
+  "at.call",
+  "has.call",
+  "getTime.x",
+  "buffer.slice.x",
 ].map((path) => path.split("."));
 
 function write(root: unknown, path: string[], deletes = false): void {
@@ -61,8 +89,18 @@ it("accepts an inherited name that changes no built-in", async () => {
 it("guards the user's snapshots too", () => {
   const restore = (path: string[]): string[] => (write({}, path), path);
   const machine = { initial: ["constructor", "x"], apply() {} };
-  const log = new OneLog({ ...machine, snapshots: { *save(path: string[]) { yield restore(path); }, restore } });
+  const log = new OneLog({
+    ...machine,
+    snapshots: {
+      *save(path: string[]) {
+        yield restore(path);
+      },
+      restore,
+    },
+  });
   log.restored();
-  expect(() => new OneLog({ ...machine, snapshots: { save: (path: string[]) => path, restore } }).restored()).toThrow("built-ins");
+  expect(() => new OneLog({ ...machine, snapshots: { save: (path: string[]) => path, restore } }).restored()).toThrow(
+    "built-ins",
+  );
   expect([log.warnings, "x" in Object]).toEqual([["SYNOD_ERR_CALLBACK"], false]);
 });

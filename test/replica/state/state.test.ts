@@ -43,7 +43,15 @@ const { value, container } = fc.letrec<{ value: unknown; container: unknown }>((
   };
 });
 const route = fc.array(fc.nat(5), { maxLength: 3 });
-const step = fc.record({ path: route, from: route, source: fc.nat(7), pick: fc.noBias(fc.nat()), key, other: key, value });
+const step = fc.record({
+  path: route,
+  from: route,
+  source: fc.nat(7),
+  pick: fc.noBias(fc.nat()),
+  key,
+  other: key,
+  value,
+});
 
 const entriesOf = (node: object): [unknown, object][] =>
   (node instanceof Map ? [...node] : Object.entries(node)).filter(([, each]) => each instanceof Object);
@@ -61,7 +69,12 @@ function follow(root: object, path: number[]): [found: object, detach: () => unk
     const inner: unknown = node instanceof Map ? node.get(key) : Reflect.get(node, key);
     if (typeof inner !== "object" || inner === null) continue;
     found = inner;
-    detach = () => node instanceof Map ? node.delete(key) : Array.isArray(node) ? node.splice(key, 1) : Reflect.deleteProperty(node, key);
+    detach = () =>
+      node instanceof Map
+        ? node.delete(key)
+        : Array.isArray(node)
+          ? node.splice(key, 1)
+          : Reflect.deleteProperty(node, key);
   }
   return [found, detach];
 }
@@ -161,7 +174,7 @@ describe("a state", () => {
         const edit = (root: unknown): unknown[] => steps.map((each) => attempt(() => run(root, each)));
         const next = copy(model, []);
         const [results, objects] = [edit(next), objectsOf(next)];
-        const isTree = new Set(objects).size === objects.length && !objects.some((each) => each instanceof Function);
+        const isTree = new Set(objects).size === objects.length && !objects.some((each) => typeof each === "function");
         const { values, weight } = decodeAll(state.pieces());
         if (isTree && luck > 0) model = next;
         for (const each of [state, new State(values[0], weight)]) {
@@ -230,8 +243,17 @@ describe("a state", () => {
   });
 
   const sample = (): State =>
-    new State({ a: { in: {} }, list: [{}, {}, {}], map: new Map([[1, {}]]), date: new Date(0), bytes: new Uint8Array(1) });
-  const script = (text: string) => (s: unknown): unknown => runInNewContext(text, { s });
+    new State({
+      a: { in: {} },
+      list: [{}, {}, {}],
+      map: new Map([[1, {}]]),
+      date: new Date(0),
+      bytes: new Uint8Array(1),
+    });
+  const script =
+    (text: string) =>
+    (s: unknown): unknown =>
+      runInNewContext(text, { s });
 
   it.each([
     ["s.list.push(s.map.get(1))", "list.3", "map.1"],
@@ -266,20 +288,30 @@ describe("a state", () => {
     },
   );
 
-  it.each(["s.a = [s.a]", "s.a = { m: s.a }", "s.a = new Map([[1, s.a]])"])("limits the depth of what moves: %s", (text) => {
-    const [state, edit] = [sample(), Function("s", text) as () => void];
-    for (let levels = 3; levels < 100; levels++) change(state, edit);
-    expect(() => change(state, edit)).toThrow("more than 100 levels");
-    expect(weigh(whole(state))).toBe(state.weight);
-  });
+  it.each(["s.a = [s.a]", "s.a = { m: s.a }", "s.a = new Map([[1, s.a]])"])(
+    "limits the depth of what moves: %s",
+    (text) => {
+      const [state, edit] = [sample(), Function("s", text) as () => void];
+      for (let levels = 3; levels < 100; levels++) change(state, edit);
+      expect(() => change(state, edit)).toThrow("more than 100 levels");
+      expect(weigh(whole(state))).toBe(state.weight);
+    },
+  );
 
-  it.each([new Map([[1, [2]]]), new Set([1])])("refuses Node's comparisons of %o, which would miss its entries", (it) => {
-    change(new State(copy([it, it], [])), ([first, second]: [never, never]) => {
-      for (const [a, b] of [[first, it], [it, first], [first, second]])
-        expect(() => isDeepStrictEqual(a, b)).toThrow("Pass new Map(it)");
-      deepStrictEqual(it instanceof Map ? new Map(first) : new Set(first), it);
-    });
-  });
+  it.each([new Map([[1, [2]]]), new Set([1])])(
+    "refuses Node's comparisons of %o, which would miss its entries",
+    (it) => {
+      change(new State(copy([it, it], [])), ([first, second]: [never, never]) => {
+        for (const [a, b] of [
+          [first, it],
+          [it, first],
+          [first, second],
+        ])
+          expect(() => isDeepStrictEqual(a, b)).toThrow("Pass new Map(it)");
+        deepStrictEqual(it instanceof Map ? new Map(first) : new Set(first), it);
+      });
+    },
+  );
 
   it("gives a query the same record, whatever size it once had", () => {
     const state = new State([{ ...Array(17).fill(0) }]);
