@@ -28,7 +28,7 @@ interface Before {
   readonly prototype: object | null;
   readonly fields: Record<PropertyKey, PropertyDescriptor>;
 }
-/** What the running call has recorded. */
+/** The records of the running call. */
 let call: { before: Map<object, Before> | undefined } | undefined;
 
 /** Records a built-in before the user's code gets it. */

@@ -16,7 +16,7 @@ import {
 /** A draft's proxy answers this key with its overlay. */
 export const OVERLAY = Symbol("overlay");
 
-/** What a tree needs from the class in overlay.ts. */
+/** A tree needs this much of the class in overlay.ts. */
 interface Overlay {
   readonly proxy: object;
   readonly base: unknown;

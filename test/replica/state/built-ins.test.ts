@@ -45,7 +45,7 @@ function write(root: unknown, path: string[], deletes = false): void {
   else node[last] = {};
 }
 
-/** What a program finds at a path of its own new values. */
+/** Follows a path from new values, as any other code of the program could. */
 const find = (path: string[]): unknown => path.reduce((at, key) => at?.[key], values() as Nested | undefined);
 
 it.each<[string, (state: Nested, input: { path: string[]; own: object }) => void]>([
