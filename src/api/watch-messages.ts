@@ -10,7 +10,7 @@ import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts"
  *
  *     watch     op u8, id u32, flags u8, start bytes, end bytes, position if flag 1 is set
  *               flags: 1 begin at the position, not with the next change; 2 puts only; 4 deletes only;
- *               8 without the previous records
+ *               2 and 4 together: leased keys only; 8 without the previous records
  *     unwatch   op u8, id u32 of the watch
  *
  * The member responds with
@@ -30,8 +30,8 @@ import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts"
  */
 
 const AT_POSITION = 1;
-const PUTS_ONLY = 2;
-const DELETES_ONLY = 4;
+/** The flags 2 and 4 hold an index into this list. */
+const FILTERS = [undefined, "puts", "deletes", "leased"] as const;
 const WITHOUT_PREVIOUS = 8;
 
 const PUT = 1;
@@ -46,7 +46,7 @@ export interface WatchOptions extends Omit<WatchQuery, "from"> {
 }
 
 export function writeWatchOptions(writer: ByteWriter, { start, end, from, only, previous }: WatchOptions): void {
-  const filter = only === undefined ? 0 : only === "puts" ? PUTS_ONLY : DELETES_ONLY;
+  const filter = FILTERS.indexOf(only) << 1;
   writer.u8((from === null ? 0 : AT_POSITION) | filter | (previous ? 0 : WITHOUT_PREVIOUS));
   writer.bytes(start).bytes(end);
   if (from !== null) writePosition(writer, from);
@@ -58,8 +58,8 @@ export function readWatchOptions(reader: ByteReader): WatchOptions {
   const end = reader.bytes();
   const from = (flags & AT_POSITION) === 0 ? null : readPosition(reader);
   const previous = (flags & WITHOUT_PREVIOUS) === 0;
-  if ((flags & (PUTS_ONLY | DELETES_ONLY)) === 0) return { start, end, from, previous };
-  return { start, end, from, previous, only: (flags & PUTS_ONLY) === 0 ? "deletes" : "puts" };
+  const only = FILTERS[(flags >> 1) % FILTERS.length];
+  return only === undefined ? { start, end, from, previous } : { start, end, from, previous, only };
 }
 
 export function writePosition(writer: ByteWriter, { revision, skip }: HistoryPosition): void {

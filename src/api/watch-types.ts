@@ -18,8 +18,8 @@ export function isBefore(left: HistoryPosition, right: HistoryPosition): boolean
 export interface WatchQuery extends KeyRange {
   /** Where the watch begins. If the store has not reached that position yet, the watch waits. */
   readonly from: HistoryPosition;
-  /** Report only this type of change. */
-  readonly only?: "puts" | "deletes";
+  /** Report only this type of change. `leased` means that the key has a lease before or after it. */
+  readonly only?: "puts" | "deletes" | "leased";
 }
 
 /**

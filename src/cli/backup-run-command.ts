@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { toMs } from "../base/time/clock.ts";
+import { retry } from "../api/calls/http-retry.ts";
 import { MemberClient } from "../api/calls/member-client.ts";
 import { Archiver, reportable } from "../backup/archiver/archiver.ts";
 import { checkInChild } from "../backup/archiver/check-in-child.ts";
@@ -72,6 +73,6 @@ async function run(archive: string, { endpoint, retention, scratch, ...keyFlags 
 
 async function forget({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags): Promise<void> {
   const options = { timeoutMs: DEFAULT_CALL_TIMEOUT_MS, keys: await callKeys(keyFlags, endpoint) };
-  await new MemberClient(await chooseEndpoint(endpoint), options).forgetArchive();
+  await retry({ forMs: DEFAULT_CALL_TIMEOUT_MS }, async () => new MemberClient(await chooseEndpoint(endpoint), options).forgetArchive());
   process.stdout.write("The cluster expects no archiver, until one reports again.\n");
 }

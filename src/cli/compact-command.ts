@@ -1,11 +1,8 @@
 import { Command } from "commander";
-import { send } from "../api/calls/http-call.ts";
-import { chooseEndpoint } from "./endpoint.ts";
+import { connect } from "./connect.ts";
+import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { parseCount } from "./value-parsers.ts";
-
-/** Longer than the member's own timeout for finding a leader. */
-const CALL_MS = 30_000;
 
 export function compactCommand(): Command {
   return withEndpoint(new Command("compact"))
@@ -15,15 +12,8 @@ export function compactCommand(): Command {
 }
 
 async function compact(given: number | undefined, { endpoint }: EndpointFlags): Promise<void> {
-  const url = await chooseEndpoint(endpoint);
-  const revision = given ?? (await newestRevision(url));
-  const body = Buffer.from(JSON.stringify({ revision }));
-  await send({ method: "POST", url: new URL("/v1/compactions", url), body, timeoutMs: CALL_MS });
+  await using client = connect(clientEndpoints(endpoint));
+  const revision = given ?? (await client.range("", { only: "count" })).revision;
+  await client.compact(revision);
   process.stdout.write(`deleted the revisions before ${revision}\n`);
-}
-
-/** Sends a count-only query, just to get the store's current revision from the response. */
-async function newestRevision(url: string): Promise<number> {
-  const { body } = await send({ method: "GET", url: new URL("/v1/kv?only=count&limit=1", url), timeoutMs: CALL_MS });
-  return (JSON.parse(body.toString("utf8")) as { readonly revision: number }).revision;
 }

@@ -2,8 +2,6 @@ import { Command, Option } from "commander";
 import { DEFAULT_RANGE_LIMIT } from "../base/defaults.ts";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get, list } from "./kv/read.ts";
-import { txn } from "./kv/transaction.ts";
-import { del, put } from "./kv/write.ts";
 import { yesOption } from "./question.ts";
 import { withPoint } from "./restore-point.ts";
 import { withEndpoint } from "./shared-options.ts";
@@ -32,11 +30,11 @@ export function kvCommand(): Command {
           .argParser(parsePeriod)
           .conflicts(["lease", "idempotencyKey"]),
       )
-      .action(put),
+      .action(async (key, value, flags) => (await import("./kv/write.ts")).put(key, value, flags)),
     keyCommand("del")
       .description("delete a key, or all keys with a prefix")
       .addOption(new Option("--prefix", "delete all keys that begin with <key>, at once").conflicts("prevRevision"))
-      .action(del),
+      .action(async (key, flags, command) => (await import("./kv/write.ts")).del(key, flags, command)),
     readCommand("list")
       .description("list keys with their revisions and sizes, or with their values")
       .argument("[prefix]", "list only keys with this prefix", "")
@@ -47,7 +45,7 @@ export function kvCommand(): Command {
       .description("run a transaction: check, change and read several keys at once")
       .argument("[file]", "the transaction as JSON; - stands for standard input", "-")
       .addHelpText("after", TRANSACTION_HELP)
-      .action(txn),
+      .action(async (file, flags) => (await import("./kv/transaction.ts")).txn(file, flags)),
     revisionCommand("export")
       .description("print keys and values as of one moment, except for keys with a lease or a TTL")
       .argument("[prefix]", "export only keys with this prefix", "")

@@ -1,11 +1,14 @@
 import { Command } from "commander";
 import type { LeaseId } from "../api/types.ts";
-import type { SynodClient } from "../client/client.ts";
+import { rangeOf } from "../api/bytes.ts";
+import type { RawClient } from "../client/raw-client.ts";
 import { leaseToText } from "../api/lease-text.ts";
 import { lockNameOf } from "../client/coordination/lock-keys.ts";
 import { offerOf } from "../client/coordination/recipe-names.ts";
-import { leaseIdOf } from "../client/values/entry.ts";
-import { connect } from "./connect.ts";
+import { keyText } from "../client/values/key-text.ts";
+import { pagesOf } from "../client/values/pages.ts";
+import { getQuery } from "../store/queries.ts";
+import { connectRaw } from "./connect.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { companionsIn, type Queue, queuesIn } from "../client/coordination/lock-listing.ts";
 import { printableJson, showBytes } from "../base/text/printable.ts";
@@ -30,7 +33,7 @@ export function locksCommand(): Command {
 }
 
 async function showLocks(prefix: string, { endpoint, json }: EndpointFlags & { readonly json?: true }): Promise<void> {
-  await using client = connect(clientEndpoints(endpoint));
+  await using client = connectRaw(clientEndpoints(endpoint));
   const locks = await withProgress("looking for locks", (report) => findLocks(client, prefix, report));
   const companionsOf = companionsIn(locks);
   const documents = locks.map((queue) => documentOf(queue, companionsOf));
@@ -74,16 +77,16 @@ function rowsOf({ name, kind, limit, partition, holders, waiters }: ReturnType<t
 }
 
 /** The queue of each lock at one moment, with the holder first. It fetches no values but those of contenders. */
-async function findLocks(client: SynodClient, prefix: string, report: Report): Promise<Queue<Contender>[]> {
-  const { revision, count } = await client.range(prefix, { only: "count", ownKeys: true });
+async function findLocks(client: RawClient, prefix: string, report: Report): Promise<Queue<Contender>[]> {
+  const range = { ...rangeOf({ prefix }), revision: 0, only: "keys", leasedOnly: true } as const;
   const contenders = [];
-  let seen = 0;
-  for await (const entry of client.list(prefix, { only: "keys", revision, ownKeys: true })) {
-    report(`${(seen += 1)} of ${count} keys`);
-    const lease = leaseIdOf(entry.lease);
-    if (lockNameOf(entry.key, lease) === null) continue;
-    const stored = await client.bytes().get(entry.key, { revision });
-    contenders.push({ ...entry, lease, value: stored === null ? "" : showBytes(stored.value) });
+  for await (const { items, revision, count } of pagesOf(range, (query) => client.read(query, {}))) {
+    for (const [index, item] of items.entries()) {
+      report(`${count - index} keys left`);
+      if (lockNameOf(item.key, item.lease) === null) continue;
+      const [stored = item] = (await client.read(getQuery(item.key, revision), {})).items;
+      contenders.push({ ...item, key: keyText(item.key), value: showBytes(stored.value) });
+    }
   }
   return queuesIn(contenders, (folder) => folder.startsWith(prefix));
 }

@@ -107,7 +107,8 @@ export class RawClient implements CoordinationClient {
     signal: AbortSignal,
     matters: (change: Change) => boolean = () => true,
   ): Promise<void> {
-    const request = { ...rangeOf(range), from: { revision: after + 1, skip: 0 }, previous: false };
+    const from = { revision: after + 1, skip: 0 };
+    const request = { ...rangeOf(range), from, previous: false, only: "leased" } as const;
     for await (const parts of new LiveChanges(this.calls.watchHost, request, matters, signal).parts()) {
       if (parts.some(({ changes }) => changes.includes(true))) return;
     }

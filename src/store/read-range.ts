@@ -25,8 +25,8 @@ export function* readRange(
   revision: number,
   maxBytes = MAX_ANSWER_BYTES,
 ): Steps<Omit<RangeResult, "revision">> {
-  const { filter, order, only } = query;
-  if (isOneKey(query) && filter === undefined && only === undefined && maxBytes > 0)
+  const { filter, order, only, leasedOnly } = query;
+  if (isOneKey(query) && filter === undefined && only === undefined && !leasedOnly && maxBytes > 0)
     return readKey(store, query.start, revision);
   if (only === "count") return { items: [], more: false, count: yield* store.countInSteps(query, revision) };
   const limit = Math.min(query.limit === 0 ? Infinity : query.limit, Math.ceil(maxBytes / ITEM_BYTES));
@@ -34,7 +34,7 @@ export function* readRange(
   const fields = only === "keys" && order?.by !== "value" ? ({ only } as const) : {};
   // Fetch one item beyond the limit to find out whether there are more.
   const pageSize = Math.min(store.keysPerStep, filter === undefined && order === undefined ? limit + 1 : Infinity);
-  const range = { start: query.start, end: query.end, revision, limit: pageSize, ...fields };
+  const range = { start: query.start, end: query.end, leasedOnly, revision, limit: pageSize, ...fields };
   const first = readPage(store, range);
   const counts = first.next !== null && query.skipsCount !== true;
   const count = counts ? yield* store.countInSteps(query, revision) : keptBy(query, first.items).length;

@@ -31,7 +31,7 @@ const ONLY_COUNT = 8;
 const HAS_FILTER = 16;
 const HAS_ORDER = 32;
 const DATA_ONLY = 64;
-const ALL_FLAGS = 127;
+const LEASED_ONLY = 128;
 
 const DESCENDING = 128;
 const ORDER_BY: readonly RangeOrder["by"][] = ["key", "version", "createRevision", "modRevision", "value"];
@@ -47,6 +47,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
   if (filter !== undefined) flags |= HAS_FILTER;
   if (order !== undefined) flags |= HAS_ORDER;
   if (query.dataOnly) flags |= DATA_ONLY;
+  if (query.leasedOnly) flags |= LEASED_ONLY;
   writer.u8(flags).bytes(start).bytes(end);
   if (revision !== 0) writer.u53(revision);
   if (limit !== 0) writer.u53(limit);
@@ -60,7 +61,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
 /** Reads the output of `writeRangeQuery`. Throws `DecodeError`. */
 export function readRangeQuery(reader: ByteReader): RangeOperation {
   const flags = reader.u8();
-  if (flags > ALL_FLAGS || (flags & (ONLY_KEYS | ONLY_COUNT)) === (ONLY_KEYS | ONLY_COUNT))
+  if ((flags & ONLY_KEYS && flags & ONLY_COUNT) || (flags & DATA_ONLY && flags & LEASED_ONLY))
     throw new DecodeError(`unknown flags of a range: ${flags}`);
   const start = reader.bytes();
   const end = reader.bytes();
@@ -72,6 +73,7 @@ export function readRangeQuery(reader: ByteReader): RangeOperation {
   if (flags & HAS_FILTER) query.filter = readFilter(reader);
   if (flags & HAS_ORDER) query.order = readOrder(reader);
   if (flags & DATA_ONLY) query.dataOnly = true;
+  if (flags & LEASED_ONLY) query.leasedOnly = true;
   return query;
 }
 

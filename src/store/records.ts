@@ -38,7 +38,12 @@ export interface RangeOrder {
   readonly descending: boolean;
 }
 
-export interface RangeQuery extends DataRange {
+export interface ReadRange extends DataRange {
+  /** Treats keys without a lease as absent, and never visits them. It does not go with `dataOnly`. */
+  readonly leasedOnly?: true | undefined;
+}
+
+export interface RangeQuery extends ReadRange {
   /** Reads the store as it was at this revision; 0 means now. */
   readonly revision: number;
   /** The maximum number of items; 0 means no limit. */

@@ -22,14 +22,14 @@ describe("synod kv in scripts", () => {
     expect(await Promise.all(codes)).toEqual([20, 20, 21, 1]);
   });
 
-  it("follows the redirect of a proxy", async () => {
-    const { url } = await startApi();
+  it("follows the redirect of a proxy for a read", async () => {
+    const { url, service } = await startApi();
     await using proxy = createServer((request, response) =>
       response.writeHead(308, { location: url + request.url }).end(),
     ).listen(0, "127.0.0.1");
     await once(proxy, "listening");
     const endpoint = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-    expect(await kv(endpoint, ["put", "greeting", "hello"])).toMatchObject({ code: 0 });
+    service.change(["greeting"], "hello");
     expect((await kv(endpoint, ["get", "greeting"])).output.toString()).toBe("hello");
   });
 

@@ -13,10 +13,12 @@ it.each([0, 100])("256 partitions settle on 10 workers that start %i ms apart, a
     void crew.join(worker, cluster.connect(), namesUpTo(256), { ttlMs: 10_000 });
     if (apartMs > 0) await pause(apartMs);
   }
+  // No worker takes a partition from another one during its first TTL.
+  await pause(10_000);
   await expect.poll(() => Object.values(crew.counts).sort()).toEqual([25, 25, 25, 25, 26, 26, 26, 26, 26, 26]);
   console.log(`Settled after ${Math.round(performance.now() - startMs)} ms and ${crew.starts.length} starts.`);
-  expect(performance.now() - startMs).toBeLessThan(5_000);
-  await pause(startMs + 5_000 - performance.now());
+  expect(performance.now() - startMs).toBeLessThan(10_000 + 5_000);
+  await pause(startMs + 15_000 - performance.now());
   const { revision } = await observer.range("ready");
   // Each lease is renewed in this time.
   await pause(4_000);

@@ -1,9 +1,11 @@
 import { expect, onTestFinished } from "vitest";
 import { untilAborted } from "../../src/base/time/abort-signals.ts";
 import type { Client } from "../../src/index.ts";
+import { shortenStay } from "../client/coordination/crew.ts";
 
 /** Holds two locks at once, a semaphore with a waiter, and partitions until the test ends. All lie under `work/`. */
 export async function holdRecipes(client: Client, partitions: number, workers: number): Promise<void> {
+  shortenStay();
   const stop = new AbortController();
   const options = { signal: stop.signal, ttlMs: 3_600_000 };
   const hold = ({ signal }: { readonly signal: AbortSignal }): Promise<void> => untilAborted(signal);

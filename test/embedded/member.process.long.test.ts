@@ -57,6 +57,12 @@ describe("three embedded members", () => {
   });
   afterAll(() => Promise.all([a, b, c].map((member) => member.close())));
 
+  it("blame no other process for a second start on one folder", async () => {
+    const { data } = cluster.optionsOf("a");
+    for (const options of [cluster.optionsOf("a"), { ...(await plan("a")).optionsOf("a"), data }])
+      await expect(startMember(options)).rejects.toThrow("This process already uses the data folder");
+  });
+
   it("form a cluster and share their state", async () => {
     await a.client.put("color", "green", PATIENT);
     for (const { client } of [b, c]) expect(await client.get("color", PATIENT)).toMatchObject({ value: "green" });

@@ -318,6 +318,8 @@ test.skipIf(findEtcd() === null).for([["lock"], ["elect", "theirs"]])(
     expect(output).toBe("");
     await ours.release();
     await expect.poll(() => output).toContain((await synod.leader(name))?.key);
+    // etcdctl would wait for data that is older than its key.
+    for (let number = 0; number < 20; number++) await synod.put(`${name}/0${number}`, "");
     await expect(synod.withLock(name, () => {}, { waitMs: 0 })).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
     etcdctl.kill("SIGINT");
     await synod.withLock(name, () => {});

@@ -254,7 +254,7 @@ export const ERRORS = {
   ),
 
   // Starting a member
-  SYNOD_ERR_FOLDER_LOCKED: final(409, "Another process is using this data folder. Stop it first."),
+  SYNOD_ERR_FOLDER_LOCKED: final(409, "Another member or command is using this data folder. Stop it first."),
   SYNOD_ERR_ETCD_DATA: final(409, "The data folder has etcd's data. Nothing was changed. Import a snapshot of etcd."),
   SYNOD_ERR_VERSION: final(
     409,

@@ -1,7 +1,9 @@
-import { type Call, send } from "../../api/calls/http-call.ts";
-import type { Guard } from "../../api/conditional-write.ts";
+import { send } from "../../api/calls/http-call.ts";
+import { bytesOf } from "../../api/bytes.ts";
+import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
+import type { WriteOptions } from "../../client/options.ts";
 import { quickFetch } from "../../security/credentials/fetch-with.ts";
 import { chooseEndpoint } from "../endpoint.ts";
 import type { EndpointFlags } from "../shared-options.ts";
@@ -17,33 +19,38 @@ export interface GuardFlags extends EndpointFlags {
 export interface WriteFlags extends GuardFlags {
   readonly json?: true;
   readonly idempotencyKey?: string;
+  readonly prevRevision?: number;
 }
 
-interface Request extends Pick<Call, "method" | "body"> {
+interface Request {
   readonly path: string;
   readonly query?: Readonly<Record<string, string | number | undefined>>;
 }
 
-/** Sends one request to a member, and resolves with the body of the answer. */
+/** Sends one read to a member, and resolves with the body of the answer. */
 export async function call(
-  { endpoint, idempotencyKey }: WriteFlags,
-  { path, query = {}, ...request }: Request,
+  { endpoint }: EndpointFlags,
+  { path, query = {} }: Request,
 ): Promise<Buffer> {
   const url = new URL(path, await chooseEndpoint(endpoint));
   for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, String(value));
-  const headers = idempotencyKey === undefined ? {} : { "idempotency-key": idempotencyKey };
-  return (await send({ ...request, url, headers, timeoutMs: CALL_MS, fetch: quickFetch })).body;
+  return (await send({ method: "GET", url, timeoutMs: CALL_MS, fetch: quickFetch })).body;
 }
 
-export async function callForJson<Answer>(flags: WriteFlags, request: Request): Promise<Answer> {
+export async function callForJson<Answer>(flags: EndpointFlags, request: Request): Promise<Answer> {
   return JSON.parse((await call(flags, request)).toString("utf8")) as Answer;
 }
 
-export function guardOf({ lockKey: key, fencingToken: token }: GuardFlags): Guard | null {
+export function guardOf({ lockKey: key, fencingToken: token }: GuardFlags): LockGuard | null {
   if (key === undefined && token === undefined) return null;
   if (key === undefined || token === undefined)
     throw badRequest("Give both --lock-key and --fencing-token, or neither.");
-  return { key, token };
+  return guardCheck(bytesOf)({ key, token }, "guard");
+}
+
+export function writeOptionsOf(flags: WriteFlags): WriteOptions & { readonly guards: readonly LockGuard[] } {
+  const guard = guardOf(flags);
+  return { ...flags, guards: guard === null ? [] : [guard] };
 }
 
 /**
@@ -53,7 +60,7 @@ export function keyPath(key: string): string {
   if (key === "." || key === "..")
     throw new SynodError(
       "SYNOD_ERR_BAD_REQUEST",
-      `The command line cannot access the key "${key}". Use the client library.`,
+      `The command line cannot get the key "${key}" this way. Add --json.`,
     );
   return `/v1/kv/${encodeURIComponent(key)}`;
 }

@@ -21,7 +21,7 @@ interface ListFlags extends ReadFlags {
 
 export async function get(key: string, flags: ReadFlags): Promise<void> {
   if (flags.json === true) return await getJson(key, flags);
-  const body = await call(flags, { method: "GET", path: keyPath(key), query: queryOf(flags) });
+  const body = await call(flags, { path: keyPath(key), query: queryOf(flags) });
   if (!isPrintable(body)) requireNoTerminal("The value");
   process.stdout.write(body);
   if (process.stdout.isTTY) process.stdout.write("\n");
@@ -76,7 +76,7 @@ async function* pages(prefix: string, limit: number, given: ReadFlags): AsyncGen
   let position: Readonly<Record<string, string>> = {};
   for (;;) {
     const query = { prefix, limit: String(Math.min(left, MAX_RANGE_LIMIT)), ...queryOf(flags), ...position };
-    const page = await callForJson<Page>(flags, { method: "GET", path: "/v1/kv", query });
+    const page = await callForJson<Page>(flags, { path: "/v1/kv", query });
     yield page;
     left -= page.items.length;
     if (page.cursor === undefined || left <= 0) return;

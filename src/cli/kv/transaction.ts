@@ -4,9 +4,15 @@ import { LIMITS } from "../../base/limits.ts";
 import { anyObject, badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 import { reading } from "../../backup/files/local-files.ts";
+import { transactionCheck } from "../../api/transaction-request.ts";
+import { executeWhole } from "../../client/values/transaction.ts";
+import { JSON_NOTATION } from "../../server/http/json-body.ts";
+import { transactionDocument } from "../../server/http/record-documents.ts";
+import { connectRaw } from "../connect.ts";
+import { clientEndpoints } from "../endpoint.ts";
 import { CONDITION_FAILED } from "../exit-codes.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
-import { callForJson, guardOf, type WriteFlags } from "./calls.ts";
+import { type WriteFlags, writeOptionsOf } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
 import { lineOf, type ListedItem, type Page, shownValue } from "./read.ts";
 
@@ -39,15 +45,20 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   if (!outcome.succeeded) process.exitCode = CONDITION_FAILED;
 }
 
-/** Adds the guard from the flags. The member checks the rest. */
-export function sendTransaction(request: object, flags: WriteFlags): Promise<Outcome> {
-  const guard = guardOf(flags);
-  if (guard !== null && "guard" in request)
+/** The request and the outcome have the form of the HTTP API. */
+export async function sendTransaction(request: object, flags: WriteFlags): Promise<Outcome> {
+  const options = writeOptionsOf(flags);
+  if (options.guards.length > 0 && "guard" in request)
     throw badRequest(
       "The transaction has a guard, and --lock-key or SYNOD_LOCK_KEY gives another. Remove one of them.",
     );
-  const body = Buffer.from(JSON.stringify(guard === null ? request : { ...request, guard }));
-  return callForJson(flags, { method: "POST", path: "/v1/transactions", body });
+  const { transaction, guard } = transactionCheck(JSON_NOTATION)(request, "");
+  await using raw = connectRaw(clientEndpoints(flags.endpoint));
+  const guards = options.guards.concat(guard ?? []);
+  return await executeWhole(raw, transaction, { ...options, guards }, (result, repeated) => ({
+    ...(transactionDocument(result, null) as Outcome),
+    repeated,
+  }));
 }
 
 function describe({ revision, succeeded, results }: Outcome): string {

@@ -1,21 +1,19 @@
 import type { Command } from "commander";
-import { leaseToText } from "../../api/lease-text.ts";
-import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
+import { keyOf } from "../../api/bytes.ts";
+import { MAX_VALUE_BYTES, ttl as checkTtl } from "../../api/numbers.ts";
 import type { LeaseId } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { writable } from "../../client/own-keys.ts";
+import { putWithTtl } from "../../client/values/put-with-ttl.ts";
+import { NO_LEASE } from "../../store/records.ts";
+import { connectRaw } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { count } from "../../base/text/printable.ts";
 import { toMs } from "../../base/time/clock.ts";
-import { callForJson, guardOf, keyPath, type WriteFlags } from "./calls.ts";
+import { type WriteFlags, writeOptionsOf } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
 import { undoLine } from "./revert-line.ts";
 import { sendTransaction } from "./transaction.ts";
-
-interface KeyFlags extends WriteFlags {
-  readonly prevRevision?: number;
-  readonly lease?: LeaseId;
-}
 
 interface Written {
   readonly revision: number;
@@ -23,24 +21,18 @@ interface Written {
 }
 
 export async function put(
-  key: string,
-  value: string | undefined,
-  flags: KeyFlags & { readonly ttl?: number },
+  name: string,
+  text: string | undefined,
+  flags: WriteFlags & { readonly ttl?: number; readonly lease?: LeaseId },
 ): Promise<void> {
-  writable(Buffer.from(key));
-  const body = value === undefined || value === "-" ? await readValue() : Buffer.from(value);
-  if (flags.ttl !== undefined) return print(await putWithTtl(key, body, toMs(flags.ttl), flags), flags);
-  print(await callForJson(flags, { method: "PUT", path: keyPath(key), query: queryOf(flags), body }), flags);
-}
-
-async function putWithTtl(key: string, value: Buffer, ttlMs: number, flags: KeyFlags): Promise<Written> {
-  const { endpoint, prevRevision } = flags;
-  const guard = guardOf(flags);
-  // Only this kind of write needs the client, which takes long to load.
-  const { connect } = await import("../connect.ts");
-  await using client = connect(clientEndpoints(endpoint));
-  const writer = guard === null ? client : client.fenced(guard);
-  return await writer.bytes().put(key, value, prevRevision === undefined ? { ttlMs } : { ttlMs, prevRevision });
+  const { endpoint, ttl, lease = NO_LEASE } = flags;
+  const [key, options] = [writable(keyOf(name)), writeOptionsOf(flags)];
+  const value = text === undefined || text === "-" ? await readValue() : Buffer.from(text);
+  await using raw = connectRaw(clientEndpoints(endpoint));
+  const written = await (ttl === undefined
+    ? raw.writeKey({ type: "put", key, value, lease }, options)
+    : putWithTtl({ raw, guards: options.guards }, { key, value, ttlMs: checkTtl(toMs(ttl), "--ttl in milliseconds") }, options));
+  print(written, flags);
 }
 
 async function readValue(): Promise<Buffer<ArrayBuffer>> {
@@ -50,9 +42,10 @@ async function readValue(): Promise<Buffer<ArrayBuffer>> {
   return value;
 }
 
-export async function del(key: string, flags: KeyFlags & { readonly prefix?: true }, command: Command): Promise<void> {
+export async function del(key: string, flags: WriteFlags & { readonly prefix?: true }, command: Command): Promise<void> {
   if (flags.prefix === true) return await deletePrefix(key, flags, command);
-  const written = await callForJson<Written>(flags, { method: "DELETE", path: keyPath(key), query: queryOf(flags) });
+  await using raw = connectRaw(clientEndpoints(flags.endpoint));
+  const written = await raw.writeKey({ type: "delete", key: keyOf(key) }, writeOptionsOf(flags));
   print(written, flags, written.deleted === 0 ? " (the key did not exist)" : "");
 }
 
@@ -64,15 +57,6 @@ async function deletePrefix(prefix: string, flags: WriteFlags, command: Command)
   process.stderr.write(
     `To undo this: ${undoLine(command, prefix, "--revision", String(revision - 1), "--only-deleted")}\n`,
   );
-}
-
-function queryOf({
-  prevRevision,
-  lockKey,
-  fencingToken,
-  lease,
-}: KeyFlags): Record<string, string | number | undefined> {
-  return { prevRevision, lockKey, fencingToken, lease: lease === undefined ? lease : leaseToText(lease) };
 }
 
 function print(written: Written, { json }: WriteFlags, note = ""): void {

@@ -1,12 +1,11 @@
 import type { Bytes, RangeName } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
-import type { RawRequest } from "../../api/transaction-request.ts";
 import type { KeyRecord, LeaseId, RangeQuery, RangeResult } from "../../api/types.ts";
 import type { Change } from "../../store/records.ts";
-import type { TransactionResult } from "../../store/transactions/transaction.ts";
+import type { Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
 import type { CallOptions, ReadOptions, WriteOptions } from "../options.ts";
 
-export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "order"> & ReadOptions;
+export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "order" | "leasedOnly"> & ReadOptions;
 
 /** The methods of `RawClient` that leases, locks and elections are built on. */
 export interface CoordinationClient {
@@ -18,9 +17,7 @@ export interface CoordinationClient {
   ): Promise<{ readonly id: LeaseId; readonly ttlMs: number }>;
   renewLease(id: LeaseId, options?: CallOptions): Promise<unknown>;
   revokeLease(id: LeaseId, options?: CallOptions): Promise<unknown>;
-  transaction(
-    request: RawRequest,
-    options?: { readonly idempotencyKey: string },
+  execute(transaction: Transaction, options: WriteOptions,
   ): Promise<TransactionResult & { readonly repeated: boolean }>;
   get(key: string): Promise<KeyRecord | null>;
   range(range: RangeName, options: RawRangeOptions): Promise<RangeResult>;
@@ -29,7 +26,7 @@ export interface CoordinationClient {
     value: Bytes,
     options: WriteOptions & { readonly lease: LeaseId; readonly guards: readonly LockGuard[] },
   ): Promise<unknown>;
-  /** Resolves at the first change in the range after a revision that `matters`. Rejects with the signal's reason. */
+  /** Resolves at the first change of a leased key after a revision that `matters`. Rejects with the signal's reason. */
   untilChanged(
     range: RangeName,
     after: number,

@@ -1,5 +1,6 @@
 import { rangeOf } from "../../api/bytes.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
+import { pause } from "../../base/time/clock.ts";
 import type { LeaseId, RangeItem } from "../../store/records.ts";
 import type { RawClient } from "../raw-client.ts";
 import { untilSuccess } from "../until-success.ts";
@@ -8,7 +9,7 @@ import { LiveChanges } from "../watches/live-changes.ts";
 import { assign } from "./partition-assignment.ts";
 import { lockNameOf } from "./lock-keys.ts";
 import type { Lock } from "./lock.ts";
-import { offerOf, type PartKind, partOf, partPrefix } from "./recipe-names.ts";
+import { type Offer, offerOf, type PartKind, partOf, partPrefix } from "./recipe-names.ts";
 
 /**
  * The workers that share the partitions of one name, as one of them sees them.
@@ -20,20 +21,25 @@ export class Group {
   readonly #raw: RawClient;
   readonly #name: string;
   readonly #signal: AbortSignal;
+  #offer: Offer;
+  /** As of the last round. A write of the offer can fail, or an older one can overtake it. */
+  #stayers: readonly LeaseId[] = [];
 
-  constructor(raw: RawClient, name: string, signal: AbortSignal) {
+  constructor(raw: RawClient, name: string, offer: Offer, signal: AbortSignal) {
     this.#raw = raw;
     this.#name = name;
+    this.#offer = offer;
     this.#signal = signal;
   }
 
-  /** Reports a worker's share now, and after each join and leave, until the signal is aborted. Waits out any outage. */
-  follow(worker: Lock, offer: string, onShare: (partitions: readonly string[]) => void): Promise<void> {
+  /** Reports a worker's share now, and in each later round, until the signal is aborted. Waits out any outage. */
+  follow(worker: Lock, onShare: (partitions: readonly string[]) => void): Promise<void> {
     const { clock, events, watchHost } = this.#raw.calls;
     const signal = this.#signal;
     let round: number | null = worker.token;
+    void this.#stay(worker);
     return untilSuccess({ clock, signal, onRetry: events.warn }, async () => {
-      round ??= await this.#beginRound(worker, offer);
+      round ??= await this.#beginRound(worker);
       const workers = rangeOf({ prefix: partPrefix(this.#name, "worker") });
       const request = { ...workers, from: { revision: round, skip: 0 }, previous: false };
       try {
@@ -53,11 +59,23 @@ export class Group {
     });
   }
 
-  /** A worker that cannot read the last round rewrites its key. Resolves with a revision that is not after that. */
-  async #beginRound(worker: Lock, offer: string): Promise<number> {
+  /** A dead worker blocks its share for one TTL. So a worker must last that long before it gets one. */
+  async #stay(worker: Lock): Promise<void> {
+    const { clock, events } = this.#raw.calls;
+    for (;;) {
+      await pause(clock, worker.lease.ttlMs, this.#signal);
+      if (this.#signal.aborted) return;
+      this.#offer = { ...this.#offer, stayed: true };
+      if (!this.#stayers.includes(worker.lease.id))
+        await this.#beginRound(worker).catch((error) => this.#signal.aborted || events.warn(error));
+    }
+  }
+
+  /** Rewrites the worker's key. Resolves with a revision that is not after that. */
+  async #beginRound(worker: Lock): Promise<number> {
     const signal = this.#signal;
     const { revision } = await this.#raw.range({ key: worker.key }, { limit: 1, only: "count", signal });
-    await worker.proclaim(offer, { signal });
+    await worker.proclaim(JSON.stringify(this.#offer), { signal });
     return revision + 1;
   }
 
@@ -68,10 +86,8 @@ export class Group {
     for (const { id, lease } of locks) owners.set(id, owners.has(id) ? null : lease);
     const candidates = workers
       .sort((left, right) => left.createRevision - right.createRevision)
-      .map(({ lease, value }) => ({
-        id: lease,
-        partitions: offerOf(new TextDecoder().decode(value))?.partitions ?? [],
-      }));
+      .map(({ lease, value }) => ({ id: lease, partitions: [], ...offerOf(new TextDecoder().decode(value)) }));
+    this.#stayers = candidates.filter(({ stayed }) => stayed).map(({ id }) => id);
     return assign(candidates, owners);
   }
 

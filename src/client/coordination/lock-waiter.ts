@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyOf } from "../../api/bytes.ts";
+import { buildTransaction } from "../../api/transaction-request.ts";
 import type { TransactionResult } from "../../store/transactions/transaction.ts";
 import { leaseToText } from "../../api/lease-text.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
@@ -12,8 +13,8 @@ import { ownKey } from "../own-keys.ts";
 import { noOtherSemaphore, otherLimit, queueName } from "./semaphore-limit.ts";
 import { contendersIn, queueRange, readQueue } from "./queue.ts";
 
-/** The write that joins a queue also returns up to this many keys of it. That usually saves a read. */
-const SHORT_QUEUE = 8;
+/** The write that joins a queue also returns a few keys of it. That usually saves a read. */
+const SHORT_QUEUE = { type: "range", revision: 0, limit: 8, only: "keys", leasedOnly: true } as const;
 
 export interface ContenderOptions {
   /** The name of the lock or election. */
@@ -132,7 +133,7 @@ export class Contender {
     // This is not a guarded delete, which would be slower. It does not matter here who deleted the key.
     const { key, revision: createRevision } = this;
     if (createRevision !== 0)
-      await this.#client.transaction({ if: [{ key, createRevision }], then: [{ delete: key }] });
+      await this.#client.execute(buildTransaction({ if: [{ key, createRevision }], then: [{ delete: key }] }), {});
     if (this.#options.shared) this.#options.lease.keys.free(this.key);
   }
 
@@ -164,14 +165,12 @@ export class Contender {
   async #create(): Promise<TransactionResult & { readonly repeated: boolean }> {
     const { name, limit, value, lease } = this.#options;
     this.#wasSent = true;
-    const answer = await this.#client.transaction(
-      {
-        if: [{ key: this.key, exists: false }, ...noOtherSemaphore(name, limit)],
-        then: [
-          { put: this.key, value, lease: lease.id },
-          { range: queueRange(this.#queue), limit: SHORT_QUEUE, only: "keys" },
-        ],
-      },
+    const join = buildTransaction({
+      if: [{ key: this.key, exists: false }, ...noOtherSemaphore(name, limit)],
+      then: [{ put: this.key, value, lease: lease.id }],
+    });
+    const answer = await this.#client.execute(
+      { ...join, success: [...join.success, { ...SHORT_QUEUE, ...queueRange(this.#queue) }] },
       { idempotencyKey: this.#idempotencyKey },
     );
     if (answer.succeeded) this.#revision = answer.revision;

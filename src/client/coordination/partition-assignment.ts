@@ -3,10 +3,10 @@ export interface Candidate<Id> {
   readonly id: Id;
   /** The partitions that it can run. Their order does not matter. */
   readonly partitions: readonly string[];
+  readonly stayed?: boolean;
 }
 
-interface Share<Id> {
-  readonly id: Id;
+interface Share<Id> extends Candidate<Id> {
   readonly listed: ReadonlySet<string>;
   /** Those that the worker already runs come first, so they move last. */
   readonly assigned: string[];
@@ -16,19 +16,21 @@ interface Share<Id> {
  * Gives each listed partition to one worker that lists it. The result depends only on the arguments, so workers that
  * read the same revision agree. Ties go by the order of `workers`.
  *
- * A partition leaves its owner only for a worker that has at least two fewer. With equal lists, counts then differ by
- * at most one, and no such assignment moves fewer partitions.
+ * A partition leaves its owner only for a worker that has stayed, and has at least two fewer. With equal lists, counts
+ * then differ by at most one, and no such assignment moves fewer partitions. A newcomer may be dead already, so it
+ * gets a free partition only if no worker that has stayed lists it.
  */
 export function assign<Id>(
   workers: readonly Candidate<Id>[],
   owners: ReadonlyMap<string, Id | null>,
 ): Map<Id, string[]> {
-  const shares = workers.map(({ id, partitions }): Share<Id> => ({ id, listed: new Set(partitions), assigned: [] }));
+  const shares = workers.map((each): Share<Id> => ({ ...each, listed: new Set(each.partitions), assigned: [] }));
   const free: { readonly partition: string; readonly able: readonly Share<Id>[] }[] = [];
   for (const partition of [...new Set(workers.flatMap(({ partitions }) => partitions))].sort()) {
     const able = shares.filter(({ listed }) => listed.has(partition));
     const owner = able.find(({ id }) => id === owners.get(partition));
-    if (owner === undefined) free.push({ partition, able });
+    const stayers = able.filter(({ stayed }) => stayed);
+    if (owner === undefined) free.push({ partition, able: stayers.length > 0 ? stayers : able });
     else owner.assigned.push(partition);
   }
   // Partitions that many workers list come last, where they can fill the gaps.
@@ -43,7 +45,7 @@ export function assign<Id>(
 function moveOne<Id>(shares: readonly Share<Id>[]): boolean {
   const ascending = shares.toSorted(surplus);
   for (const giver of ascending.toReversed()) {
-    for (const taker of ascending) {
+    for (const taker of ascending.filter(({ stayed }) => stayed)) {
       if (surplus(giver, taker) < 2) break;
       const index = giver.assigned.findLastIndex((partition) => taker.listed.has(partition));
       if (index === -1) continue;

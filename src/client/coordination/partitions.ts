@@ -9,7 +9,7 @@ import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { Group } from "./group.ts";
 import { processName, whileLeading } from "./with-lock.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";
-import { type Offer, partName } from "./recipe-names.ts";
+import { partName } from "./recipe-names.ts";
 import type { Work } from "./term.ts";
 
 /** The pause before a function that has ended early runs again. A run that outlasts the longest pause resets it. */
@@ -46,15 +46,15 @@ export class PartitionWorker<V> {
 
   /** Joins the group, and again after each loss. Settles when it has left and all its functions have returned. */
   async share(partitions: readonly string[]): Promise<void> {
-    const offer = JSON.stringify({ value: this.#options.value, partitions } satisfies Offer);
+    const offer = { value: this.#options.value, partitions: [...partitions] };
     // This does not wait for the drains. So the worker leaves or rejoins at once, however slow one partition is.
     const takePart: Work<V, void> = (worker, { raw, namespace, ended }) =>
-      new Group(raw, namespace.prefix + this.#name, ended)
-        .follow(worker, offer, (share) => this.#runOnly(new Set(share), worker.lease))
+      new Group(raw, namespace.prefix + this.#name, offer, ended)
+        .follow(worker, (share) => this.#runOnly(new Set(share), worker.lease))
         .finally(() => this.#runOnly(new Set(), worker.lease));
     try {
       const name = partName(this.#name, "worker", randomUUID());
-      await whileLeading(this.#scope, name, takePart, { ...this.#options, value: offer });
+      await whileLeading(this.#scope, name, takePart, { ...this.#options, value: JSON.stringify(offer) });
     } finally {
       await Promise.all(Array.from(this.#runs.values(), ({ done }) => done));
     }

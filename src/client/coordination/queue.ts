@@ -8,7 +8,7 @@ import type { CoordinationClient } from "./coordination-client.ts";
 
 const NO_FILTER = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
 
-/** The keys under `name/` that can begin with the id of a lease. Most data under that prefix lies outside. */
+/** The keys under `name/` that can begin with the id of a lease. */
 export function queueRange(name: string): KeyRange {
   return { start: keyFromText(`${name}/-`), end: keyFromText(`${name}/g`) };
 }
@@ -32,15 +32,16 @@ export async function readQueue(
   const { revision, items, more } = await client.range(range, {
     ...options,
     limit: count,
+    leasedOnly: true,
     only: "keys",
     order: { by: "createRevision", descending: upTo !== undefined },
     filter: { ...NO_FILTER, maxCreateRevision: upTo ?? 0 },
   });
   const queue = contendersIn(items, name);
   if (!more || queue.length === count) return { revision, queue };
-  // Other keys lie among the contenders, and a member cannot tell them apart.
+  // Other leased keys lie among the contenders, and a member cannot tell them apart.
   const found: RangeItem[] = [];
-  const pages = pagesOf({ ...range, revision, only: "keys" }, (query) =>
+  const pages = pagesOf({ ...range, revision, only: "keys", leasedOnly: true }, (query) =>
     client.range({ start: query.start, end: query.end }, { ...options, ...query, consistency: "linearizable" }),
   );
   for await (const page of pages) found.push(...contendersIn(page.items, name));

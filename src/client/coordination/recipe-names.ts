@@ -23,6 +23,8 @@ export interface Offer {
   readonly value: string;
   /** The partitions that it can run. */
   readonly partitions: readonly string[];
+  /** The worker sets this once it has been in the group for one TTL. */
+  readonly stayed?: true;
 }
 
 export function partPrefix(name: string, kind: PartKind): string {
@@ -44,9 +46,9 @@ export function partOf(lockName: string | null): RecipePart | null {
 /** Parses the value of a worker's key. Null if somebody has written something else there. */
 export function offerOf(json: string): Offer | null {
   try {
-    const { value, partitions } = JSON.parse(json) as Offer;
+    const { value, partitions, stayed } = JSON.parse(json) as Offer;
     const isOffer = Array.isArray(partitions) && [value, ...partitions].every((text) => typeof text === "string");
-    return isOffer ? { value, partitions } : null;
+    return isOffer ? { value, partitions, ...(stayed === true && { stayed }) } : null;
   } catch {
     return null;
   }

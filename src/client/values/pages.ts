@@ -4,7 +4,7 @@ import type { RangeQuery, RangeResult } from "../../store/records.ts";
 
 /** Reads a whole range as it was at one moment. Every page has the revision of that moment. */
 export async function* pagesOf(
-  range: Pick<RangeQuery, "start" | "end" | "revision" | "only" | "dataOnly">,
+  range: Pick<RangeQuery, "start" | "end" | "revision" | "only" | "dataOnly" | "leasedOnly">,
   read: (query: RangeQuery & { readonly type: "range" }) => Promise<RangeResult>,
 ): AsyncGenerator<RangeResult, void> {
   let { revision } = range;

@@ -27,7 +27,7 @@ function paced(): Promise<void> {
  * of the lease begins with a hash of the key, by which the next such write recognizes and revokes it.
  */
 export async function putWithTtl(
-  { raw, guards }: Scope<unknown>,
+  { raw, guards }: Pick<Scope<unknown>, "raw" | "guards">,
   { key, value, ttlMs }: { readonly key: Uint8Array; readonly value: Uint8Array; readonly ttlMs: number },
   options: WriteOptions,
 ): Promise<{ readonly revision: number }> {

@@ -4,6 +4,7 @@ import type { Check } from "../../base/input/checks.ts";
 import type { Operation, Transaction, TransactionResult as RawResult } from "../../store/transactions/transaction.ts";
 import { leaseId } from "../option-checks.ts";
 import type { WriteOptions } from "../options.ts";
+import type { RawClient } from "../raw-client.ts";
 import type { Scope } from "../scope.ts";
 import { entriesOf, type Entry, entryOf, type Page, pageOf, type View } from "./entry.ts";
 import type { Format } from "./format.ts";
@@ -49,10 +50,21 @@ export async function transact<V>(
   }
   const { guard, transaction: given } = check(request, "request");
   const transaction = namespace.transaction(given, options);
-  const result = await raw.execute(transaction, { ...options, guards: scope.guards.concat(guard ?? []) });
+  const guards = scope.guards.concat(guard ?? []);
+  return await executeWhole(raw, transaction, { ...options, guards }, (whole) => resultOf(scope, transaction, whole));
+}
+
+/** Executes a transaction. `present` gets the records that it read, even if the first answer was lost. */
+export async function executeWhole<T>(
+  raw: RawClient,
+  transaction: Transaction,
+  options: Parameters<RawClient["execute"]>[1],
+  present: (whole: RawResult, repeated: boolean) => T,
+): Promise<T> {
+  const result = await raw.execute(transaction, options);
   try {
     const whole = result.repeated ? await readAgain(transaction, result, (query) => raw.read(query, options)) : result;
-    return resultOf(scope, transaction, whole);
+    return present(whole, result.repeated);
   } catch (cause) {
     // Any other code would tell the caller that nothing was changed.
     const { revision, succeeded } = result;

@@ -3,10 +3,9 @@ import type { LeaseId, LeaseStatus, RangeItem } from "../../api/types.ts";
 import type { Lease, LeaseKeys, Leases } from "../answers.ts";
 import { type ByteString, byteStringOf } from "../../store/key.ts";
 import { rangeAfter } from "../../store/key-range.ts";
-import { NO_LEASE } from "../../store/records.ts";
 import { BUDGET, type Reader, under } from "./reader.ts";
 
-/** A search for leases skips no folder among this many keys. */
+/** A search for leases skips no folder among this many leased keys. */
 export const MAX_SCANNED = 10_000;
 /** The most leases that one request reads one by one. */
 export const MAX_LEASES = 500;
@@ -34,8 +33,8 @@ async function scan(reader: Reader, prefix: ByteString, pages: number): Promise<
   const items: RangeItem[] = [];
   let [range, revision, hasSkipped] = [under(prefix), 0, false];
   do {
-    const page = await reader.range(range, { limit: PAGE_KEYS, only: "keys", revision });
-    items.push(...page.items.filter(({ lease }) => lease !== NO_LEASE));
+    const page = await reader.range(range, { limit: PAGE_KEYS, only: "keys", leasedOnly: true, revision });
+    items.push(...page.items);
     if (!page.more) return { items, more: hasSkipped };
     revision ||= page.revision;
     const folder = sharedFolder(page.items.slice(page.items.length / 2));

@@ -90,14 +90,13 @@ function groupOf(name: string, queues: readonly Queue<RangeItem>[], known: Known
 }
 
 async function findContenders(reader: Reader, prefix: ByteString): Promise<Found> {
-  const isLarge = reader.mayRead("") && (await reader.count(prefix)) > MAX_SCANNED;
-  const first = isLarge ? await followLeases(reader, prefix) : await scanForLeases(reader, prefix);
+  const first = await scanForLeases(reader, prefix);
   if (!first.more || !reader.mayRead("")) return first;
-  const second = isLarge ? await scanForLeases(reader, prefix) : await followLeases(reader, prefix);
+  const second = await followLeases(reader, prefix);
   return second.more ? { items: [...first.items, ...second.items], more: true } : second;
 }
 
-/** Every contender has a lease. So among many keys, a few leases are the shorter way to the locks. */
+/** Every contender has a lease. So among many leased keys, a few leases are the shorter way to the locks. */
 async function followLeases(reader: Reader, prefix: ByteString): Promise<Found> {
   const { leases, revision } = await reader.read<"leases">({ type: "leases" });
   if (leases.length > MAX_LEASES) return { items: [], more: true };
@@ -116,10 +115,10 @@ async function followLeases(reader: Reader, prefix: ByteString): Promise<Found> 
   };
 }
 
-/** A queue is empty if it lies among too many keys, or if the budget is spent. */
+/** A queue is empty if it lies among too many leased keys, or if the budget is spent. */
 async function readAgain(reader: Reader, queues: readonly Queue<RangeItem>[]): Promise<Queue<RangeItem>[]> {
   const read = await reader.map(queues, async ({ lock }) => {
-    const { items, more } = await reader.range(queueRange(lock), { limit: MAX_SCANNED, only: "keys" });
+    const { items, more } = await reader.range(queueRange(lock), { limit: MAX_SCANNED, only: "keys", leasedOnly: true });
     return more ? [] : contendersIn(items, lock);
   });
   return queues.map(({ lock }, index) => queueOf(lock, read[index] ?? []));

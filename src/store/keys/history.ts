@@ -1,5 +1,4 @@
 import { NumberQueue } from "./number-queue.ts";
-import type { KeyTree } from "./key-tree.ts";
 import type { Versions } from "./versions.ts";
 
 /** Set on log entries that created or deleted their key, as opposed to updating an existing key. */
@@ -22,7 +21,8 @@ export interface Pin {
  */
 export class History {
   readonly #versions: Versions;
-  readonly #tree: KeyTree;
+  /** Called just before the last version of a key is removed. */
+  readonly #forget: (key: Uint8Array) => void;
   /** The id of the version that each change created, in order. */
   readonly #log = new NumberQueue();
   readonly #pins = new Set<Pin>();
@@ -40,9 +40,9 @@ export class History {
   /** The number of deletions from the compacted revision on. */
   #deletions = 0;
 
-  constructor(versions: Versions, tree: KeyTree) {
+  constructor(versions: Versions, forget: (key: Uint8Array) => void) {
     this.#versions = versions;
-    this.#tree = tree;
+    this.#forget = forget;
   }
 
   get compactRevision(): number {
@@ -231,7 +231,7 @@ export class History {
       return;
     }
     const next = versions.next(at);
-    if (next === 0 && versions.previous(at) === 0) this.#tree.remove(versions.key(at));
+    if (next === 0 && versions.previous(at) === 0) this.#forget(versions.key(at));
     versions.remove(at);
     if (next !== 0 && versions.isDeletion(next) && !this.#isLogged(next)) this.#discard(next);
   }

@@ -11,6 +11,7 @@ import {
   type LeaseId,
   NO_LEASE,
   type RangeItem,
+  type ReadRange,
 } from "../records.ts";
 import type { StateTable } from "../../engine/state/state-table.ts";
 import { finish, KEYS_PER_STEP, type Steps, weightOfKey } from "../steps.ts";
@@ -39,7 +40,7 @@ export interface StoreOptions extends TreeOptions, VersionsOptions {
   readonly revision: number;
 }
 
-export interface PageQuery extends KeyRange {
+export interface PageQuery extends Omit<ReadRange, "dataOnly"> {
   /** Reads the store as it was at this revision; 0 means now. */
   readonly revision: number;
   /** The maximum number of records; 0 means no limit. */
@@ -85,6 +86,8 @@ export class KeyStore implements StateTable {
   readonly #tree: KeyTree;
   /** Those of synod's own keys that exist. With it, a count that leaves them out needs no scan. */
   readonly #ownKeys: KeyTree;
+  /** The keys of `#tree` that have had a lease. Here a key exists while it has one, so a lock's read passes no data. */
+  readonly #leased: KeyTree;
   readonly #history: History;
   readonly #hints: KeyHints;
   #revision: number;
@@ -110,7 +113,11 @@ export class KeyStore implements StateTable {
     this.#versions = new Versions(sizes);
     this.#tree = new KeyTree(this.#versions, { ...DEFAULT_TREE_OPTIONS, ...sizes });
     this.#ownKeys = new KeyTree(this.#versions, { ...DEFAULT_TREE_OPTIONS, ...sizes });
-    this.#history = new History(this.#versions, this.#tree);
+    this.#leased = new KeyTree(this.#versions, { ...DEFAULT_TREE_OPTIONS, ...sizes });
+    this.#history = new History(this.#versions, (key) => {
+      this.#tree.remove(key);
+      if (this.#leased.find(key) !== 0) this.#leased.remove(key);
+    });
     this.#hints = new KeyHints(this.#versions);
   }
 
@@ -146,8 +153,8 @@ export class KeyStore implements StateTable {
   get bytes(): StoreBytes {
     const history = this.#versions.bytes - this.#currentBytes;
     const uncompacted = this.#history.uncompactedBytes;
-    const columns =
-      this.#history.allocatedBytes + this.#hints.bytes + this.#tree.allocatedBytes + this.#ownKeys.allocatedBytes;
+    const trees = this.#tree.allocatedBytes + this.#ownKeys.allocatedBytes + this.#leased.allocatedBytes;
+    const columns = this.#history.allocatedBytes + this.#hints.bytes + trees;
     return {
       current: this.#currentBytes + this.#tree.existing * KEY_OVERHEAD_BYTES,
       history,
@@ -182,17 +189,17 @@ export class KeyStore implements StateTable {
    * The number of keys in a range. At an older revision, that takes time proportional to the changes since then or to
    * the keys in the range, whichever is less.
    */
-  count(range: DataRange, revision = this.#revision): number {
-    if (isOneKey(range)) return this.#find(range.start, revision) === 0 ? 0 : 1;
+  count(range: ReadRange, revision = this.#revision): number {
+    if (isOneKey(range)) return this.#shows(range, this.#find(range.start, revision)) ? 1 : 0;
     return this.#isNewest(revision) ? this.#countNewest(range) : finish(this.countInSteps(range, revision));
   }
 
   /** Like `count`. The store may change between the steps. The result is meaningless if `revision` is compacted. */
-  *countInSteps(range: DataRange, revision: number): Steps<number> {
+  *countInSteps(range: ReadRange, revision: number): Steps<number> {
     if (isOneKey(range) || this.#isNewest(revision)) return this.count(range, revision);
     const [since, end] = [this.#history.since(revision + 1), this.#history.end];
     let count = this.#countNewest(range);
-    if (end - since > countIn(this.#tree, range)) return yield* this.#countEach(range, revision);
+    if (end - since > countIn(this.#treeOf(range), range)) return yield* this.#countEach(range, revision);
     const visits = this.#visitsPerStep;
     for (let from = since; from < end && revision >= this.compactRevision; from += visits) {
       count -= this.#growth(range, from, Math.min(end, from + visits));
@@ -205,9 +212,9 @@ export class KeyStore implements StateTable {
    * A read of the past must visit every key that did not exist then. This returns the key at which it should pause, or
    * null if it can read the whole range in one step.
    */
-  pauseAt(range: KeyRange, revision: number): Uint8Array | null {
+  pauseAt(range: ReadRange, revision: number): Uint8Array | null {
     if (isOneKey(range) || this.#isNewest(revision)) return null;
-    const cursor = new KeyCursor(this.#tree, range.start);
+    const cursor = new KeyCursor(this.#treeOf(range), range.start);
     let number = cursor.next();
     for (let visits = this.#visitsPerStep; visits > 0 && number !== 0; visits--) number = cursor.next();
     return number !== 0 && this.#isBeforeEnd(number, range) ? this.#versions.key(this.#versions.newest(number)) : null;
@@ -218,14 +225,23 @@ export class KeyStore implements StateTable {
     return range.dataOnly && !isOneKey(range) ? countIn(this.#ownKeys, range) : 0;
   }
 
-  #countNewest(range: DataRange): number {
-    return countIn(this.#tree, range) - this.countLeftOut(range);
+  #treeOf({ leasedOnly }: ReadRange): KeyTree {
+    return leasedOnly ? this.#leased : this.#tree;
   }
 
-  *#countEach({ start, end, dataOnly }: DataRange, revision: number): Steps<number> {
+  /** `at` is the address of a record within the range's bounds, or 0. */
+  #shows({ leasedOnly }: ReadRange, at: number): boolean {
+    return leasedOnly ? this.#versions.isLeased(at) : at !== 0;
+  }
+
+  #countNewest(range: ReadRange): number {
+    return countIn(this.#treeOf(range), range) - this.countLeftOut(range);
+  }
+
+  *#countEach({ start, end, dataOnly, leasedOnly }: ReadRange, revision: number): Steps<number> {
     for (let count = 0; ; yield) {
-      const pause = this.pauseAt({ start, end }, revision);
-      for (const at of this.#addresses({ start, end: pause ?? end }, revision))
+      const pause = this.pauseAt({ start, end, leasedOnly }, revision);
+      for (const at of this.#addresses({ start, end: pause ?? end, leasedOnly }, revision))
         if (!dataOnly || !this.#versions.hasOwnKey(at)) count += 1;
       if (pause === null) return count;
       start = pause;
@@ -422,11 +438,18 @@ export class KeyStore implements StateTable {
   #account(before: number, at: number, exists: boolean): void {
     if (before !== 0) this.#currentBytes -= this.#versions.size(before);
     if (exists) this.#currentBytes += this.#versions.size(at);
+    if (this.#versions.isLeased(at) !== this.#versions.isLeased(before)) this.#indexLease(at);
     if (exists === (before !== 0)) return;
     const keyBytes = this.#versions.keyLength(at);
     this.#keyBytes += exists ? keyBytes : -keyBytes;
     if (keyBytes > this.#longestKey) this.#longestKey = keyBytes;
     if (this.#versions.hasOwnKey(at)) this.#indexOwnKey(at, exists);
+  }
+
+  #indexLease(at: number): void {
+    const key = this.#versions.key(at);
+    if (this.#leased.find(key) === 0) this.#leased.insert(key, this.#versions.keyNumber(at));
+    else this.#leased.setExisting(key, this.#versions.isLeased(at));
   }
 
   #indexOwnKey(at: number, exists: boolean): void {
@@ -484,19 +507,19 @@ export class KeyStore implements StateTable {
   }
 
   /** The addresses of the records in a range, in key order. The store must not change during iteration. */
-  *#addresses(range: KeyRange, revision: number): Generator<number, void, undefined> {
+  *#addresses(range: ReadRange, revision: number): Generator<number, void, undefined> {
     if (isOneKey(range)) {
       const at = this.#find(range.start, revision);
-      if (at !== 0) yield at;
+      if (this.#shows(range, at)) yield at;
       return;
     }
-    const cursor = new KeyCursor(this.#tree, range.start);
+    const cursor = new KeyCursor(this.#treeOf(range), range.start);
     const existing = this.#isNewest(revision);
     while (true) {
       const number = existing ? cursor.nextExisting() : cursor.next();
       if (number === 0 || !this.#isBeforeEnd(number, range)) return;
       const at = this.#existingAt(number, revision);
-      if (at !== 0) yield at;
+      if (this.#shows(range, at)) yield at;
     }
   }
 
@@ -505,13 +528,16 @@ export class KeyStore implements StateTable {
   }
 
   /** The net number of keys that the changes between two positions added to the range. */
-  #growth(range: DataRange, since: number, end: number): number {
+  #growth(range: ReadRange, since: number, end: number): number {
+    const versions = this.#versions;
     let growth = 0;
     for (let position = since; position < end; position++) {
-      if (!this.#history.changesCount(position)) continue;
+      if (!range.leasedOnly && !this.#history.changesCount(position)) continue;
       const at = this.#history.versionAt(position);
-      const key = this.#versions.key(at);
-      if (includesKey(range, key) && !leavesOut(range, key)) growth += this.#versions.isDeletion(at) ? -1 : 1;
+      const key = versions.key(at);
+      if (!includesKey(range, key) || leavesOut(range, key)) continue;
+      if (range.leasedOnly) growth += Number(versions.isLeased(at)) - Number(versions.isLeased(versions.previous(at)));
+      else growth += versions.isDeletion(at) ? -1 : 1;
     }
     return growth;
   }

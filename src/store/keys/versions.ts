@@ -171,8 +171,13 @@ export class Versions implements KeyNames {
     return this.isDetailed(at) ? this.#detail(at, VERSION) : 1;
   }
 
+  /** False for the address 0, and for a deletion. */
+  isLeased(at: number): boolean {
+    return at !== 0 && (this.#word(at, FLAGS) & LEASED) !== 0;
+  }
+
   lease(at: number): LeaseId {
-    if ((this.#word(at, FLAGS) & LEASED) === 0) return NO_LEASE;
+    if (!this.isLeased(at)) return NO_LEASE;
     const start = this.#tail(at) + (this.isDetailed(at) ? DETAILS : 0);
     return BigInt.asIntN(64, (BigInt(this.#word(at, start + 1)) << 32n) | BigInt(this.#word(at, start)));
   }

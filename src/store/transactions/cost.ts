@@ -2,7 +2,7 @@ import { LIMITS } from "../../base/limits.ts";
 import { isOneKey, type KeyRange } from "../key-range.ts";
 import { type DataRange, isOwnKey } from "../own-keys.ts";
 import { sizeOf } from "../read-range.ts";
-import type { RangeQuery } from "../records.ts";
+import type { RangeQuery, ReadRange } from "../records.ts";
 import { weightOfKey } from "../steps.ts";
 import type { KeyStore } from "../keys/key-store.ts";
 import { countOperations } from "./check.ts";
@@ -42,9 +42,9 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
   let steps = 0;
   let sortedValues = 0;
   let ownKeysPut = 0;
-  const visited = ({ start, end }: KeyRange): number => store.count({ start, end });
+  const visited = ({ start, end, leasedOnly }: ReadRange): number => store.count({ start, end, leasedOnly });
   // A step also sees the keys that earlier steps have put.
-  const keysIn = (range: KeyRange): number => visited(range) + (steps ||= countOperations(transaction));
+  const keysIn = (range: ReadRange): number => visited(range) + (steps ||= countOperations(transaction));
 
   const ofSkipped = (range: DataRange): number =>
     range.dataOnly ? (store.countLeftOut(range) + ownKeysPut) * weightOfBounds(range) : 0;
@@ -54,12 +54,14 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
     return visited(compare) * (weightOfBounds(compare) + Math.floor(comparedBytes / COMPARED_BYTES_PER_KEY));
   };
   const ofRange = (query: RangeQuery): number => {
-    const { revision, order, filter, only } = query;
+    const { start, end, revision, order, filter, only } = query;
     // Any other read ends when the answer is full.
     const readsAll = revision !== 0 || (only !== "count" && (order !== undefined || filter !== undefined));
     if (isOneKey(query) || !readsAll) return only === "count" ? 0 : ofSkipped(query);
+    // Any key may have had a lease in the past. And a put can give a lease to a large value, just before a sort.
+    const range = revision === 0 && order?.by !== "value" ? query : { start, end };
     const keys =
-      keysIn(query) + (revision === 0 ? 0 : Math.floor(store.history.changesToPass(revision) / CHANGES_PER_KEY));
+      keysIn(range) + (revision === 0 ? 0 : Math.floor(store.history.changesToPass(revision) / CHANGES_PER_KEY));
     return keys * weightOfBounds(query) + (order?.by === "value" ? ofSortByValue(query, keys) : 0);
   };
   const ofSortByValue = (query: RangeQuery, keys: number): number => {

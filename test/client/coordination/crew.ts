@@ -1,8 +1,19 @@
-import { expect, onTestFinished } from "vitest";
+import { expect, onTestFinished, vi } from "vitest";
+import { systemClock } from "../../../src/base/system/system-clock.ts";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import type { Client, ElectionOptions, HeldPartition } from "../../../src/index.ts";
 
 export const namesUpTo = (length: number): string[] => Array.from({ length }, (_, index) => `p${index}`);
+
+const TTL_MS = 3_600_000;
+const { schedule } = systemClock;
+
+/** No lease of an hour ends during a test. This lets a worker with such a lease count as staying after a moment. */
+export function shortenStay(): void {
+  const spy = vi.spyOn(systemClock, "schedule");
+  spy.mockImplementation((delayMs, callback) => schedule(delayMs === TTL_MS ? 50 : delayMs, callback));
+  onTestFinished(() => spy.mockRestore());
+}
 
 /** Starts workers, and witnesses what their functions do. The test fails if two of them run one partition. */
 export class Crew {
@@ -13,6 +24,7 @@ export class Crew {
   readonly #drains = new Map<string, Promise<void>>();
 
   constructor() {
+    shortenStay();
     onTestFinished(() => expect(this.#overlaps).toEqual([]));
   }
 
@@ -26,7 +38,7 @@ export class Crew {
       await this.#drains.get(partition);
       this.running.delete(partition);
     };
-    return client.sharePartitions("mail", partitions, work, { ttlMs: 3_600_000, ...options });
+    return client.sharePartitions("mail", partitions, work, { ttlMs: TTL_MS, ...options });
   }
 
   /** Keeps a partition's function from returning, until the result is called. */

@@ -3,7 +3,6 @@ import { commandOf, type KeyWrite, type LockGuard, resultOfWrite } from "../../.
 import type { CoordinationClient } from "../../../src/client/coordination/coordination-client.ts";
 import { orAborted } from "../../../src/base/time/abort-signals.ts";
 import { refusalError } from "../../../src/api/refusal.ts";
-import { buildTransaction, type RawRequest } from "../../../src/api/transaction-request.ts";
 import type { RangeQuery } from "../../../src/api/types.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { type Command, encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
@@ -153,9 +152,9 @@ export class FakeClient implements CoordinationClient {
   revokeLease(id: bigint) {
     return this.#call("revokeLease", () => this.#cluster.revoke(id));
   }
-  transaction(request: RawRequest, options?: { readonly idempotencyKey: string }) {
-    const retry: RetryToken = options === undefined ? { kind: "none" } : { kind: "key", key: options.idempotencyKey };
-    return this.#call("transaction", () => this.#cluster.transaction(buildTransaction(request), retry));
+  execute(...[transaction, { idempotencyKey: key }]: Parameters<CoordinationClient["execute"]>) {
+    const retry: RetryToken = key === undefined ? { kind: "none" } : { kind: "key", key };
+    return this.#call("execute", () => this.#cluster.transaction(transaction, retry));
   }
   get(key: string) {
     return this.#call("get", () => this.#cluster.get(key));

@@ -124,23 +124,23 @@ describe("a lock", () => {
 
   it("is taken once if the answer to a request is lost", async () => {
     const { client, coordination } = startProcess();
-    client.network.transaction = "loseAnswer";
+    client.network.execute = "loseAnswer";
     const locking = coordination.lock("backup");
     await pass(clock, 0);
     expect(cluster.keys).toEqual(["backup/ac~synod"]);
-    delete client.network.transaction;
+    delete client.network.execute;
     await pass(clock, 100);
     expect(await locking).toMatchObject({ held: true, token: 2 });
   });
 
   it("does not count as held just because an earlier attempt held it", async () => {
     const { client, coordination } = startProcess();
-    client.network.transaction = "loseAnswer";
+    client.network.execute = "loseAnswer";
     const locking = coordination.lock("backup");
     await pass(clock, 0);
     cluster.delete("backup/ac~synod");
     const other = await startProcess().coordination.lock("backup");
-    delete client.network.transaction;
+    delete client.network.execute;
     await pass(clock, 500);
     expect([other.held, cluster.keys.length]).toEqual([true, 2]);
     await other.release();
@@ -196,7 +196,7 @@ describe("waiting for a lock", () => {
     await holder.release();
     await pass(clock, 0);
     await (await locking).release();
-    expect(client.calls).toEqual(["grantLease", "transaction", "untilChanged", "range", "revokeLease"]);
+    expect(client.calls).toEqual(["grantLease", "execute", "untilChanged", "range", "revokeLease"]);
   });
 
   it("does not begin with waitMs 0, and makes no other contender wait", async () => {
@@ -248,11 +248,11 @@ describe("waiting for a lock", () => {
     const { client, coordination } = startProcess();
     const locking = coordination.lock("backup");
     await pass(clock, 1_000);
-    for (const method of ["grantLease", "renewLease", "transaction", "range"] as const)
+    for (const method of ["grantLease", "renewLease", "execute", "range"] as const)
       client.network[method] = "refuse";
     await pass(clock, 3 * TTL_MS);
     expect(cluster.keys).toEqual([holder.key]);
-    for (const method of ["grantLease", "renewLease", "transaction", "range"] as const) delete client.network[method];
+    for (const method of ["grantLease", "renewLease", "execute", "range"] as const) delete client.network[method];
     await pass(clock, 2_000);
     expect(cluster.keys.length).toBe(2);
     await holder.release();
@@ -280,11 +280,11 @@ describe("locks on a shared lease", () => {
     const { client, coordination } = startProcess();
     const lease = await coordination.keepLease();
     const first = await coordination.lock("backup", { lease });
-    const release = vi.spyOn(client, "transaction");
+    const release = vi.spyOn(client, "execute");
     await first.release();
     const [lateCopy] = release.mock.calls;
     const second = await coordination.lock("backup", { lease });
-    expect(await client.transaction(...(lateCopy as Parameters<FakeClient["transaction"]>))).toMatchObject({
+    expect(await client.execute(...(lateCopy as Parameters<FakeClient["execute"]>))).toMatchObject({
       succeeded: false,
     });
     expect([second.key, cluster.keys]).toEqual([first.key, [first.key]]);
@@ -293,10 +293,10 @@ describe("locks on a shared lease", () => {
   it("leave nothing behind if the wait ends while the outcome of a request is unknown", async () => {
     const { client, coordination } = startProcess();
     const lease = await coordination.keepLease();
-    client.network.transaction = "loseAnswer";
+    client.network.execute = "loseAnswer";
     const code = codeOf(coordination.lock("backup", { lease, waitMs: 1_000 }));
     await pass(clock, 1_000);
-    delete client.network.transaction;
+    delete client.network.execute;
     await pass(clock, 1_000);
     expect([await code, cluster.keys]).toEqual(["SYNOD_ERR_OUTCOME_UNKNOWN", []]);
   });
@@ -304,9 +304,9 @@ describe("locks on a shared lease", () => {
   it("are released after an outage, for which the caller does not wait", async () => {
     const { client, coordination } = startProcess();
     const lock = await coordination.lock("a", { lease: await coordination.keepLease() });
-    client.network.transaction = "refuse";
+    client.network.execute = "refuse";
     await Promise.all([lock.release(), pass(clock, 3_000)]);
-    delete client.network.transaction;
+    delete client.network.execute;
     await pass(clock, 1_000);
     expect(cluster.keys).toEqual([]);
   });

@@ -6,7 +6,7 @@ type Owners = ReadonlyMap<string, number>;
 
 const numbers = (length: number): number[] => Array.from({ length }, (_, index) => index);
 const equalWorkers = (ids: number[], count: number): Candidate<number>[] =>
-  ids.map((id) => ({ id, partitions: numbers(count).map(String) }));
+  ids.map((id) => ({ id, partitions: numbers(count).map(String), stayed: true }));
 const next = (workers: Candidate<number>[], owners: Owners): Owners =>
   new Map([...assign(workers, owners)].flatMap(([id, share]) => share.map((partition) => [partition, id] as const)));
 const moved = (before: Owners, after: Owners): string[] =>
@@ -56,14 +56,27 @@ it.each(["joins", "leaves"])("moves only the share of a worker that %s, also whi
   fc.assert(property, RUNS);
 });
 
+it("gives a newcomer only partitions that have no owner, and that no worker that has stayed can take", () => {
+  const property = fc.property(anyIds, anyCount, anyOwners, fc.nat(4), (ids, count, owners, stayers) => {
+    const workers = equalWorkers(ids, count).map((worker) => ({ ...worker, stayed: worker.id < stayers }));
+    const after = next(workers, owners);
+    expect(after.size).toBe(count);
+    for (const partition of moved(after, owners)) {
+      if (workers.some(({ stayed }) => stayed)) expect(after.get(partition)).toBeLessThan(stayers);
+      else expect(ids).not.toContain(owners.get(partition));
+    }
+  });
+  fc.assert(property, RUNS);
+});
+
 it("gives each partition of different lists to one worker that lists it, in any order, and then rests", () => {
   const anyLists = fc.array(fc.shuffledSubarray(numbers(30).map(String)), { maxLength: 8 });
   const property = fc.property(anyLists, anyOwners, (lists, owners) => {
-    const workers = lists.map((partitions, id) => ({ id, partitions }));
+    const workers = lists.map((partitions, id) => ({ id, partitions, stayed: id % 3 > 0 }));
     const shares = assign(workers, owners);
     expect([...shares.values()].flat().sort()).toEqual([...new Set(lists.flat())].sort());
     for (const [id, share] of shares) expect(lists[id]).toEqual(expect.arrayContaining(share));
-    const sorted = lists.map((partitions, id) => ({ id, partitions: partitions.toSorted() }));
+    const sorted = workers.map((worker) => ({ ...worker, partitions: worker.partitions.toSorted() }));
     expect(assign(sorted, new Map([...owners].reverse()))).toEqual(shares);
     const after = next(workers, owners);
     expect(moved(after, next(workers, after))).toEqual([]);

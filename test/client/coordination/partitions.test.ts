@@ -33,6 +33,52 @@ it("moves only the share of a worker that joins or leaves, with one lease for ea
   expect(warnings).toEqual([]);
 });
 
+/** Such a worker is a newcomer for the whole test. */
+const NEW = { ttlMs: 7_200_000 };
+
+it.each(["are killed", "close"])("moves nothing to newcomers that %s, not even a free partition", async (end) => {
+  const { client, service, connect, crew } = await startAlone();
+  const second = connect();
+  void crew.join("b", second, TWELVE);
+  await crew.reaches({ a: 6, b: 6 });
+  for (const own of ["x", "y", "z"]) {
+    const { api, endpoint } = await startApi({}, service);
+    const newcomer = connect({ endpoints: [endpoint] });
+    void crew.join(own, newcomer, [...TWELVE, own], NEW).catch(() => {});
+    await eventually(() => crew.running.has(own), "it runs the partition that only it lists");
+    if (end === "are killed") await api.close();
+    await newcomer.close(end === "close" ? {} : { timeoutMs: 1 });
+  }
+  expect((await client.leases()).leases).toHaveLength(end === "close" ? 2 : 5);
+  await second.close();
+  await crew.reaches({ a: 12 });
+  expect(crew.starts).toHaveLength(12 + 6 + 3 + 6);
+});
+
+it.each(["closes", "loses its lease"])("lets newcomers take over at once when the last owner %s", async (end) => {
+  const [{ client, connect }, crew] = [await start(), new Crew()];
+  const first = new Crew();
+  void first.join("a", client, TWELVE, NEW);
+  await first.reaches({ a: 12 });
+  for (const own of ["b", "c"]) void crew.join(own, connect(), [...TWELVE, own], NEW);
+  await crew.reaches({ b: 1, c: 1 });
+  if (end !== "closes") await client.revokeLease(client.keptLeases[0] as string);
+  await client.close();
+  await expect.poll(() => crew.running.size).toBe(14);
+});
+
+it("says again that it has stayed if the cluster refuses that write", async () => {
+  const { service, connect, crew } = await startAlone();
+  const write = service.write.bind(service);
+  let refusals = 2;
+  vi.spyOn(service, "write").mockImplementation((command, done) => {
+    if (Buffer.from(command).includes("stayed") && refusals-- > 0) done(new SynodError("SYNOD_ERR_QUOTA"));
+    else write(command, done);
+  });
+  void crew.join("b", connect(), TWELVE);
+  await crew.reaches({ a: 6, b: 6 });
+});
+
 it("hands over each partition of a closing worker as it drains", async () => {
   const { client, connect, crew, call, warnings } = await startAlone();
   const other = connect();

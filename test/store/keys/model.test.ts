@@ -143,6 +143,9 @@ class Pair {
     const page = { items, more: items.length < all.length };
     expect(plain(store.page({ ...range, revision, limit }))).toEqual(plain(page));
     expect(store.count(range, revision)).toBe(all.length);
+    const [leased, query] = [all.filter(({ lease }) => lease !== 0n), { ...range, leasedOnly: true } as const];
+    expect(plain(store.page({ ...query, revision, limit: 0 }).items)).toEqual(plain(leased));
+    expect(store.count(query, revision)).toBe(leased.length);
     expect(plain(store.get(range.start, revision))).toEqual(plain(model.get(range.start, revision)));
   }
 }

@@ -1,8 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { accessSync, closeSync, constants, openSync, rmSync, statSync } from "node:fs";
+import { accessSync, closeSync, constants, existsSync, fstatSync, openSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 
+const DESCRIPTORS = "/dev/fd";
 const SQLITE_BUSY = 5;
 /** SQLITE_IOERR_LOCK and SQLITE_IOERR_RDLOCK: the file system does not support locks at all. */
 const LOCK_FAILURES: readonly unknown[] = [3850, 2314];
@@ -11,20 +12,39 @@ const LOCK_FAILURES: readonly unknown[] = [3850, 2314];
 export type TryLock = (path: string) => (() => void) | null;
 
 /**
- * Locks a data folder and returns the function that unlocks it. Throws `SYNOD_ERR_FOLDER_LOCKED` at once when another
- * process holds the lock, and `SYNOD_ERR_DISK` when the file system has no locks.
+ * Locks a data folder and returns the function that unlocks it. Throws `SYNOD_ERR_FOLDER_LOCKED` at once when somebody
+ * else holds the lock, and `SYNOD_ERR_DISK` when the file system has no locks.
  */
 export function lockFolder(path: string, tryLock: TryLock = lockFile): () => void {
   const unlock = tryLock(path);
   if (unlock !== null) return unlock;
   const folder = dirname(path);
-  if (hasLocks(path, tryLock))
-    throw new SynodError("SYNOD_ERR_FOLDER_LOCKED", `another process is using the data folder ${folder}`, { path });
+  if (hasLocks(path, tryLock)) {
+    const message = isOpenHere(path)
+      ? `This process already uses the data folder ${folder}. Close its first member, or give each member its own folder.`
+      : `another process is using the data folder ${folder}`;
+    throw new SynodError("SYNOD_ERR_FOLDER_LOCKED", message, { path });
+  }
   throw new SynodError(
     "SYNOD_ERR_DISK",
     `The file system of ${folder} has no file locks, so two processes could use the folder at the same time. ` +
       "Put the folder on a local disk or a block volume. Network shares (NFS, SMB) often have no locks.",
   );
+}
+
+/** Only the holder keeps the file open. Threads share no variables, but they share the descriptors of the process. */
+function isOpenHere(path: string): boolean {
+  const file = statSync(path, { bigint: true, throwIfNoEntry: false });
+  if (file === undefined || !existsSync(DESCRIPTORS)) return false;
+  return readdirSync(DESCRIPTORS).some((descriptor) => {
+    try {
+      const { dev, ino } = fstatSync(Number(descriptor), { bigint: true });
+      return dev === file.dev && ino === file.ino;
+    } catch {
+      // It was closed since the listing.
+      return false;
+    }
+  });
 }
 
 /**

@@ -2,7 +2,7 @@ import { bound } from "../../../base/codec/bound.ts";
 import type { WatchReader } from "../../../api/service.ts";
 import { type ChangeBatch, type HistoryPosition, isBefore, type WatchQuery } from "../../../api/watch-types.ts";
 import type { KeyRange } from "../../key-range.ts";
-import type { Change } from "../../records.ts";
+import { type Change, NO_LEASE } from "../../records.ts";
 import { RangeIndex } from "./range-index.ts";
 import type { TimeLimit } from "./time-limit.ts";
 import type { WaitingWatchers } from "./waiting-watchers.ts";
@@ -258,7 +258,8 @@ export class Scan {
   }
 }
 
-function wants({ only }: Group, { record }: Change): boolean {
+function wants({ only }: Group, { record, previous }: Change): boolean {
+  if (only === "leased") return (record?.lease ?? NO_LEASE) !== NO_LEASE || (previous?.lease ?? NO_LEASE) !== NO_LEASE;
   return only === undefined || (only === "puts") === (record !== null);
 }
 

@@ -29,7 +29,7 @@ describe("the lock of a data folder", () => {
   it("still keeps other processes out after a second attempt in the same process", () => {
     const path = join(folder, "lock");
     const unlock = lockFolder(path);
-    expect(() => lockFolder(path)).toThrow(/another process/);
+    expect(() => lockFolder(path)).toThrow(/^This process already/);
     const module = join(import.meta.dirname, "../../../../src/engine/storage/disk/folder-lock.ts");
     const other = spawnSync(process.execPath, [
       "-e",
@@ -44,7 +44,7 @@ describe("the lock of a data folder", () => {
   it("leaves no other file behind", () => {
     const path = join(folder, "lock");
     const unlock = lockFolder(path);
-    expect(() => lockFolder(path)).toThrow(/another process/);
+    expect(() => lockFolder(path)).toThrow(/^This process already/);
     expect(readdirSync(folder)).toEqual(["lock"]);
     unlock();
     lockFolder(path)();
