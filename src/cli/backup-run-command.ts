@@ -73,6 +73,8 @@ async function run(archive: string, { endpoint, retention, scratch, ...keyFlags 
 
 async function forget({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags): Promise<void> {
   const options = { timeoutMs: DEFAULT_CALL_TIMEOUT_MS, keys: await callKeys(keyFlags, endpoint) };
-  await retry({ forMs: DEFAULT_CALL_TIMEOUT_MS }, async () => new MemberClient(await chooseEndpoint(endpoint), options).forgetArchive());
+  await retry({ forMs: DEFAULT_CALL_TIMEOUT_MS }, async () =>
+    new MemberClient(await chooseEndpoint(endpoint), options).forgetArchive(),
+  );
   process.stdout.write("The cluster expects no archiver, until one reports again.\n");
 }

@@ -310,7 +310,8 @@ export class Client<Value = string> {
 
   /**
    * Shares 1 to 1,024 partitions evenly among all who call this with the same name. A partition's name has up to 200
-   * bytes. It runs `work` for each partition that this worker owns. The next owner starts when `work` has returned.
+   * bytes. It runs `work` for each partition that this worker owns. The next owner starts when `work` has returned. A
+   * worker takes partitions from live owners only once it has been in the group for one TTL.
    *
    * `work` should run until its signal is aborted. If it ends earlier, the client warns with
    * `SYNOD_ERR_PARTITION_STOPPED`, and runs it again after a pause that grows to 30 s.

@@ -112,10 +112,16 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
   it("if the endpoint cannot be reached", async () => {
     const [port] = await freePorts(1);
     for (const endpoint of [`http://127.0.0.1:${port}`, "http://127.0.0.1:1"]) {
-      const { code, output } = await run(["kv", "put", "k", "v", "--endpoint", endpoint]);
+      const { code, output } = await run(["kv", "get", "k", "--endpoint", endpoint]);
       expect(output).toMatch(/^SYNOD_ERR_UNREACHABLE: .*\nNothing was changed\. It is safe to try again\.\n$/);
       expect(code).toBe(1);
     }
+  });
+
+  it("if a write has retried in vain", async () => {
+    const { code, output } = await run(["kv", "put", "k", "v", "--endpoint", "127.0.0.1:1"]);
+    expect(output).toMatch(/\nSYNOD_ERR_UNREACHABLE: .*127\.0\.0\.1:1.* not executed\.\nIt is safe to try again\.\n$/);
+    expect(code).toBe(1);
   });
 
   it.each([["dev"], ["node", "--name", "a", "--data", "d", "--listen", "127.0.0.1:0"], ["recover", "--data", "d"]])(
@@ -136,12 +142,12 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
       ["127.1.2.3", "http://127.1.2.3:7400"],
       [`[::1]:${port}`, `http://[::1]:${port}`],
     ] as const) {
-      expect((await run(["kv", "put", "--endpoint", endpoint, "--", "k", "-v"])).output).toContain(url);
+      expect((await run(["kv", "get", "--endpoint", endpoint, "--", "-k"])).output).toContain(url);
     }
   });
 
   it("if a key cannot be part of a URL", async () => {
-    expect((await run(["kv", "del", "..", "--endpoint", "http://127.0.0.1:1"])).output).toMatch(
+    expect((await run(["kv", "get", "..", "--endpoint", "http://127.0.0.1:1"])).output).toMatch(
       /^SYNOD_ERR_BAD_REQUEST/,
     );
   });

@@ -21,7 +21,7 @@ it("neither a long queue nor a large folder hides a holder", async () => {
   await contend("app/busy", "fe");
   for (let from = 1_000; from < 2_100; from += 100)
     await Promise.all(Array.from({ length: 100 }, (_, at) => contend("app/busy", String(from + at))));
-  await fill(client, 2 * MAX_SCANNED, (number) => `app/data/${number}`);
+  await fill(client, 2 * MAX_SCANNED, (number) => `app/data/${number}`, { lease: "fe" });
   await contend("app/mail", "ffff");
   const reader = new Reader(raw, [""]);
   const { locks, more } = await readLocks(reader, "");

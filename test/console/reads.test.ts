@@ -55,13 +55,15 @@ describe("among many keys", () => {
 
   const LOCK = { name: "many/lock", waiters: 1, queue: [{ value: "host b" }, { value: "host a" }] };
 
-  it("the leases lead to the locks", async () => {
-    const reader = readerOf("");
+  it.for(["", "many/"])("a reader of '%s' finds the locks without reading the data", async (prefix) => {
+    const reader = readerOf(prefix);
     expect(await readLocks(reader, "")).toMatchObject({ locks: [LOCK], more: false });
     expect(reader.spent.bytes).toBeLessThan(1_000);
   });
 
   it("a search that sees only a waiter never calls it the holder", async () => {
+    await fill(client, FLAT, (number) => `many/flat/${number}`, { lease: "a" });
+    expect(await readLocks(readerOf(""), "")).toMatchObject({ locks: [LOCK], more: false });
     expect(await readLocks(readerOf("many/"), "")).toMatchObject({ locks: [LOCK], more: true });
     expect((await readLocks(readerOf(""), "many/lock/a")).locks).toEqual([]);
     expect((await readLocks(readerOf("many/lock/a"), "")).locks).toEqual([]);

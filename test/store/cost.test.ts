@@ -57,6 +57,10 @@ const EXPENSIVE: Record<string, readonly [Transaction, Transaction]> = {
     steps(times(3, { type: "transaction", ...compares(times(5, EXISTS)) })),
   ],
   "filtered reads": [steps(times(9, range({ filter: FILTER }))), steps(times(10, range({ filter: FILTER })))],
+  "reads of leased keys, which pay for the others only in the past": [
+    steps(times(100, range({ leasedOnly: true, filter: FILTER }))),
+    steps(times(9, range({ leasedOnly: true, revision: 2 }))),
+  ],
   "reads of the past": [steps(times(8, range({ revision: 2 }))), steps(times(9, range({ revision: 2 })))],
   "counts of the past": [
     steps(times(8, range({ revision: 2, only: "count" }))),

@@ -28,10 +28,7 @@ interface Request {
 }
 
 /** Sends one read to a member, and resolves with the body of the answer. */
-export async function call(
-  { endpoint }: EndpointFlags,
-  { path, query = {} }: Request,
-): Promise<Buffer> {
+export async function call({ endpoint }: EndpointFlags, { path, query = {} }: Request): Promise<Buffer> {
   const url = new URL(path, await chooseEndpoint(endpoint));
   for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, String(value));
   return (await send({ method: "GET", url, timeoutMs: CALL_MS, fetch: quickFetch })).body;
@@ -58,10 +55,7 @@ export function writeOptionsOf(flags: WriteFlags): WriteOptions & { readonly gua
  */
 export function keyPath(key: string): string {
   if (key === "." || key === "..")
-    throw new SynodError(
-      "SYNOD_ERR_BAD_REQUEST",
-      `The command line cannot get the key "${key}" this way. Add --json.`,
-    );
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The command line cannot get the key "${key}" this way. Add --json.`);
   return `/v1/kv/${encodeURIComponent(key)}`;
 }
 

@@ -31,7 +31,11 @@ export async function put(
   await using raw = connectRaw(clientEndpoints(endpoint));
   const written = await (ttl === undefined
     ? raw.writeKey({ type: "put", key, value, lease }, options)
-    : putWithTtl({ raw, guards: options.guards }, { key, value, ttlMs: checkTtl(toMs(ttl), "--ttl in milliseconds") }, options));
+    : putWithTtl(
+        { raw, guards: options.guards },
+        { key, value, ttlMs: checkTtl(toMs(ttl), "--ttl in milliseconds") },
+        options,
+      ));
   print(written, flags);
 }
 
@@ -42,7 +46,11 @@ async function readValue(): Promise<Buffer<ArrayBuffer>> {
   return value;
 }
 
-export async function del(key: string, flags: WriteFlags & { readonly prefix?: true }, command: Command): Promise<void> {
+export async function del(
+  key: string,
+  flags: WriteFlags & { readonly prefix?: true },
+  command: Command,
+): Promise<void> {
   if (flags.prefix === true) return await deletePrefix(key, flags, command);
   await using raw = connectRaw(clientEndpoints(flags.endpoint));
   const written = await raw.writeKey({ type: "delete", key: keyOf(key) }, writeOptionsOf(flags));

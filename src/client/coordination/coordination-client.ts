@@ -17,8 +17,7 @@ export interface CoordinationClient {
   ): Promise<{ readonly id: LeaseId; readonly ttlMs: number }>;
   renewLease(id: LeaseId, options?: CallOptions): Promise<unknown>;
   revokeLease(id: LeaseId, options?: CallOptions): Promise<unknown>;
-  execute(transaction: Transaction, options: WriteOptions,
-  ): Promise<TransactionResult & { readonly repeated: boolean }>;
+  execute(transaction: Transaction, options: WriteOptions): Promise<TransactionResult & { readonly repeated: boolean }>;
   get(key: string): Promise<KeyRecord | null>;
   range(range: RangeName, options: RawRangeOptions): Promise<RangeResult>;
   put(

@@ -118,7 +118,11 @@ async function followLeases(reader: Reader, prefix: ByteString): Promise<Found> 
 /** A queue is empty if it lies among too many leased keys, or if the budget is spent. */
 async function readAgain(reader: Reader, queues: readonly Queue<RangeItem>[]): Promise<Queue<RangeItem>[]> {
   const read = await reader.map(queues, async ({ lock }) => {
-    const { items, more } = await reader.range(queueRange(lock), { limit: MAX_SCANNED, only: "keys", leasedOnly: true });
+    const { items, more } = await reader.range(queueRange(lock), {
+      limit: MAX_SCANNED,
+      only: "keys",
+      leasedOnly: true,
+    });
     return more ? [] : contendersIn(items, lock);
   });
   return queues.map(({ lock }, index) => queueOf(lock, read[index] ?? []));

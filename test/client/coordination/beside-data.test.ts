@@ -60,7 +60,6 @@ it("no recipe receives or visits the 50,000 keys beside its lock, even while the
     await recipe({ client, url: proxy.url, churn });
     await client.close();
     await eventually(() => service.watches.size === 0, "the watches have ended");
-    console.log("BYTES", name, proxy.bytes, visits.mock.calls.length);
     expect.soft(proxy.bytes, name).toBeLessThan(3_000);
     expect.soft(visits.mock.calls.length, name).toBeLessThan(1_000);
     visits.mockClear();

@@ -248,8 +248,7 @@ describe("waiting for a lock", () => {
     const { client, coordination } = startProcess();
     const locking = coordination.lock("backup");
     await pass(clock, 1_000);
-    for (const method of ["grantLease", "renewLease", "execute", "range"] as const)
-      client.network[method] = "refuse";
+    for (const method of ["grantLease", "renewLease", "execute", "range"] as const) client.network[method] = "refuse";
     await pass(clock, 3 * TTL_MS);
     expect(cluster.keys).toEqual([holder.key]);
     for (const method of ["grantLease", "renewLease", "execute", "range"] as const) delete client.network[method];

@@ -108,7 +108,10 @@ it("only its own machine can start or recover a folder", async () => {
   const data = folder();
   const first = await alone({ data });
   await count(first);
-  await expect(start("a", { data })).rejects.toMatchObject({ code: "SYNOD_ERR_FOLDER_LOCKED" });
+  await expect(start("a", { data })).rejects.toMatchObject({
+    code: "SYNOD_ERR_FOLDER_LOCKED",
+    message: expect.stringContaining("This process already"),
+  });
   await first.stop();
   await expect(startStore({ name: "a", data, listen: `${HOST}:0` })).rejects.toMatchObject({ code: CODE });
   expect(await synod("recover", "--data", data, "--yes")).toContain(CODE);
