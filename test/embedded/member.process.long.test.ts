@@ -57,12 +57,6 @@ describe("three embedded members", () => {
   });
   afterAll(() => Promise.all([a, b, c].map((member) => member.close())));
 
-  it("blame no other process for a second start on one folder", async () => {
-    const { data } = cluster.optionsOf("a");
-    for (const options of [cluster.optionsOf("a"), { ...(await plan("a")).optionsOf("a"), data }])
-      await expect(startMember(options)).rejects.toThrow("This process already uses the data folder");
-  });
-
   it("form a cluster and share their state", async () => {
     await a.client.put("color", "green", PATIENT);
     for (const { client } of [b, c]) expect(await client.get("color", PATIENT)).toMatchObject({ value: "green" });
@@ -76,7 +70,7 @@ describe("three embedded members", () => {
 
   it.each<[string, Partial<MemberOptions>]>([
     ["uses this port", { data: scratch.folder() }],
-    ["is using the data folder", {}],
+    ["This process already uses the data folder", {}],
     ["options.key must be 64 hex digits", { key: "secret" }],
     ["must include this member, d", { name: "d" }],
     ["at least 192 MiB", { memoryMib: 1 }],
