@@ -104,7 +104,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     simulation/simulator`,
   testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
     local`,
-  cli: `base/errors ${TIME} base/input net/ledger paxos store engine/storage backup/files backup/archive ${KEYS} security/access ${API} api/calls
+  cli: `base/codec base/errors ${TIME} base/input net/ledger paxos store engine/storage backup/files backup/archive ${KEYS} security/access ${API} api/calls
     server/http etcd/snapshot engine/founding server/process backup/restore client controller replica
     engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
     pods/recovery backup/export backup/revert backup/archiver backup/jobs node etcd/process net etcd`,

@@ -167,7 +167,7 @@ export const DURABILITY: readonly Plant[] = [
     patches: [
       {
         file: "engine/member/forks/fork-guard.ts",
-        replace: "      else if (own !== undefined) return slot;",
+        replace: "      else if (own !== null) return slot;",
         by: "",
       },
     ],
