@@ -17,6 +17,7 @@ async function deliver(queue: string, job: string, token: number): Promise<void>
   if (!response.ok) throw new Error(`The receiver has refused ${job}: ${await response.text()}`);
 }
 
+/** A job that returns is done. To give up, it must throw, as the fenced write does after a loss. */
 async function report({ client, at, token }: Tick): Promise<void> {
   await deliver("reports", `reports/${at.toISOString()}`, token);
   await client.put("last-report", at.toISOString());

@@ -65,6 +65,8 @@ export async function runContest(
     const scope = cleanUp.adopt(rootScope(new RawClient({ endpoints: clientEndpoints(endpoint) })), closeScope);
     const onRetry = reportOnce();
     scope.raw.calls.events.on("warning", (warning) => {
+      // The advice for a slow drain is for users of the library.
+      if (warning.code === "SYNOD_ERR_STILL_RUNNING" && stop.signal.aborted) return;
       if (NEWS.has(warning.code)) process.stderr.write(`synod: ${warning.code}: ${warning.message}\n`);
       else onRetry(warning);
     });

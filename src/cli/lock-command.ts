@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { withLock } from "../client/coordination/with-lock.ts";
-import { LastTick } from "../client/coordination/last-tick.ts";
+import { LastTick, RECORD_MS } from "../client/coordination/last-tick.ts";
 import type { Lock } from "../client/coordination/lock.ts";
 import type { HeldScope } from "../client/coordination/term.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
@@ -109,9 +109,11 @@ async function runOnce(
     });
   } catch (error) {
     if (code === null) throw error;
-    process.stderr.write(
-      `synod: the end of the command could not be recorded, so it may run again. ${String(error)}\n`,
-    );
+    await record.saveLate(AbortSignal.timeout(RECORD_MS)).catch(() => {
+      process.stderr.write(
+        `synod: the end of the command could not be recorded, so it may run again. ${String(error)}\n`,
+      );
+    });
   }
   return code;
 }

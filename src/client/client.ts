@@ -138,28 +138,17 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   }
 
   /**
-   * Drains the client, and then closes it. It takes no new locks, ends all watches and registrations, and aborts the
-   * signals of locks and leaders. A running tick may finish. Each lock stays held until its function has returned, and
-   * reads, writes and mirrors work until the last one has. Closing then takes at most 3 s, and fails open calls.
+   * Drains the client, and then closes it. It takes no new locks, ends its watches and registrations, and aborts the
+   * signals of locks and leaders. A running tick may finish. It waits until all those functions have returned, or for
+   * `timeoutMs`. Their locks and fenced clients work until then. Closing then takes at most 3 s, and fails open calls.
    *
-   * Inside such a function, it waits only for the other functions. The client closes once that one has returned too.
+   * Inside such a function, write `void close()`. With `await`, the function would wait for itself.
    */
   async close(options: CloseOptions = {}): Promise<void> {
     refuseSurplus(arguments, 1);
-    await SynodClient.closeThen(this, options, () => {});
-  }
-
-  /** @internal */
-  static async closeThen(
-    client: SynodClient,
-    options: CloseOptions,
-    lastStep: () => void | Promise<void>,
-  ): Promise<void> {
     const { timeoutMs } = check.close(options, "options");
-    const { holdings } = client.#scope.coordination;
-    if (timeoutMs !== undefined) holdings.limitDrain(timeoutMs);
-    client.#closed ??= closeScope(client.#scope);
-    await holdings.untilClosed(client.#closed.finally(lastStep));
+    if (timeoutMs !== undefined) this.#scope.coordination.holdings.limitDrain(timeoutMs);
+    await (this.#closed ??= closeScope(this.#scope));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,7 +1,7 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { refuseSurplus } from "../base/input/checks.ts";
 import { MAX_KEY_BYTES } from "../store/limits.ts";
-import { type Scope, scopeOfCall } from "./scope.ts";
+import type { Scope } from "./scope.ts";
 import { keyText } from "./values/key-text.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 
@@ -52,7 +52,7 @@ export async function traceCall<V, T>(
   const from = mayCapture() ? origin() : null;
   try {
     refuseSurplus(given, count);
-    return await call(scopeOfCall(scope));
+    return await call(scope);
   } catch (error) {
     throw trace(error, given[0], from);
   }

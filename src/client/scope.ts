@@ -1,5 +1,6 @@
 import type { LockGuard } from "../api/conditional-write.ts";
 import { Coordination } from "./coordination/coordination.ts";
+import type { Holder } from "./coordination/holdings.ts";
 import type { RawClient } from "./raw-client.ts";
 import { Turns } from "./turns.ts";
 import { type Format, TEXT } from "./values/format.ts";
@@ -14,7 +15,9 @@ export interface Scope<Value> {
   readonly format: Format<Value>;
   /** Each write happens only while all these locks are held. */
   readonly guards: readonly LockGuard[];
-  /** Ends the client's watches and registrations, and drains its locks. */
+  /** The functions that this client belongs to, the outermost first. */
+  readonly holders: readonly Holder[];
+  /** Aborted when a drain begins. It ends the client's campaigns, and asks the functions of its locks to stop. */
   readonly ended: AbortSignal;
   /** Aborted when the drain is over too, or a lock is lost. It ends the client's mirrors, and aborts its ticks. */
   readonly over: AbortSignal;
@@ -24,13 +27,13 @@ export interface Scope<Value> {
 export function rootScope(raw: RawClient): Scope<string> {
   const coordination = new Coordination(raw, raw.calls.clock, raw.calls.events.warn);
   const { closing: ended, closed: over } = coordination.holdings;
-  return { raw, coordination, turns: new Turns(), namespace: new Namespace(""), format: TEXT, guards: [], ended, over };
+  const [turns, namespace] = [new Turns(), new Namespace("")];
+  return { raw, coordination, turns, namespace, format: TEXT, guards: [], holders: [], ended, over };
 }
 
-/** The scope for the current call. It differs only inside a tick, whose calls go on while the client drains. */
-export function scopeOfCall<V>(scope: Scope<V>): Scope<V> {
-  const ended = scope.coordination.holdings.endOfCall(scope.ended);
-  return ended === scope.ended ? scope : { ...scope, ended };
+/** Ends a client's watches, registrations and waits for locks. A function keeps them while it drains. */
+export function endOfWork<V>({ holders, ended, over }: Scope<V>): AbortSignal {
+  return holders.length > 0 ? over : ended;
 }
 
 /** Drains and releases all that a client holds, and then closes its connection. */

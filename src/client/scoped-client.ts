@@ -33,7 +33,7 @@ import type {
   WriteOptions,
 } from "./options.ts";
 import { writable } from "./own-keys.ts";
-import { type Scope, scopeOfCall } from "./scope.ts";
+import { endOfWork, type Scope } from "./scope.ts";
 import { trace, traceCall } from "./error-context.ts";
 import { type Entry, entryOf, type Page, pageOf } from "./values/entry.ts";
 import { ANY_JSON, BYTES, type Format, jsonFormat, type Schema, TEXT } from "./values/format.ts";
@@ -49,8 +49,8 @@ import { Watch } from "./watches/watch.ts";
 export interface HeldLock<Value = string> extends LockHandle {
   /**
    * The cluster executes this client's writes only while the lock is held, and otherwise refuses them with
-   * `SYNOD_ERR_LOCK_LOST`. Its watches, registrations and locks end with `signal`. Its reads, writes and mirrors also
-   * work while the lock drains.
+   * `SYNOD_ERR_LOCK_LOST`. It keeps working during a drain, until the function returns or the lock is lost. So pass
+   * `signal` to a watch or a wait that must end earlier. Its campaigns end with `signal`.
    */
   readonly client: Client<Value>;
 }
@@ -246,7 +246,7 @@ export class Client<Value = string> {
    */
   watch(prefix: Bytes | RangeName, options: WatchOptions = {}): Watch<Value> {
     refuseSurplus(arguments, 2);
-    return new Watch(scopeOfCall(this.#scope), prefix, check.watch(options, "options"));
+    return new Watch({ ...this.#scope, ended: endOfWork(this.#scope) }, prefix, check.watch(options, "options"));
   }
 
   /** Copies a prefix or a range into a local map, and keeps that up to date. The timeout is for the first answer. */
@@ -258,7 +258,8 @@ export class Client<Value = string> {
 
   /** Writes a key that exists while this process lives. Waits out any outage. */
   register(key: Bytes, value: Value, options: LeaseOptions = {}): Promise<Registration<Value>> {
-    return traceCall(this.#scope, arguments, 3, async ({ coordination, namespace, format, guards, ended }) => {
+    return traceCall(this.#scope, arguments, 3, async ({ coordination, namespace, format, guards }) => {
+      const ended = endOfWork(this.#scope);
       const [stored, checked] = [writable(namespace.key(key)), check.kept(options, "options")];
       const kept = await coordination.register(stored, format.encode(value, "value"), { ...checked, guards, ended });
       return registrationHandle(kept, namespace.name(stored), format);
@@ -351,16 +352,24 @@ export class Client<Value = string> {
 
   /**
    * Call this in every replica at each tick of a schedule. One of them runs `work` and resolves with true. The others
-   * wait, and resolve with false. If the runner dies or loses the lock, another repeats the tick. If `work` throws an
-   * error of its own, the call rejects and the tick is over. A stale tick is skipped with a warning, and resolves with
-   * false.
+   * wait, and resolve with false. A stale tick is skipped with a warning, and resolves with false.
+   *
+   * A job that returns is done, although another replica may have begun it while the lock was lost. To give up, throw,
+   * as with `signal.throwIfAborted()`. The tick is tried again only if the job threw after its signal was aborted, or
+   * threw a retryable `SynodError` (also as a `cause`), or its end could not be recorded. After any other error, the
+   * call rejects and the tick is over.
    */
   oncePerTick(name: string, work: (tick: Tick<Value>) => unknown, options: TickOptions): Promise<boolean> {
     return traceCall(this.#scope, arguments, 3, (scope) => {
       aFunction(work, "work");
       const job: Job<Value> = (lock, fenced, { at, attempt }) =>
         work(Object.assign(held(lock, fenced), { at: new Date(at), attempt }));
-      return oncePerTick(scope, nonEmptyText(name, "name"), job, check.tick(options ?? {}, "options"));
+      return oncePerTick(
+        { ...scope, ended: endOfWork(scope) },
+        nonEmptyText(name, "name"),
+        job,
+        check.tick(options ?? {}, "options"),
+      );
     });
   }
 
@@ -386,11 +395,11 @@ export class Client<Value = string> {
    * changes in quick succession, but never the last one.
    */
   async *watchLeader(name: string, options: SignalOption = {}): AsyncGenerator<Leader | null, void> {
-    const { coordination, namespace, ended } = scopeOfCall(this.#scope);
+    const { coordination, namespace } = this.#scope;
     try {
       refuseSurplus(arguments, 2);
       const { signal } = check.signalOnly(options, "options");
-      yield* coordination.watchLeader(namespace.prefix + nonEmptyText(name, "name"), signal, ended);
+      yield* coordination.watchLeader(namespace.prefix + nonEmptyText(name, "name"), signal, endOfWork(this.#scope));
     } catch (error) {
       throw trace(error, name);
     }

@@ -38,8 +38,9 @@ export class Member implements AsyncDisposable {
   }
 
   /** Drains and closes the client, as its `close` does. Then the member hands over and stops. Its data stays. */
-  close(options: CloseOptions = {}): Promise<void> {
-    return SynodClient.closeThen(this.client, options, () => this.#thread.stop());
+  async close(options: CloseOptions = {}): Promise<void> {
+    await this.client.close(options);
+    await this.#thread.stop();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

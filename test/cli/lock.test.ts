@@ -31,6 +31,17 @@ class Limited extends FakeService {
   }
 }
 
+/** Refuses the first record of a success, as if the lock had just been lost. */
+class Fencing extends FakeService {
+  hasRefused = false;
+
+  override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    if (this.hasRefused || !Buffer.from(command).includes("success")) return super.write(command, done);
+    this.hasRefused = true;
+    done(new SynodError("SYNOD_ERR_LOCK_LOST"));
+  }
+}
+
 function lock(url: string, ...flags: readonly string[]): Program {
   const program = new Program([
     process.execPath,
@@ -66,6 +77,19 @@ describe("synod lock", () => {
     for (const output of [/^ran\n$/, /already succeeded/]) {
       const program = lock(url, "--once-in", "60");
       expect([await program.ended, program.output]).toEqual([0, expect.stringMatching(output)]);
+    }
+  });
+
+  it("records a success although the lock is lost right after it", async () => {
+    const service = new Fencing();
+    const { url } = await startApi({}, service);
+    for (const output of [/^ran\n$/, /already succeeded/]) {
+      const program = lock(url, "--once-in", "60");
+      expect([await program.ended, program.output, service.hasRefused]).toEqual([
+        0,
+        expect.stringMatching(output),
+        true,
+      ]);
     }
   });
 

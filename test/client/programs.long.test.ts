@@ -29,6 +29,33 @@ describe.concurrent("a program", () => {
     expect(output).toEqual({ stdout: "", stderr: "" });
   });
 
+  it.for([
+    ["a signal handler", `process.once("SIGTERM", exit); process.kill(process.pid)`],
+    ["a handler of rejections", `process.once("unhandledRejection", exit); Promise.reject(new Error())`],
+    ["a handler of exceptions", `process.once("uncaughtException", exit); setTimeout(() => { throw 1 })`],
+    ["await using", `setTimeout(async () => { { await using _ = synod; } process.exit(); })`],
+  ] as const)("finishes and records its tick if %s closes the client", async ([name, close]) => {
+    const output = await run(`const exit = () => synod.close().then(() => process.exit());
+      await synod.oncePerTick("${name}", async ({ client }) => {
+        ${close};
+        await pause(2000);
+        await client.withSemaphore("inner", () => console.log("done"), { limit: 4 });
+      }, { everyMs: 3600000 })`);
+    expect(output).toEqual({ stdout: "done\n", stderr: "" });
+    expect(await cluster.client.oncePerTick(name, () => {}, { everyMs: 3_600_000 })).toBe(false);
+  });
+
+  it.for([
+    [0, "true"],
+    [7, "7"],
+  ])("runs an execSync once that outlasts the TTL and exits with %i", async ([code, result]) => {
+    const { stdout } = await run(`import { execSync } from "node:child_process";
+      const job = () => execSync("echo ran; sleep 4; exit ${code}", { stdio: "inherit" });
+      for (const _ of [1, 2])
+        console.log(String(await synod.oncePerTick("sync${code}", job, { everyMs: 3600000, ttlMs: 3000 }).catch((e) => e.status)))`);
+    expect(stdout).toBe(`ran\n${result}\nfalse\n`);
+  });
+
   it("closes its test cluster although a function never returns", async () => {
     const own = await startCluster();
     own.client.on("warning", () => {});

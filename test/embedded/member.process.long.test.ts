@@ -175,8 +175,8 @@ it("a member that is closed inside a lock serves that function to its end, and t
     optionsOf("a"),
     `const member = await start();
     await member.client.withLock("job", async ({ client }) => {
-      await member.close();
-      await client.put("last", "words");
+      void member.close();
+      await client.withLock("inner", (inner) => inner.client.put("last", "words"));
       console.log("written");
     });`,
   );

@@ -152,7 +152,7 @@ export const ERRORS = {
   SYNOD_ERR_TICK_SKIPPED: final(409, "A tick of a scheduled job was skipped. This is only ever a warning."),
   SYNOD_ERR_STILL_RUNNING: final(
     409,
-    "A function runs on after its lock was lost, or keeps a client from closing. This is only ever a warning.",
+    "A function runs on after its lock was lost, or long after its drain began. This is only ever a warning.",
   ),
   SYNOD_ERR_DEADLOCK: final(
     409,

@@ -1,4 +1,3 @@
-import type { Bytes } from "../../api/bytes.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyFromText } from "../../store/key.ts";
 import { getQuery } from "../../store/queries.ts";
@@ -7,6 +6,7 @@ import { ownKey } from "../own-keys.ts";
 import { untilSuccess } from "../until-success.ts";
 import { jsonFormat } from "../values/format.ts";
 import { processName } from "./with-lock.ts";
+import { SLOW_DRAIN_MS } from "./holdings.ts";
 import type { Lock } from "./lock.ts";
 import type { HeldScope } from "./term.ts";
 
@@ -31,6 +31,8 @@ export interface TickRecord extends Attempt {
 /** The times of the first and the last of some ticks that follow each other. */
 type Series = readonly [first: number, last: number];
 
+/** How long a caller that must end still tries to record a finished run. Kubernetes gives a pod 30 s. */
+export const RECORD_MS = 20_000;
 /** Beyond this, the oldest gap is closed, and its ticks count as begun. */
 const MAX_SERIES = 16;
 
@@ -68,8 +70,8 @@ export class LastTick {
   readonly #key: string;
   readonly #periodMs: number;
   #begun: readonly Series[] = [];
-  /** The records of the current run: its start, and then its end. */
-  #records: Bytes[] = [];
+  /** The record that `run` has tried to save last. */
+  #latest: TickRecord | null = null;
 
   constructor(lock: Lock, scope: HeldScope<unknown>, periodMs: number) {
     this.#periodMs = periodMs;
@@ -108,14 +110,13 @@ export class LastTick {
     const { raw, guards, ended, term } = this.#scope;
     const begun = (this.#begun = withTick(this.#begun, at, this.#periodMs));
     const save = (outcome: TickRecord["outcome"]): Promise<unknown> => {
-      const value = RECORD.encode({ at, attempt, outcome, savedAt: Date.now(), by: processName(), begun }, "tick");
-      this.#records.push(value);
+      this.#latest = { at, attempt, outcome, savedAt: Date.now(), by: processName(), begun };
+      const value = RECORD.encode(this.#latest, "tick");
       return untilSuccess({ clock: raw.calls.clock, signal: this.#lock.lost, onRetry: raw.calls.events.warn }, () =>
         raw.put(this.#key, value, { lease: NO_LEASE, guards }),
       );
     };
     term.stop.signal.throwIfAborted();
-    this.#records = [];
     await save("unknown");
     await this.#lock.confirm();
     ended.throwIfAborted();
@@ -123,18 +124,29 @@ export class LastTick {
   }
 
   /**
-   * Records the outcome that `run` could not, unless another run has begun. Waits out any outage, and never rejects. It
-   * needs no lock, because another process could get that first and repeat the job.
+   * Records the outcome that `run` could not, unless the tick has one or another tick has begun. Waits out any outage.
+   * It needs no lock, because another process could get that first and repeat the job.
    */
   async saveLate(signal: AbortSignal): Promise<void> {
-    const { raw, term } = this.#scope;
-    const [start, end] = this.#records as [Bytes, Bytes];
-    await untilSuccess({ clock: raw.calls.clock, signal }, () =>
-      raw.transaction({ if: [{ key: this.#key, value: start }], then: [{ put: this.#key, value: end }] }, { signal }),
-    ).catch((cause: unknown) => {
-      const message = `The end of the job ${JSON.stringify(this.#lock.name)} could not be recorded, so it may run again.`;
-      term.warn("SYNOD_ERR_UNREACHABLE", message, { cause });
-    });
+    const { raw, term, coordination } = this.#scope;
+    const subject = `The end of the job ${JSON.stringify(this.#lock.name)}`;
+    const stopReminding = coordination.holdings.remind(SLOW_DRAIN_MS, () =>
+      term.warn("SYNOD_ERR_UNREACHABLE", `${subject} is not recorded yet. This process waits for that.`),
+    );
+    await untilSuccess({ clock: raw.calls.clock, signal }, () => this.#replaceStart(signal)).finally(stopReminding);
+  }
+
+  /** It also replaces the start of a later attempt. Otherwise replicas that all outlast their TTL would take turns. */
+  async #replaceStart(signal: AbortSignal): Promise<void> {
+    const [{ raw }, key, end] = [this.#scope, this.#key, this.#latest as TickRecord];
+    const then = [{ put: key, value: RECORD.encode(end, "tick") }];
+    while (end.outcome !== "unknown") {
+      const [item] = (await raw.read(getQuery(keyFromText(key)), { signal })).items;
+      if (item === undefined) return;
+      const { at, outcome } = RECORD.decode(item.value, key);
+      if (at !== end.at || outcome !== "unknown") return;
+      if ((await raw.transaction({ if: [{ key, value: item.value }], then }, { signal })).succeeded) return;
+    }
   }
 }
 

@@ -45,8 +45,8 @@ export class LifeCycle {
     return this.#state;
   }
 
-  hold(): void {
-    if (!this.stop.signal.aborted) this.#enter("holding");
+  hold(unless = this.stop.signal): void {
+    if (!unless.aborted) this.#enter("holding");
   }
 
   /** Reports a loss, unless nothing was held. Returns the error that describes it. */

@@ -1,11 +1,12 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { atMost } from "../../base/time/clock.ts";
 import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { whileLeading } from "./with-lock.ts";
-import { type Attempt, isLater, LastTick, skippedTick, type TickRecord } from "./last-tick.ts";
+import { type Attempt, isLater, LastTick, RECORD_MS, skippedTick, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";
-import type { HeldScope } from "./term.ts";
+import { hasCause, type HeldScope } from "./term.ts";
 
 export type Job<V> = (lock: Lock, scope: HeldScope<V>, tick: Attempt) => unknown;
 
@@ -13,8 +14,6 @@ export type Job<V> = (lock: Lock, scope: HeldScope<V>, tick: Attempt) => unknown
 const MAX_ATTEMPTS = 5;
 /** With `catchUp`, ticks pile up during an outage, and behind a job that takes longer than its period. */
 const MAX_WAITING = 100;
-/** How long a call that was told to stop still tries to record a finished run. Kubernetes gives a pod 30 s. */
-const RECORD_MS = 20_000;
 
 /** Waits for the job's lock, and runs the tick unless another process has. Resolves with whether this one ran it. */
 export async function oncePerTick<V>(
@@ -25,7 +24,7 @@ export async function oncePerTick<V>(
 ): Promise<boolean> {
   const { everyMs, at = new Date(), catchUp = false, ...lockOptions } = options;
   const fullName = scope.namespace.prefix + name;
-  const tick = new Tick(job, { at: at.getTime(), everyMs, catchUp });
+  const tick = new Tick(job, { at: at.getTime(), everyMs, catchUp, signal: options.signal });
   const leave = tick.join(scope.coordination.ticks, fullName);
   const stop = new EitherSignal(scope.ended, options.signal, tick.overtaken);
   let hasTurn = false;
@@ -47,18 +46,20 @@ export async function oncePerTick<V>(
     leave();
   }
   if (tick.errors.length > 0) throw tick.errors.length === 1 ? tick.errors[0] : new AggregateError(tick.errors);
-  return tick.ran;
+  return tick.ranAt !== null;
 }
 
 interface Schedule {
   readonly at: number;
   readonly everyMs: number;
   readonly catchUp: boolean;
+  readonly signal: AbortSignal | undefined;
 }
 
 /** One call of `oncePerTick`. */
 class Tick<V> {
-  ran = false;
+  /** The time of the last tick whose job has ended in this call. */
+  ranAt: number | null = null;
   /** The errors of the job. */
   readonly errors: unknown[] = [];
   readonly #job: Job<V>;
@@ -66,7 +67,7 @@ class Tick<V> {
   readonly #calledAt = Date.now();
   readonly #overtaken = new AbortController();
   readonly #left = new AbortController();
-  /** Pending while an outage keeps this process from recording a run that ended under its lock. */
+  /** Pending while this process records the end of a run without its lock. */
   lateRecord: Promise<void> | null = null;
 
   constructor(job: Job<V>, schedule: Schedule) {
@@ -102,7 +103,7 @@ class Tick<V> {
     const run = (attempt: Attempt): Promise<void> => this.#run(record, lock, scope, attempt);
     if (this.lateRecord !== null) await orAborted(this.lateRecord, scope.term.stop.signal);
     const last = await record.read();
-    if (last?.outcome === "unknown") {
+    if (last?.outcome === "unknown" && last.at !== this.ranAt) {
       const problem = `was interrupted ${MAX_ATTEMPTS} times, so nobody runs it again`;
       if (last.attempt < MAX_ATTEMPTS) await run({ at: last.at, attempt: last.attempt + 1 });
       else scope.raw.calls.events.warn(skippedTick(lock.name, last.at, problem));
@@ -121,29 +122,35 @@ class Tick<V> {
   }
 
   async #run(record: LastTick, lock: Lock, scope: HeldScope<V>, attempt: Attempt): Promise<void> {
-    const { ended, term } = scope;
-    const errors: unknown[] = [];
-    let endedUnderLock = false;
+    let hasEnded = false;
     const job = async (): Promise<TickRecord["outcome"]> => {
+      let outcome: TickRecord["outcome"] = "success";
       try {
         await this.#job(lock, scope, attempt);
       } catch (error) {
-        await term.examine(error);
-        if (term.interruption !== null) throw error;
-        errors.push(error);
+        if (await this.#isInterruption(error, scope)) throw error;
+        this.errors.push(error);
+        outcome = "failure";
       }
-      // A job that was told to stop may have returned half-way.
-      ended.throwIfAborted();
-      endedUnderLock = lock.held;
-      return errors.length === 0 ? "success" : "failure";
+      [hasEnded, this.ranAt] = [true, attempt.at];
+      return outcome;
     };
     await record.run(attempt, job).catch((error: unknown) => {
-      // A lock that somebody has deleted has no grace, and may have been gone before the job ended.
-      if (!endedUnderLock || !lock.lost.aborted || lock.graceMs === 0) throw error;
-      this.lateRecord = record.saveLate(this.#left.signal);
+      if (!hasEnded) throw error;
+      this.lateRecord = record.saveLate(this.#left.signal).catch((cause: unknown) => {
+        const message = `The end of the job ${JSON.stringify(lock.name)} could not be recorded, so it may run again.`;
+        scope.term.warn("SYNOD_ERR_UNREACHABLE", message, { cause });
+      });
       scope.coordination.holdings.delayDrain(this.lateRecord);
     });
-    this.ran = true;
-    this.errors.push(...errors);
+  }
+
+  /** Whether the tick must be tried again after this error of its job. */
+  async #isInterruption(error: unknown, { ended, term }: HeldScope<V>): Promise<boolean> {
+    await term.checkAfterRefusal(error);
+    if (ended.aborted || hasCause(error, (each) => each === this.#schedule.signal?.reason)) return true;
+    const isRetryable = hasCause(error, (each) => each instanceof SynodError && each.retryable);
+    if (isRetryable) term.interruption ??= "trouble";
+    return isRetryable;
   }
 }

@@ -1,7 +1,8 @@
 import type { SynodError } from "../../base/errors/synod-error.ts";
+import { EitherSignal } from "../../base/time/abort-signals.ts";
 import type { WithLeaseId } from "../option-checks.ts";
 import type { LockOptions } from "../options.ts";
-import type { Scope } from "../scope.ts";
+import { endOfWork, type Scope } from "../scope.ts";
 import { type LockHandle, lockHandle } from "./handles.ts";
 import { withLock } from "./with-lock.ts";
 import type { Work } from "./term.ts";
@@ -29,6 +30,8 @@ export async function withLocks<V, T>(
   const { clock } = scope.raw.calls;
   const sorted = names.toSorted();
   const endMs = clock.nowMs() + (options.waitMs ?? Infinity);
+  // A drain does not end the wait for an inner lock by itself.
+  const stop = new EitherSignal(endOfWork(scope), options.signal);
   let hasStarted = false;
   const takeNext = (outer: Scope<V>, taken: Taken, borrowed: Pick<typeof options, "lease"> = {}): T | Promise<T> => {
     const name = sorted[taken.length];
@@ -39,17 +42,21 @@ export async function withLocks<V, T>(
     const inside: Work<V, T> = (lock, fenced) =>
       takeNext(fenced, [...taken, [name, lockHandle(lock, fenced)]], { lease: lock.lease.id });
     const wait = endMs === Infinity ? {} : { waitMs: Math.max(0, endMs - clock.nowMs()) };
-    return withLock(outer, name, inside, { ...options, ...borrowed, ...wait });
+    return withLock(outer, name, inside, { ...options, ...borrowed, ...wait, signal: stop.signal });
   };
-  for (;;) {
-    try {
-      return await takeNext(scope, []);
-    } catch (error) {
-      if (hasStarted) throw error;
-      for (const signal of [scope.ended, options.signal]) signal?.throwIfAborted();
-      // As with one lock, a loss during the wait only costs the place in the queue.
-      if (options.lease !== undefined || (error as SynodError).code !== "SYNOD_ERR_LOCK_LOST") throw error;
+  try {
+    for (;;) {
+      try {
+        return await takeNext(scope, []);
+      } catch (error) {
+        if (hasStarted) throw error;
+        stop.signal.throwIfAborted();
+        // As with one lock, a loss during the wait only costs the place in the queue.
+        if (options.lease !== undefined || (error as SynodError).code !== "SYNOD_ERR_LOCK_LOST") throw error;
+      }
     }
+  } finally {
+    stop.end();
   }
 }
 

@@ -1,8 +1,8 @@
 import type { SynodError } from "../../base/errors/synod-error.ts";
-import type { Scope } from "../scope.ts";
+import { endOfWork, type Scope } from "../scope.ts";
 import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import type { AcquireOptions } from "./acquire.ts";
-import { type Caller, callers, runAsCaller } from "./callers.ts";
+import { type Holder, SLOW_DRAIN_MS } from "./holdings.ts";
 import { RELEASED } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
@@ -26,24 +26,39 @@ const PROBE_MS = 2_000;
 /** Older trouble explains no failure. A leader can run for months. */
 const RECENT_MS = 60_000;
 const MAX_CAUSES = 10;
+const AFTER_LOSS = "Its lock is lost, so another process may do the same work. Return when its signal is aborted.";
+const IN_DRAIN =
+  "The drain waits until it returns. Inside it, pass its signal to each watch, and write void close() without await.";
+
+/** Whether an error or one of its causes passes the test. */
+export function hasCause(error: unknown, test: (each: Partial<SynodError>) => boolean): boolean {
+  for (let depth = 0; depth < MAX_CAUSES && error !== undefined && error !== null; depth++) {
+    if (test(error)) return true;
+    error = (error as Error).cause;
+  }
+  return false;
+}
 
 /** The life cycle of one function under a lock: it waits for the lock, runs once, and releases the lock. */
-export class Term<V = unknown> extends LifeCycle implements Caller {
-  readonly mayFinish: boolean;
-  isRunning = false;
-  waitingCallers: readonly Caller[] = [];
+export class Term<V = unknown> extends LifeCycle implements Holder {
   /** The cause of a failure. It is null for an error of the function itself. */
   interruption: "stop" | "loss" | "trouble" | null = null;
   readonly #scope: Scope<V>;
   readonly #options: AcquireOptions;
+  readonly #mayFinish: boolean;
+  /** Keeps the function from starting. An inner function also starts while the outer one drains. */
+  readonly #canceled: EitherSignal;
   #lock: Lock | null = null;
   #startMs = 0;
+  #stopReminding = (): void => {};
 
   constructor(scope: Scope<V>, name: string, { mayFinish = false, ...options }: TermOptions) {
     super(scope.coordination.holdings, name, [scope.ended, options.signal, options.lease?.closing]);
-    this.mayFinish = mayFinish;
+    const end = endOfWork(scope);
+    this.#canceled = end === scope.ended ? this.stop : new EitherSignal(end, options.signal, options.lease?.closing);
+    this.#mayFinish = mayFinish;
     this.#scope = scope;
-    this.#options = { ...options, signal: this.stop.signal };
+    this.#options = { ...options, signal: this.#canceled.signal };
   }
 
   override get state(): HoldState {
@@ -63,14 +78,12 @@ export class Term<V = unknown> extends LifeCycle implements Caller {
 
   /** Settles as `work` does. Rejects with `SYNOD_ERR_LOCK_LOST` if the lock did not last until `work` returned. */
   async run<T>(work: Work<V, T>): Promise<T> {
-    const { terms } = this.#scope.coordination.holdings;
-    terms.add(this);
     try {
       this.#lock = await this.#wait();
       return await this.#hold(this.#lock, work);
     } finally {
       await this.#lock?.release();
-      terms.delete(this);
+      this.#canceled.end();
       this.release();
     }
   }
@@ -79,7 +92,7 @@ export class Term<V = unknown> extends LifeCycle implements Caller {
    * Sets `interruption` after the function has failed. The error cannot tell of a loss or an outage, because programs
    * wrap errors and set their own time limits.
    */
-  async examine(thrown: unknown): Promise<void> {
+  async #examine(thrown: unknown): Promise<void> {
     const lock = this.#lock as Lock;
     if (this.#isStop(thrown)) this.interruption ??= "stop";
     // The refusal of a fenced write can overtake the news of the loss. And only a call finds a silent cluster.
@@ -91,31 +104,34 @@ export class Term<V = unknown> extends LifeCycle implements Caller {
   /** Whether the error, or one of its causes, only says that the function was asked to stop. */
   #isStop(error: unknown): boolean {
     const { aborted, reason } = this.stop.signal;
-    if (!aborted) return false;
-    for (let depth = 0; depth < MAX_CAUSES; depth++) {
-      const { name, cause, code } = (error ?? {}) as Partial<SynodError>;
-      if (error === reason || name === "AbortError" || (code !== undefined && code === reason?.code)) return true;
-      error = cause;
-    }
-    return false;
+    const hasItsCode = (code: unknown): boolean => code !== undefined && code === reason?.code;
+    return aborted && hasCause(error, (each) => each === reason || each.name === "AbortError" || hasItsCode(each.code));
+  }
+
+  /** The refusal of a fenced write can overtake the news of the loss. This fetches that news. */
+  async checkAfterRefusal(thrown?: unknown): Promise<void> {
+    if (this.#scope.raw.fencedOutMs >= this.#startMs || hasCause(thrown, ({ code }) => code === "SYNOD_ERR_LOCK_LOST"))
+      await this.#lock?.check({ timeoutMs: PROBE_MS });
   }
 
   async blocksOthers(): Promise<boolean> {
-    if (!this.isRunning) return false;
     const { limit = 1 } = this.#options;
     const found = await readQueue(this.#scope.raw, queueName(this.name, limit), { count: limit + 1 }).catch(() => null);
     return found !== null && found.queue.length > limit;
   }
 
-  warnStillRunning(consequence: string): void {
-    this.warn("SYNOD_ERR_STILL_RUNNING", `The function of ${JSON.stringify(this.name)} still runs. ${consequence}.`);
+  /** Warns that the function still runs, in place of any earlier such warning. */
+  #remind(firstMs: number, advice: string): void {
+    this.#stopReminding();
+    this.#stopReminding = this.#scope.coordination.holdings.remind(firstMs, () =>
+      this.warn("SYNOD_ERR_STILL_RUNNING", `The function of ${JSON.stringify(this.name)} still runs. ${advice}`),
+    );
   }
 
   async #wait(): Promise<Lock> {
-    const { coordination } = this.#scope;
-    this.waitingCallers = callers();
+    const { coordination, holders } = this.#scope;
     // In every deadlock, somebody waits against the order of the names. Those who keep that order need no warning.
-    const suspects = this.waitingCallers.filter(({ name }) => name >= this.name);
+    const suspects = holders.filter(({ name }) => name >= this.name);
     const suspect = (): void => suspects.forEach((outer) => void this.#warnOfDeadlock(outer));
     const stopReminding = suspects.length > 0 ? coordination.holdings.remind(WARN_AFTER_MS, suspect) : null;
     try {
@@ -125,12 +141,11 @@ export class Term<V = unknown> extends LifeCycle implements Caller {
       throw error;
     } finally {
       stopReminding?.();
-      this.waitingCallers = [];
     }
   }
 
   /** The keys do not show what other processes hold while they wait. So this is a suspicion, and fails no call. */
-  async #warnOfDeadlock(outer: Caller): Promise<void> {
+  async #warnOfDeadlock(outer: Holder): Promise<void> {
     if (!(await outer.blocksOthers()) || this.state !== "waiting") return;
     const [held, wanted] = [JSON.stringify(outer.name), JSON.stringify(this.name)];
     const risk =
@@ -142,50 +157,47 @@ export class Term<V = unknown> extends LifeCycle implements Caller {
 
   async #hold<T>(lock: Lock, work: Work<V, T>): Promise<T> {
     const scope = this.#scope;
-    const { holdings } = scope.coordination;
     const over = new EitherSignal(scope.over);
-    const end = (reason: unknown): void => [this.stop, over].forEach((each) => each.abort(reason));
+    const end = (reason: unknown): void => [this.stop, this.#canceled, over].forEach((each) => each.abort(reason));
     let loss: SynodError | undefined;
-    let stopReminding: (() => void) | undefined;
     this.#startMs = scope.raw.calls.clock.nowMs();
-    this.hold();
+    this.hold(this.#canceled.signal);
+    const ignoreDrain = onAbort(this.stop.signal, () => this.#remind(SLOW_DRAIN_MS, IN_DRAIN));
     const stopListening = onAbort(lock.lost, () => {
       this.interruption = "loss";
       loss = this.lose(lock.lost.reason);
-      const risk = "Its lock is lost, so another process may do the same work. Return when its signal is aborted";
-      stopReminding = holdings.remind(WARN_AFTER_MS, () => this.warnStillRunning(risk));
       end(lock.lost.reason);
+      this.#remind(WARN_AFTER_MS, AFTER_LOSS);
     });
     try {
-      this.stop.signal.throwIfAborted();
-      const { signal: ended } = this.mayFinish ? over : this.stop;
-      const fenced = { ...scope, guards: [...scope.guards, lock.guard], ended, over: over.signal, term: this };
+      this.#canceled.signal.throwIfAborted();
+      const { signal: ended } = this.#mayFinish ? over : this.stop;
+      const inside = { guards: [...scope.guards, lock.guard], holders: [...scope.holders, this] };
+      const fenced = { ...scope, ...inside, ended, over: over.signal, term: this };
       const result = await this.#call(() => work(lock, fenced));
-      // Work that has caught the refusal of a write can return before the news of the loss arrives.
-      if (scope.raw.fencedOutMs >= this.#startMs) await lock.check({ timeoutMs: PROBE_MS });
+      await this.checkAfterRefusal();
       // Work that blocked the event loop has not heard of a loss yet.
       await lock.confirm();
       return result;
     } catch (error) {
-      await this.examine(error);
+      await this.#examine(error);
       // After a loss, the work fails in many ways, such as with an `AbortError`. The caller gets one code for all.
       if (loss === undefined) throw error;
       throw error === lock.lost.reason ? loss : Object.assign(loss, { cause: error });
     } finally {
       stopListening();
-      stopReminding?.();
+      ignoreDrain();
+      this.#stopReminding();
       end(RELEASED);
     }
   }
 
   async #call<T>(work: () => T | Promise<T>): Promise<T> {
     const { holdings } = this.#scope.coordination;
-    this.isRunning = true;
     holdings.started(this);
     try {
-      return await runAsCaller(this, work);
+      return await work();
     } finally {
-      this.isRunning = false;
       holdings.returned(this);
     }
   }

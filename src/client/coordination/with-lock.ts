@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { badRequest } from "../../base/input/checks.ts";
 import { pause } from "../../base/time/clock.ts";
 import type { WithLeaseId } from "../option-checks.ts";
-import type { Scope } from "../scope.ts";
+import { endOfWork, type Scope } from "../scope.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { Term, type TermOptions, type Work } from "./term.ts";
 import { lockNameOf } from "./lock-keys.ts";
@@ -40,13 +40,13 @@ export async function whileLeading<V, T>(
   const stop = new EitherSignal(scope.ended, options.signal);
   try {
     while (!stop.signal.aborted) {
-      const term = newTerm(scope, name, options);
+      const term = newTerm(scope, name, { ...options, signal: stop.signal });
       try {
         return await term.run(work);
       } catch (cause) {
         if (term.interruption === null) throw cause;
         if (term.interruption === "trouble") {
-          const message = `The function of ${JSON.stringify(term.name)} failed while the cluster was in trouble.`;
+          const message = `The function of ${JSON.stringify(term.name)} has failed, and may run again.`;
           const detail = cause instanceof Error ? ` ${cause.message}` : "";
           term.warn("SYNOD_ERR_UNREACHABLE", message + detail, { cause });
         }
@@ -64,7 +64,7 @@ function newTerm<V>(scope: Scope<V>, name: string, options: WithLeaseId<TermOpti
   const fullName = scope.namespace.prefix + name;
   if (scope.guards.some(({ key }) => lockNameOf(key) === fullName))
     throw badRequest(`This client is fenced by the lock ${JSON.stringify(name)}, so it would wait for itself.`);
-  scope.ended.throwIfAborted();
+  endOfWork(scope).throwIfAborted();
   const shared = lease === undefined ? {} : { lease: scope.coordination.keptLease(lease) };
   return new Term(scope, fullName, { ...rest, ...shared, value });
 }

@@ -1,8 +1,7 @@
-import { AsyncResource } from "node:async_hooks";
 import { describe, expect, it, vi } from "vitest";
 import { systemClock } from "../../../src/base/system/system-clock.ts";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
-import { type HeldLock, type SynodClient, SynodError } from "../../../src/index.ts";
+import { type Client, type HeldLock, type SynodClient, SynodError } from "../../../src/index.ts";
 import { startApi } from "../../server/http/fixture.ts";
 import { holdLock } from "../../../tools/harness/hold-lock.ts";
 import { start } from "../start.ts";
@@ -30,14 +29,12 @@ function hastyClock() {
 /** Starts a function that ignores its signal. `end` lets it return, and settles as its call does. */
 async function running(call: (work: (lock: HeldLock) => Promise<void>) => Promise<unknown>) {
   const [started, ended] = [Promise.withResolvers<HeldLock>(), Promise.withResolvers<void>()];
-  let inside!: <T>(code: () => T) => T;
   const result = call((lock) => {
-    inside = AsyncResource.bind(<T>(code: () => T) => code());
     started.resolve(lock);
     return ended.promise;
   });
   const lock = await started.promise;
-  return { lock, inside, end: () => Promise.resolve(ended.resolve()).then(() => result) };
+  return { lock, end: () => Promise.resolve(ended.resolve()).then(() => result) };
 }
 
 describe("a drain", () => {
@@ -69,36 +66,17 @@ describe("a drain", () => {
     const mirrors = await Promise.all(clients.map((each) => each.mirror("b")));
     const closed = client.close();
     const work = vi.fn<() => void>();
-    for (const each of clients) {
-      await each.update("b", (value = "") => `${value}x`);
-      await expect(job.inside(() => each.withLock("c", work))).rejects.toMatchObject(CLOSED);
-      await expect(each.register("c", "")).rejects.toMatchObject(CLOSED);
-      await expect(each.watch("c").begun).rejects.toMatchObject(CLOSED);
-      expect([await each.whileLeading("c", work), await each.oncePerTick("c", work, HOURLY)]).toEqual([
-        undefined,
-        false,
-      ]);
-    }
+    for (const each of clients) await each.update("b", (value = "") => `${value}x`);
+    await expect(client.withLock("c", work)).rejects.toMatchObject(CLOSED);
+    await expect(client.register("c", "")).rejects.toMatchObject(CLOSED);
+    await expect(client.watch("c").begun).rejects.toMatchObject(CLOSED);
+    expect(await client.oncePerTick("c", work, HOURLY)).toBe(false);
+    for (const each of clients)
+      await Promise.all([each.whileLeading("c", work), each.sharePartitions("c", ["p"], work)]);
     await expect(client.keepLease()).rejects.toMatchObject(CLOSED);
     await expect.poll(() => mirrors.map((mirror) => mirror.get("b"))).toEqual(["xx", "xx"]);
     await Promise.all([job.end(), closed]);
     expect([work.mock.calls, ...mirrors.map(({ error }) => error)]).toMatchObject([[], CLOSED, CLOSED]);
-  });
-
-  it.each(["fenced", "outer"])("lets a tick finish with its %s client, and records it", async (kind) => {
-    const { client, connect } = await start();
-    const tick = await running((work) => client.oncePerTick("job", work, HOURLY));
-    const used = kind === "outer" ? client : tick.lock.client;
-    const [watch, inner] = await tick.inside(() => Promise.all([used.watch("b"), holdLock(used, "c", LONG)]));
-    const closed = client.close();
-    await tick.inside(() => used.withLock("d", (lock) => lock.client.register("b", "")));
-    expect((await watch[Symbol.asyncIterator]().next()).value).toMatchObject({ key: "b" });
-    await expect(client.withLock("e", () => {})).rejects.toMatchObject(CLOSED);
-    expect(inner.signal.aborted).toBe(false);
-    await inner.release();
-    expect(await tick.end()).toBe(true);
-    await closed;
-    expect(await connect().oncePerTick("job", () => {}, HOURLY)).toBe(false);
   });
 
   it("lets a tick under a leader finish, but aborts it when that leader is gone", async () => {
@@ -108,7 +86,7 @@ describe("a drain", () => {
     void client.close();
     expect([leader.lock.signal.aborted, tick.lock.signal.aborted]).toEqual([true, false]);
     await leader.end();
-    expect([tick.lock.signal.aborted, await tick.end()]).toEqual([true, false]);
+    expect([tick.lock.signal.aborted, await tick.end()]).toEqual([true, true]);
   });
 
   it("ends at the earliest limit, and revokes no lease then", async () => {
@@ -122,67 +100,73 @@ describe("a drain", () => {
   });
 });
 
-describe("close() inside a function", () => {
-  it("resolves in nested functions, in two at once, and although a tick waits for one of them", async () => {
+type Holding = (client: Client, name: string, work: (lock: HeldLock) => Promise<void>) => Promise<unknown>;
+const ONE_RUN: Record<string, Holding> = {
+  withLock: (client, name, work) => client.withLock(name, work, LONG),
+  withLocks: (client, name, work) => client.withLocks([name, `${name}2`], work as never, LONG),
+  withSemaphore: (client, name, work) => client.withSemaphore(name, work, { ...LONG, limit: 2 }),
+  oncePerTick: (client, name, work) => client.oncePerTick(name, work, HOURLY),
+};
+
+describe.each(
+  Object.entries<Holding>({
+    ...ONE_RUN,
+    whileLeading: (client, name, work) => client.whileLeading(name, work, LONG),
+    sharePartitions: (client, name, work) => client.sharePartitions(name, ["p"], work, LONG),
+  }),
+)("the function of %s", (outer, call) => {
+  it.each(["before", "after"])("finishes the calls that it began %s close()", async (when) => {
     const { client, connect } = await start();
-    const first = await running((work) => client.withLock("a", () => client.withLock("b", work, LONG), LONG));
-    const second = await running((work) => client.oncePerTick("c", work, HOURLY));
-    await second.inside(() => second.lock.client.register("d", ""));
-    const tick = await running((work) => client.oncePerTick("e", work, HOURLY));
-    const blocked = tick.inside(() => client.withLock("a", () => {})).then(tick.end);
-    await Promise.all([first, second].map(({ inside }) => inside(() => client.close())));
-    await first.lock.client.put("still held", "");
-    expect(await Promise.all([first.end(), second.end(), blocked])).toEqual([undefined, true, true]);
-    await client.close();
-    expect(await connect().leases()).toMatchObject({ leases: [] });
+    const lease = await client.keepLease(LONG);
+    const job = await running((work) => call(client, "a", work));
+    const fenced = job.lock.client.namespace("n").json().text();
+    if (when === "after") void client.close();
+    const [watch, leaders] = [fenced.watch("done/", { from: 1 }), fenced.watchLeader("nobody")];
+    const work =
+      (name: string) =>
+      async ({ client, signal }: HeldLock) => {
+        expect(signal.aborted).toBe(![outer, name].includes("oncePerTick"));
+        await client.put(`done/${name}`, "");
+      };
+    const writes = [
+      ...Object.entries(ONE_RUN).map(([name, inner]) => inner(fenced, name, work(name))),
+      fenced.withLock("shared", work("shared"), { lease: lease.id }),
+      fenced.register("done/register", "", LONG),
+      fenced.put("done/ttl", "", LONG),
+      fenced.update("done/update", () => ""),
+      fenced.transaction({ then: [{ put: "done/transaction", value: "" }] }),
+    ];
+    const calls = Promise.all([fenced.mirror("done/"), leaders.next(), ...writes]);
+    const closed = client.close();
+    const [mirror, leader] = await calls;
+    const seen: string[] = [];
+    for await (const { key } of watch) if (seen.push(key) === writes.length) break;
+    expect([seen.length, leader]).toEqual([writes.length, { done: false, value: null }]);
+    await expect.poll(() => mirror.size).toBe(writes.length);
+    await Promise.all([job.end(), closed]);
+    expect((await connect().leases()).leases, "only the key with a TTL keeps its lease").toHaveLength(1);
   });
 
-  it.each(["still runs", "has returned"])("waits for the others if that function %s", async (state) => {
-    const { client: other, connect } = await start();
+  it("keeps a close() waiting that it has started itself, and a warning names it", async () => {
+    const { connect, warnings } = await start();
     const clock = hastyClock();
     const client = connect({ clock });
-    const own = await running((work) => client.withLock("a", work, LONG));
-    const slow = await running((work) => client.withLock("b", work, LONG));
-    if (state === "has returned") await own.end();
     const onClosed = vi.fn<() => void>();
-    const closed = own.inside(() => client.close()).then(onClosed);
+    const job = await running((work) =>
+      call(client, "slow", (lock) => (void client.close().then(onClosed), work(lock))),
+    );
     clock.fire(1_000);
-    await other.status();
+    clock.fire(10_000);
+    await expect.poll(() => warnings.join()).toMatch(/"slow.*still runs.*void close/);
     expect(onClosed).not.toHaveBeenCalled();
-    await slow.end();
-    if (state === "still runs") clock.fire(1_000);
-    await closed.then(own.end);
-  });
-
-  it("waits for a slow function if it comes from a signal handler that this function installed", async () => {
-    const { client: other, connect } = await start();
-    const clock = hastyClock();
-    const client = connect({ clock });
-    const leader = await running((work) => client.whileLeading("a", work, LONG));
-    const stateAfterClose = Promise.withResolvers<string>();
-    const handler = (): void => stateAfterClose.resolve(client.close().then(() => leader.lock.state));
-    leader.inside(() => process.once("SIGUSR2", handler));
-    process.kill(process.pid, "SIGUSR2");
-    await untilAborted(leader.lock.signal);
-    clock.fire(1_000);
-    await other.status();
-    await leader.end();
-    expect(await stateAfterClose.promise).toBe("released");
-  });
-
-  it("waits for the release if it comes from a timer of a function that obeys its signal", async () => {
-    const { client } = await start();
-    const leader = await running((work) => client.whileLeading("a", work, LONG));
-    void untilAborted(leader.lock.signal).then(leader.end);
-    await leader.inside(() => client.close());
-    expect(leader.lock.state).toBe("released");
+    await job.end();
+    await expect.poll(() => onClosed).toHaveBeenCalled();
   });
 });
 
-describe.each<[string, (client: SynodClient, work: () => unknown) => Promise<unknown>]>([
-  ["a leader", (client, work) => client.whileLeading("a", work, LONG)],
-  ["a tick", (client, work) => client.oncePerTick("a", work, HOURLY)],
-])("%s that throws", (_, call) => {
+describe("a leader that throws", () => {
+  const call = (client: SynodClient, work: () => unknown): Promise<unknown> => client.whileLeading("a", work, LONG);
+
   it.each(["has no leader", "is silent"])(
     "runs again while the cluster %s, but not once it is healthy",
     async (fault) => {
@@ -274,6 +258,15 @@ describe("a tick that returned in an outage, and then lost its lease", () => {
     await Promise.all([ran, closed]);
   });
 
+  it("is not repeated if another replica has begun it and given up", async () => {
+    const { other, ran, comeBack } = await cutOffRunner();
+    const stop = new AbortController();
+    const giveUp = (): void => (stop.abort(), stop.signal.throwIfAborted());
+    expect(await other.oncePerTick("a", giveUp, { ...HOURLY, signal: stop.signal })).toBe(false);
+    await Promise.all([comeBack(), ran]);
+    expect((await other.json().get(RECORD))?.value).toMatchObject({ attempt: 1, outcome: "success" });
+  });
+
   it("leaves the record of a later run alone", async () => {
     const { other, ran, comeBack } = await cutOffRunner();
     await other.oncePerTick("a", () => {}, HOURLY);
@@ -300,30 +293,26 @@ describe("a warning", () => {
     );
   });
 
-  it("names a re-entry and a deadlock, but no caller that only waits", async () => {
+  it("names a deadlock, but no caller that only waits", async () => {
     const { connect, service, warnings } = await start();
     const clock = hastyClock();
     const [one, two] = [connect({ clock }), connect({ clock })];
     const stop = new AbortController();
-    const wait = (client: SynodClient, name: string): void =>
+    const wait = (client: Client, name: string): void =>
       void client.withLock(name, () => {}, { ...LONG, signal: stop.signal }).catch(() => {});
     const hold = (client: SynodClient, name: string) => running((work) => client.withLock(name, work, LONG));
-    const [a, b, c, d] = await Promise.all([hold(one, "a"), hold(two, "b"), hold(one, "c"), hold(one, "d")]);
+    const [a, b, d] = await Promise.all([hold(one, "a"), hold(two, "b"), hold(one, "d")]);
     wait(one, "a");
-    d.inside(() => wait(one, "a"));
-    a.inside(() => wait(one, "b"));
-    b.inside(() => wait(two, "a"));
-    c.inside(() => wait(one, "c"));
-    await expect.poll(() => service.state.counts.keys).toBe(9);
+    wait(d.lock.client, "a");
+    wait(a.lock.client, "b");
+    wait(b.lock.client, "a");
+    await expect.poll(() => service.state.counts.keys).toBe(7);
     clock.fire(2_000);
     await expect
       .poll(() => [...new Set(warnings.map(({ message }) => message))].sort())
-      .toEqual([
-        expect.stringMatching(/holds the lock "b", and waits for "a".*both wait forever/),
-        expect.stringMatching(/holds the lock "c", and waits for "c".*not reentrant/),
-      ]);
+      .toEqual([expect.stringMatching(/holds the lock "b", and waits for "a".*both wait forever/)]);
     stop.abort();
-    await Promise.all([a, b, c, d].map(({ end }) => end()));
+    await Promise.all([a, b, d].map(({ end }) => end()));
   });
 
   it("tells the earlier of two registrations, which leaves the key alone until it is free", async () => {

@@ -165,7 +165,8 @@ describe("oncePerTick", () => {
   it("repeats the tick of a replica that stopped, before a later one", async () => {
     const { client, connect } = await start();
     const stopping = connect();
-    expect(await stopping.oncePerTick("job", () => stopping.close({ timeoutMs: 0 }), at(60))).toBe(false);
+    const giveUp = ({ signal }: Tick) => stopping.close({ timeoutMs: 0 }).then(() => signal.throwIfAborted());
+    expect(await stopping.oncePerTick("job", giveUp, at(60))).toBe(false);
     for (const { id } of (await client.leases()).leases) await client.revokeLease(id);
     const ran: string[] = [];
     await client.oncePerTick("job", (tick) => ran.push(nameOf(tick)), at(120));
@@ -210,7 +211,10 @@ describe("oncePerTick", () => {
     const { client, warnings } = await start();
     await expect(client.oncePerTick("job", () => Promise.reject(new Error("a bug")), at(60))).rejects.toThrow("a bug");
     const ran: string[] = [];
-    const lose = (tick: Tick): Promise<unknown> => depose(client, tick).then(() => ran.push(nameOf(tick)));
+    const lose = (tick: Tick): Promise<unknown> =>
+      depose(client, tick)
+        .then(() => ran.push(nameOf(tick)))
+        .then(() => forever(tick));
     expect(await client.oncePerTick("job", lose, at(120))).toBe(false);
     expect(ran).toEqual(["120#1", "120#2", "120#3", "120#4", "120#5"]);
     expect(warnings.at(-1)?.code).toBe("SYNOD_ERR_TICK_SKIPPED");
