@@ -20,6 +20,12 @@ const ROUND_MS = 400;
 const DELAY_MS = 10;
 /** Calls wait while the model has grown faster than this. So a large state costs no more time or memory. */
 const BYTES_PER_MS = 200;
+/** A client stalls before a call for up to one of these times, while the others go on. */
+const STALLS_MS = [10_000, 120_000, 3_600_000, 86_400_000];
+/** Each run has one of these chances of a stall. In a calm run, a machine also gets far without any timeout. */
+const STALL_CHANCES = [0.01, 0.1, 0.05, 0.2, 0.15];
+/** A longer sleep never ends. So the clocks stay within the range of a `Date`. */
+const MAX_SLEEP_MS = 366 * 86_400_000;
 
 const duration = matching<number>("a number from 0 on", (value) => typeof value === "number" && value >= 0);
 
@@ -30,6 +36,7 @@ export class Clients implements Workload {
   readonly #random: SeededRandom;
   readonly #replicas: Replicas;
   readonly #choices: readonly unknown[];
+  readonly #stallChance: number;
   #clients = CLIENTS;
   #pausedUntilMs = 0;
   #stopped = false;
@@ -39,7 +46,9 @@ export class Clients implements Workload {
     computers: () => UserComputer[],
     replicas: Replicas,
     commands: SimulateOptions["commands"],
+    seed: number,
   ) {
+    this.#stallChance = STALL_CHANCES[seed % STALL_CHANCES.length] as number;
     this.#world = world;
     this.#computers = computers;
     this.#random = world.forkNoise();
@@ -79,6 +88,26 @@ export class Clients implements Workload {
       this.#world.expectPromises();
       task();
     });
+  }
+
+  /** Skips the middle of a long sleep. So other clients act both early and late in it. */
+  #sleep(ms: number, wake: () => void): void {
+    if (ms <= 2 * ROUND_MS || ms > MAX_SLEEP_MS) return this.#after(ms, wake);
+    const { story } = this.#replicas.model;
+    const untilMs = story.nowMs + ms;
+    this.#after(ROUND_MS, () => this.#skip(untilMs - story.nowMs - ROUND_MS, wake));
+  }
+
+  #skip(ms: number, wake: () => void): void {
+    this.#replicas.model.story.skippedMs += Math.max(0, Math.ceil(ms));
+    this.#after(ROUND_MS, wake);
+  }
+
+  #stallSometimes(name: string, wake: () => void): void {
+    if (!this.#random.chance(this.#stallChance)) return wake();
+    const ms = this.#random.below(this.#random.pick(STALLS_MS));
+    this.#replicas.model.story.add(() => `${name} stalls for ${Math.ceil(ms / 1_000)} s`);
+    this.#skip(ms, wake);
   }
 
   #whenDue(task: (computer: UserComputer) => void): void {
@@ -136,7 +165,11 @@ export class Clients implements Workload {
     const [random, replicas] = [this.#random.fork(), this.#replicas];
     const queries: Evaluation[] = [];
     const call = (send: (computer: UserComputer) => Promise<unknown>): Promise<unknown> =>
-      track(new Promise((resolve) => this.#whenDue((computer) => resolve(send(computer)))));
+      track(
+        new Promise((resolve) =>
+          this.#stallSometimes(name, () => this.#whenDue((computer) => resolve(send(computer)))),
+        ),
+      );
     const ask = (query: string, parameters: unknown[]): Promise<unknown> =>
       call(async (computer) => {
         const evaluation = await replicas.query(computer, name, query, parameters);
@@ -150,7 +183,7 @@ export class Clients implements Workload {
         random.integer(integerFrom(Number.MIN_SAFE_INTEGER)(low, "low"), integerFrom(low)(high, "high")),
       pick: (items) => random.pick(items),
       nowMs: () => replicas.nowMs,
-      sleep: (ms) => track(new Promise((resolve) => this.#after(Math.max(1, duration(ms, "ms")), resolve))),
+      sleep: (ms) => track(new Promise((resolve) => this.#sleep(Math.max(1, duration(ms, "ms")), resolve))),
       execute: (given) => {
         const [command, asked] = [copy(given, ["command"]), queries.splice(0)];
         return call((computer) =>

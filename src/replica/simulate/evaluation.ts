@@ -30,8 +30,8 @@ export interface Input {
 }
 
 const OUTSIDE =
-  "depends on something outside the state: a module's variable, a cache, or a function such as randomUUID() of " +
-  "node:crypto. Each member has its own, and a restart loses it. Keep it in the state, or send it in the command.";
+  "depends on something outside the state: a module's variable, a cache, or a clock or generator that simulate " +
+  "does not trap. Each member has its own, and a restart loses it. Keep it in the state, or send it in the command.";
 
 /** A command or a query on one state. Every repetition must have the same effect. */
 export class Evaluation {

@@ -76,7 +76,8 @@ async function search(
     last === undefined
       ? "No command was executed, so nothing was tested.\nLikely mistake: an async routine must call execute. Its result is ignored."
       : `No command changed the state, so nothing was tested. apply rejected ${report.rejected} and accepted ${report.applied}.\n` +
-        `Likely mistake: the commands do not fit, or apply keeps its data outside the state.\n\n  ${last}`;
+        "Likely mistake: apply returns a new state, which is only its result. It must change the state that it gets. " +
+        `Or the commands do not fit, or apply keeps its data outside the state.\n\n  ${last}`;
   throw failure({ story, cause: undefined }, first);
 }
 

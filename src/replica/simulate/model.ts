@@ -36,14 +36,14 @@ export class Model {
   readonly #initial: unknown;
   readonly #invariant: SimulateOptions["invariant"];
   readonly #random: SeededRandom;
-  readonly #story: Story;
+  readonly story: Story;
 
   constructor(machine: Machine, invariant: SimulateOptions["invariant"], random: SeededRandom, story: Story) {
     this.#machine = machine;
     this.#initial = copy(machine.initial, ["initial"]);
     this.#invariant = invariant;
     this.#random = random;
-    this.#story = story;
+    this.story = story;
   }
 
   surroundings(nowMs: number): Surroundings {
@@ -92,7 +92,7 @@ export class Model {
     throw new Mistake(`apply crashed with a ${name}: ${message}`, advice, [line], { cause });
   }
 
-  /** A replica also rejects some commands for which `apply` returns, such as a reducer's. */
+  /** A replica also rejects some commands for which `apply` returns. */
   #checkAccepted(step: Evaluation, context: ApplyContext): void {
     let effect = step.effect;
     const apply = (draft: unknown): unknown => (effect = step.onDraft(draft, this.#later(step))).given;
@@ -110,7 +110,7 @@ export class Model {
     const evaluation = new Evaluation(input);
     // A query can be answered after a later command was applied elsewhere.
     const next = this.steps.findLast((step) => step.input.state === input.state && !step.effect.threw);
-    this.#story.add(evaluation.line, next?.line);
+    this.story.add(evaluation.line, next?.line);
     this.#all.push(evaluation);
     this.weight += weigh(evaluation.effect.state) + (evaluation.effect.threw ? 0 : weigh(evaluation.effect.value));
     for (const each of [evaluation, this.#random.pick(this.#all)])

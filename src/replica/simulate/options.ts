@@ -10,7 +10,7 @@ export interface SimulatedClient<Command = unknown, Result = unknown, Q = unknow
   readonly pick: <const T>(items: readonly T[]) => T;
   /** The simulated time, in place of `Date.now()`. */
   readonly nowMs: () => number;
-  /** Waits for so many simulated milliseconds. */
+  /** Waits for at least so many simulated milliseconds, up to a year. A long sleep costs no more than a short one. */
   readonly sleep: (ms: number) => Promise<void>;
   /** As on a replica. A crash can make it throw `SYNOD_ERR_OUTCOME_UNKNOWN`. */
   readonly execute: (command: Command) => Promise<Result>;
@@ -31,7 +31,7 @@ export interface SimulateOptions<State = unknown, Command = unknown, Result = un
   readonly invariant?: (state: State) => boolean | void;
   /** The seed of the first run, from 0 to 2³² - 1. Each further run has the next one. Default: a random seed. */
   readonly seed?: number;
-  /** How many clusters to simulate, one after another. Each suffers 10 simulated seconds of faults. Default: 5. */
+  /** How many clusters to simulate, one after another. In most of them, hours pass. Default: 5. */
   readonly runs?: number;
 }
 

@@ -53,7 +53,7 @@ export class Replicas implements Program<Member<UserState>> {
   }
 
   get nowMs(): number {
-    return FIRST_WALL_MS + Math.floor(this.#world.nowMs);
+    return FIRST_WALL_MS + Math.floor(this.model.story.nowMs);
   }
 
   loadMachine(): StateMachine<UserState> {
@@ -61,7 +61,8 @@ export class Replicas implements Program<Member<UserState>> {
     const apply = (draft: unknown, [index]: Numbered, context: ApplyContext): unknown => {
       const sent = this.#sent[index] as Sent;
       const { threw, given } = this.#checking(() => {
-        sent.position ??= this.model.append(sent, context);
+        const logTimeMs = context.logTimeMs + this.model.story.skippedMs;
+        sent.position ??= this.model.append(sent, { ...context, logTimeMs });
         if (sent.position <= position) throw new Violation("a command was applied twice");
         position = sent.position;
         return this.model.repeat(position, draft);

@@ -35,7 +35,7 @@ export async function run(
     world,
     plan,
     program: replicas,
-    workload: (computers) => new Clients(world, computers, replicas, commands),
+    workload: (computers) => new Clients(world, computers, replicas, commands, seed),
     log: (line) => story.addTrace(line),
   });
   const { faults, workload, checker, bounds } = cluster;

@@ -23,6 +23,8 @@ const FAULTS: readonly (readonly [RegExp, string])[] = [
 
 /** The events of a run, in the user's terms. */
 export class Story {
+  /** The user's clocks are so far ahead of the engine's. To simulate hours of heartbeats would take too long. */
+  skippedMs = 0;
   readonly #world: World;
   readonly #times = new Map<Line, number>();
 
@@ -30,9 +32,14 @@ export class Story {
     this.#world = world;
   }
 
+  /** The time since the start, as the user's code sees it. */
+  get nowMs(): number {
+    return this.#world.nowMs + this.skippedMs;
+  }
+
   /** Adds a line at the end, or just before another one. */
   add(line: Line, before?: Line): void {
-    this.#times.set(line, before ? (this.#times.get(before) as number) - 1e-6 : this.#world.nowMs);
+    this.#times.set(line, before ? (this.#times.get(before) as number) - 1e-3 : this.nowMs);
   }
 
   addTrace(trace: string): void {

@@ -1,3 +1,7 @@
+/// <reference lib="esnext.temporal" />
+import nodeCrypto from "node:crypto";
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
 import { SeededRandom } from "../../simulation/scenario/seeded-random.ts";
 
 /** The clock and the random numbers that one call of the user's code sees. */
@@ -6,35 +10,108 @@ export interface Surroundings {
   readonly seed: number;
 }
 
+/** Notes that a source was called, and returns what it must answer from. It is null outside the user's code. */
+let use: ((source: string) => { readonly nowMs: number; readonly random: SeededRandom }) | null = null;
+
+/** Replaces the result of a real call. That call has checked the arguments. */
+type Fake = (from: ReturnType<NonNullable<typeof use>>, result: never, ...given: never[]) => unknown;
+
+const uuid: Fake = ({ random }, real: string) =>
+  `xxxxxxxx-xxxx-${real[14]}xxx-8xxx-xxxxxxxxxxxx`.replace(/x/g, () => random.below(16).toString(16));
+const fill: Fake = ({ random }, target: Uint8Array, _, offset: number = 0, size: number = Infinity) => {
+  const { buffer = target as never, byteOffset, byteLength, BYTES_PER_ELEMENT: unit = 1 } = target;
+  const bytes = new Uint8Array(buffer, byteOffset, byteLength).subarray(offset * unit, (offset + size) * unit);
+  return (bytes.set(random.bytes(bytes.length)), target);
+};
+const integer: Fake = ({ random }, _, first: number, end?: number) =>
+  end === undefined ? random.below(first) : random.integer(first, end - 1);
+const uptime: Fake = ({ nowMs }) => nowMs / 1_000;
+const hrtime: Fake = ({ nowMs }, _, [seconds, nanos]: [number, number] = [0, 0]) => {
+  const ms = nowMs - seconds * 1_000 - Math.floor(nanos / 1e6);
+  return [Math.floor(ms / 1_000), (ms % 1_000) * 1e6];
+};
+const zoned = (nowMs: number, zone = Temporal.Now.timeZoneId()): Temporal.ZonedDateTime =>
+  Temporal.Instant.fromEpochMilliseconds(nowMs).toZonedDateTimeISO(zone);
+
+/** The guide lists these. Each owner is looked up late, because fake timers replace some. */
+const SOURCES: readonly (readonly [name: string, owner: () => object | undefined, Record<string, Fake>])[] = [
+  ["Date", () => Date, { now: ({ nowMs }) => nowMs }],
+  ["Math", () => Math, { random: ({ random }) => random.next() }],
+  ["performance", () => performance, { now: ({ nowMs }) => nowMs }],
+  ["process.hrtime", () => process.hrtime, { bigint: ({ nowMs }) => BigInt(nowMs) * 1_000_000n }],
+  ["process", () => process, { hrtime, uptime }],
+  ["os", () => os, { uptime }],
+  ["crypto", () => crypto, { randomUUID: uuid, getRandomValues: fill }],
+  ["crypto", () => nodeCrypto, { randomUUID: uuid, randomUUIDv7: uuid, randomInt: integer }],
+  ["crypto", () => nodeCrypto, { randomBytes: fill, randomFillSync: fill }],
+  [
+    "Temporal.Now",
+    () => globalThis.Temporal?.Now,
+    {
+      instant: ({ nowMs }) => zoned(nowMs).toInstant(),
+      zonedDateTimeISO: ({ nowMs }, _, zone) => zoned(nowMs, zone),
+      plainDateTimeISO: ({ nowMs }, _, zone) => zoned(nowMs, zone).toPlainDateTime(),
+      plainDateISO: ({ nowMs }, _, zone) => zoned(nowMs, zone).toPlainDate(),
+      plainTimeISO: ({ nowMs }, _, zone) => zoned(nowMs, zone).toPlainTime(),
+    },
+  ],
+];
+
 /**
- * Replaces the global sources of time and randomness while `run` runs, and notes in `used` which ones it calls. So even
- * a mistake that depends on them follows from the seed. `run` is synchronous, so no other code sees the replacements.
+ * Replaces the sources of time and chance while `run` runs, and notes in `used` which ones it calls. So even a mistake
+ * that depends on them follows from the seed. `run` is synchronous, so no other code sees the replacements.
  */
 export function within<T>({ nowMs, seed }: Surroundings, run: () => T, used = new Set<string>()): T {
-  const random = new SeededRandom(seed);
-  const use = <V>(name: string, value: V): V => (used.add(name), value);
-  const uuid = (): string => "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx".replace(/x/g, () => random.below(16).toString(16));
-  const date = new Proxy(Date, {
-    get: (Real, name) => (name === "now" ? () => use("Date.now()", nowMs) : Reflect.get(Real, name)),
-    apply: (Real) => String(new Real(use("Date()", nowMs))),
-    construct: (Real, given, Made): object =>
-      Reflect.construct(Real, given.length > 0 ? given : [use("new Date()", nowMs)], Made === date ? Real : Made),
-  });
-  const undo = [
-    replace(globalThis, "Date", date),
-    replace(Math, "random", () => use("Math.random()", random.next())),
-    replace(performance, "now", () => use("performance.now()", nowMs)),
-    replace(crypto, "randomUUID", () => use("crypto.randomUUID()", uuid())),
-  ];
+  const from = { nowMs, random: new SeededRandom(seed) };
+  const undo = [...trapSources(), ...trapDefaultDates()];
+  use = (source) => (used.add(`${source}()`), from);
   try {
     return run();
   } finally {
+    use = null;
     for (const each of undo) each();
   }
 }
 
-function replace(owner: object, name: string, value: unknown): () => void {
+function* trapSources(): Generator<() => void> {
+  for (const [title, find, fakes] of SOURCES) {
+    const owner = (find() ?? {}) as Record<string, () => never>;
+    for (const [name, fake] of Object.entries(fakes)) {
+      const apply = (real: () => never, self: unknown, given: never[]): unknown => {
+        const result = Reflect.apply(real, self, given) as never;
+        // A call with a callback has no result.
+        return use === null || result === undefined ? result : fake(use(`${title}.${name}`), result, ...given);
+      };
+      if (owner[name]) yield replace(owner, name, { value: new Proxy(owner[name], { apply }), writable: true });
+    }
+  }
+}
+
+/** These read the clock only if they get no date. */
+function* trapDefaultDates(): Generator<() => void> {
+  const now = (source: string): number => use?.(source).nowMs ?? Date.now();
+  const date = new Proxy(Date, {
+    apply: (Real) => String(new Real(now("Date"))),
+    construct: (Real, given, Made): object =>
+      Reflect.construct(Real, given.length > 0 ? given : [now("new Date")], Made === date ? Real : Made),
+  });
+  yield replace(globalThis, "Date", { value: date, writable: true });
+  const { prototype } = Intl.DateTimeFormat;
+  for (const name of ["format", "formatToParts"]) {
+    const real = Reflect.getOwnPropertyDescriptor(prototype, name) as PropertyDescriptor;
+    function get(this: object): unknown {
+      return (at = now(`Intl.DateTimeFormat().${name}`)) => (real.get?.call(this) ?? real.value).call(this, at);
+    }
+    if (real) yield replace(prototype, name, { get });
+  }
+}
+
+function replace(owner: object, name: string, property: PropertyDescriptor): () => void {
   const before = Reflect.getOwnPropertyDescriptor(owner, name);
-  Reflect.defineProperty(owner, name, { value, configurable: true, writable: true });
+  Reflect.defineProperty(owner, name, { ...property, configurable: true });
   return () => (before ? Reflect.defineProperty(owner, name, before) : Reflect.deleteProperty(owner, name));
 }
+
+// Named imports keep these traps, which pass calls through outside `within`. To update them for each call would be
+// slow, and would leave a test's mocked timers in them.
+within({ nowMs: 0, seed: 0 }, () => ((use = null), syncBuiltinESMExports()));

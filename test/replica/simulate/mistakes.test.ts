@@ -11,6 +11,5 @@ test.each(Object.entries(MISTAKES))("simulate names %s, and its seed repeats the
   expect(message).toContain(`{ seed: ${seed} }`);
 
   const again = await failureOf(search(mistake, seed));
-  const fixed = (story: string): string => (mistake.varies ? story.replace(/ was .*/, "") : story);
-  expect(fixed(again.message)).toBe(fixed(message));
+  expect(again.message).toBe(message);
 });

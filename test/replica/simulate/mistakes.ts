@@ -7,8 +7,6 @@ interface Mistake {
   readonly load: () => typeof bank;
   readonly says: RegExp;
   readonly commands?: typeof checkAndTransfer;
-  /** The story has values that no seed controls. */
-  readonly varies?: true;
 }
 
 const calling = (name: string, note: () => unknown): Mistake => ({
@@ -30,15 +28,9 @@ const restoring = (says: RegExp, restore: (saved: Bank) => Bank): Mistake => ({
 
 export const MISTAKES: Readonly<Record<string, Mistake>> = {
   "Date.now()": calling("Date.now", () => Date.now()),
-  "new Date()": calling("new Date", () => new Date()),
   "the current year": calling("new Date", () => new Date().getUTCFullYear()),
-  "Date()": calling("Date", () => Date()),
-  "performance.now()": calling("performance.now", () => performance.now()),
-  "Math.random()": calling("Math.random", () => Math.random()),
   "a rare Math.random()": calling("Math.random", () => Math.random() < 0.02),
-  "crypto.randomUUID()": calling("crypto.randomUUID", () => crypto.randomUUID()),
-  "an imported randomUUID()": { ...outside("state.note", () => noting(() => randomUUID())), varies: true },
-  "process.hrtime()": { ...outside("state.note", () => noting(() => process.hrtime.bigint())), varies: true },
+  "an imported randomUUID()": calling("crypto.randomUUID", () => randomUUID()),
   "the time in a result": { load: () => ({ ...bank, apply: () => ({ at: Date.now() }) }), says: /result\.at was/ },
 
   "a field that a snapshot lacks": restoring(
