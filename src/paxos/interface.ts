@@ -204,7 +204,14 @@ export type PaxosEvent =
   | {
       readonly type: "steppedDown";
       readonly ballot: Ballot;
-      readonly reason: "higherBallot" | "quorumLost" | "diskStalled" | "transferred" | "syncFailed" | "removed" | "diverged";
+      readonly reason:
+        | "higherBallot"
+        | "quorumLost"
+        | "diskStalled"
+        | "transferred"
+        | "syncFailed"
+        | "removed"
+        | "diverged";
     }
   /**
    * The leader proposes a configuration, for all slots above `slot`. It may be a new change, or one adopted from an

@@ -78,7 +78,7 @@ async function queueOf(...names: string[]) {
   async function expectEachJobDoneOnce(): Promise<void> {
     const [name = ""] = names;
     const drain = async () => {
-      for (let id; (id = (await ask(name, { take: true })).id) !== undefined; ) await ask(name, { finish: id });
+      for (let id; (id = (await ask(name, { take: true })).id) !== undefined;) await ask(name, { finish: id });
       return (await ask(name)).done?.sort((a, b) => a - b);
     };
     await expect.poll(drain, PATIENT).toEqual([...Array(added).keys()]);

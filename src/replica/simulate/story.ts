@@ -51,8 +51,8 @@ export class Story {
     const all = [...this.#times].sort(([, one], [, other]) => one - other);
     const told = all.map(([line, atMs], index) =>
       important.includes(line) || (important.length < 2 && index >= all.length - LAST_LINES)
-        ? `${important.includes(line) ? ">" : " "}${(atMs / 1_000).toFixed(3).padStart(7)} s  ${line()}`
-        : "       …",
+        ? `${important.includes(line) ? ">" : " "}${(atMs / 1_000).toFixed(3).padStart(11)} s  ${line()}`
+        : "           …",
     );
     return told.filter((text, index) => text !== told[index - 1]);
   }

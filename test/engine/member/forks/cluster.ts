@@ -125,7 +125,13 @@ export class Host implements Endpoint {
   }
 
   async stop(): Promise<void> {
-    await this.#cluster.answer((done) => void this.member.stop().then(this.#closeStorage).then(() => done(true)));
+    await this.#cluster.answer(
+      (done) =>
+        void this.member
+          .stop()
+          .then(this.#closeStorage)
+          .then(() => done(true)),
+    );
     this.kill();
   }
 

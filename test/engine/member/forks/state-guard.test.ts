@@ -33,7 +33,10 @@ async function running(size = 3) {
   await cluster.start(...cluster.hosts);
   await cluster.elect(a);
   const write = ({ member }: Host, command: Uint8Array) => cluster.answer((done) => member.write(command, done));
-  await write(a, encode({ total: 0 }, "initial", (head) => head.u8(COMMAND.start).u32(1)));
+  await write(
+    a,
+    encode({ total: 0 }, "initial", (head) => head.u8(COMMAND.start).u32(1)),
+  );
   const { session } = (await write(a, Uint8Array.of(COMMAND.openSession))) as { session: number };
   let sequence = 0;
   /** Returns the outcome, or the code of an error. */
@@ -58,12 +61,15 @@ async function running(size = 3) {
 }
 
 describe("one member", () => {
-  it.for(Object.entries(WRONG))("keeps its state through a clean stop, if new code has another %s", async ([, next]) => {
-    const { cluster, a, add, deploy, totals } = await running(1);
-    await add(a, 1);
-    await deploy(a, next);
-    expect([cluster.verdicts, totals()]).toEqual([["ready"], [101]]);
-  });
+  it.for(Object.entries(WRONG))(
+    "keeps its state through a clean stop, if new code has another %s",
+    async ([, next]) => {
+      const { cluster, a, add, deploy, totals } = await running(1);
+      await add(a, 1);
+      await deploy(a, next);
+      expect([cluster.verdicts, totals()]).toEqual([["ready"], [101]]);
+    },
+  );
 
   it.for(Object.entries(WRONG))("refuses a replay with another %s, and keeps nothing of it", async ([, next]) => {
     const { cluster, a, deploy, totals } = await running(1);
