@@ -70,7 +70,7 @@ describe("three embedded members", () => {
 
   it.each<[string, Partial<MemberOptions>]>([
     ["uses this port", { data: scratch.folder() }],
-    ["is using the data folder", {}],
+    ["This process already uses the data folder", {}],
     ["options.key must be 64 hex digits", { key: "secret" }],
     ["must include this member, d", { name: "d" }],
     ["at least 192 MiB", { memoryMib: 1 }],
