@@ -88,7 +88,9 @@ export class StateGuard {
   accepts(peer: MemberId, { handle, bytes }: Chunk): boolean {
     if (!this.#context.doubted) return true;
     const report = this.#links.get(peer)?.report;
-    return !this.#hasMended && report?.standing === "sound" && (bytes.length === 0 || report.confirmed.slot >= handle.slot);
+    return (
+      !this.#hasMended && report?.standing === "sound" && (bytes.length === 0 || report.confirmed.slot >= handle.slot)
+    );
   }
 
   /** A peer that mends its state needs a snapshot of a later slot. An idle cluster would not reach one. */
@@ -144,7 +146,8 @@ export class StateGuard {
     this.#settle();
     this.#mend();
     // Without snapshots, only a fence ends the growth of the log.
-    if (this.#doubtedTicks > MEND_TICKS && this.#deps.snapshots.isOverdue) this.#deps.fence({ kind: "disk", reason: ALARM });
+    if (this.#doubtedTicks > MEND_TICKS && this.#deps.snapshots.isOverdue)
+      this.#deps.fence({ kind: "disk", reason: ALARM });
     this.#send(peers.all(), this.#context.doubted);
   }
 

@@ -129,8 +129,7 @@ export class MemberSnapshots {
     // The fetch asks again after a message that is ignored.
     if (message.type === "snapshotUnavailable") this.#fetch?.unavailable(from);
     else if (message.type === "snapshotRequest" && !this.#context.doubted) void this.#server.answer(from, message);
-    else if (message.type === "snapshotChunk" && this.#deps.accepts(from, message))
-      this.#fetch?.take(from, message);
+    else if (message.type === "snapshotChunk" && this.#deps.accepts(from, message)) this.#fetch?.take(from, message);
   }
 
   /** Takes a snapshot if one is due, and retries or ends a fetch. */

@@ -215,7 +215,8 @@ it.for(["a rollback", "the third member"])("two that differ serve nothing and ta
 it("a leader in doubt gives no result, and the alarm rises if the third member cannot decide", async () => {
   const { cluster, a, b, c, add, deploy } = await running();
   await deploy(c, WRONG.result);
-  for (const host of [a, c]) host.filter = (message, from) => (from === b.number && message.type === "state" ? null : message);
+  for (const host of [a, c])
+    host.filter = (message, from) => (from === b.number && message.type === "state" ? null : message);
   await add(a, 1);
   await cluster.passes(2_000);
   expect([a.member.leads, await add(b, 1)]).toEqual([true, "SYNOD_ERR_OUTCOME_UNKNOWN"]);
@@ -225,7 +226,10 @@ it("a leader in doubt gives no result, and the alarm rises if the third member c
 
 it("a member mends while the leader takes snapshots faster than they are confirmed", async () => {
   const { cluster, a, c, add, deploy } = await running();
-  await deploy(c, code((state, by) => ((state.total += by), by && 7)));
+  await deploy(
+    c,
+    code((state, by) => ((state.total += by), by && 7)),
+  );
   await add(a, 1);
   for (let count = 0; count < 1_400; count++) await add(a, 0).then(() => cluster.passes(5));
   expect(cluster.verdicts).toEqual(ALL_READY);
