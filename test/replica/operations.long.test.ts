@@ -151,7 +151,7 @@ it("a close in the middle of an entry saves the whole entry", async () => {
   const filling = (size: number) =>
     defineMachine({
       initial: [] as object[],
-      apply(state, _: null) {
+      apply(state) {
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 40);
         state.push(Array.from({ length: size }, (_, id) => ({ id })));
       },

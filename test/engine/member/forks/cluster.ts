@@ -125,13 +125,11 @@ export class Host implements Endpoint {
   }
 
   async stop(): Promise<void> {
-    await this.#cluster.answer(
-      (done) =>
-        void this.member
-          .stop()
-          .then(this.#closeStorage)
-          .then(() => done(true)),
-    );
+    await this.#cluster.answer(async (done) => {
+      await this.member.stop();
+      await this.#closeStorage();
+      done(true);
+    });
     this.kill();
   }
 
