@@ -34,7 +34,10 @@ async function running(size = 3) {
   await cluster.start(...cluster.hosts);
   await cluster.elect(a);
   const write = ({ member }: Host, command: Uint8Array) => cluster.answer((done) => member.write(command, done));
-  await write(a, encode({ total: 0 }, "initial", (head) => head.u8(COMMAND.start).u32(1)));
+  await write(
+    a,
+    encode({ total: 0 }, "initial", (head) => head.u8(COMMAND.start).u32(1)),
+  );
   const { session } = (await write(a, Uint8Array.of(COMMAND.openSession))) as { session: number };
   let sequence = 0;
   /** Returns the outcome, or the code of an error. */
@@ -59,12 +62,15 @@ async function running(size = 3) {
 }
 
 describe("one member", () => {
-  it.for(Object.entries(WRONG))("keeps its state through a clean stop, if new code has another %s", async ([, next]) => {
-    const { cluster, a, add, deploy, totals } = await running(1);
-    await add(a, 1);
-    await deploy(a, next);
-    expect([cluster.verdicts, totals()]).toEqual([["ready"], [101]]);
-  });
+  it.for(Object.entries(WRONG))(
+    "keeps its state through a clean stop, if new code has another %s",
+    async ([, next]) => {
+      const { cluster, a, add, deploy, totals } = await running(1);
+      await add(a, 1);
+      await deploy(a, next);
+      expect([cluster.verdicts, totals()]).toEqual([["ready"], [101]]);
+    },
+  );
 
   it.for(Object.entries(WRONG))("refuses a replay with another %s, and keeps nothing of it", async ([, next]) => {
     const { cluster, a, deploy, totals } = await running(1);
@@ -209,7 +215,8 @@ it.for(["a rollback", "the third member"])("two that differ serve nothing and ta
 it("a leader in doubt gives no result, and the alarm rises if the third member cannot decide", async () => {
   const { cluster, a, b, c, add, deploy } = await running();
   await deploy(c, WRONG.result);
-  for (const host of [a, c]) host.filter = (message, from) => (from === b.number && message.type === "state" ? null : message);
+  for (const host of [a, c])
+    host.filter = (message, from) => (from === b.number && message.type === "state" ? null : message);
   await add(a, 1);
   await cluster.passes(2_000);
   expect([a.member.leads, await add(b, 1)]).toEqual([true, "SYNOD_ERR_OUTCOME_UNKNOWN"]);
@@ -219,7 +226,10 @@ it("a leader in doubt gives no result, and the alarm rises if the third member c
 
 it("a member mends while the leader takes snapshots faster than they are confirmed", async () => {
   const { cluster, a, c, add, deploy } = await running();
-  await deploy(c, code((state, by) => ((state.total += by), by && 7)));
+  await deploy(
+    c,
+    code((state, by) => ((state.total += by), by && 7)),
+  );
   await add(a, 1);
   for (let count = 0; count < 1_400; count++) await add(a, 0).then(() => cluster.passes(5));
   expect(cluster.verdicts).toEqual(ALL_READY);
