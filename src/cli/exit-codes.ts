@@ -47,7 +47,9 @@ export function reportPartialFailure(error: unknown, state: string): number {
   return EXIT_CODES[error.code] ?? 1;
 }
 
-function advice({ kind, message }: SynodError): string {
+function advice({ code, kind, message, details }: SynodError): string {
+  if (code === "SYNOD_ERR_RESULT_LOST")
+    return `It ran the steps in "${details?.["succeeded"] ? "then" : "else"}". Do not repeat it.\n`;
   if (kind.outcomeUnknown && kind.retryable) return "It may or may not have taken effect. It is safe to try again.\n";
   if (kind.outcomeUnknown)
     return "It may or may not have taken effect. Repeat a write only with the same --idempotency-key, within ten minutes. Other commands can be repeated.\n";

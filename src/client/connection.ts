@@ -6,12 +6,14 @@ import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { backgroundClock, systemClock } from "../base/system/system-clock.ts";
 import type { Result } from "../store/results.ts";
+import { invalid } from "../store/transactions/check.ts";
 import { chooseCredentials, type Credentials } from "../security/credentials/credentials.ts";
 import { CLUSTER_HEADER, READY_HEADER } from "../api/other-cluster.ts";
 import type { Greeting } from "./cluster-choice.ts";
 import { isDenial, openSocket } from "./open-socket.ts";
 import {
   CONNECTION_ID,
+  MAX_MESSAGE_BYTES,
   MAX_OUTSTANDING,
   MAX_REPLY_BYTES,
   writeReadRequest,
@@ -28,6 +30,8 @@ import type { ChangeBatch, HistoryPosition } from "../api/watch-types.ts";
 /** A batch of this size is sent at once, not at the end of the event loop turn. */
 const FULL_BATCH_BYTES = 256 * 1024;
 const BATCH_BYTES = 4096;
+/** A member closes the connection at a larger message. The op, the id and the length take 9 bytes of it. */
+const MAX_COMMAND_BYTES = MAX_MESSAGE_BYTES - 9;
 /** For TCP, TLS and the upgrade: three round trips and no sync. */
 export const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
 /** A ping may stay unanswered for this many probes. With only one, finding a silent member could take twice as long. */
@@ -169,6 +173,8 @@ export class ClientConnection {
     const refusal = this.#refusal();
     if (refusal !== null) return done(refusal);
     const bytes = command.length;
+    if (bytes > MAX_COMMAND_BYTES) return done(invalid(`It has more than ${MAX_COMMAND_BYTES} bytes. Split it.`));
+    if (this.#batch.length + bytes > MAX_COMMAND_BYTES) this.#flush();
     this.#outstandingBytes += bytes;
     writeWriteRequest(this.#batch, this.#add({ op: "write", done, bytes, batch: this.#batchNumber }), command);
     this.#schedule();

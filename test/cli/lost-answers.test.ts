@@ -47,3 +47,12 @@ it.each([
   expect(calls.length).toBeGreaterThan(lost.size);
   expect([service.state.revision, service.state.counts.leases]).toEqual([3 + revisions, leases]);
 });
+
+it("says how a repeated transaction has ended, although a compaction has taken what it read", async () => {
+  const { url, service } = await startApi();
+  service.change(["k/a", "k/b"], "2");
+  const swap = () => runSynod(url, ["kv", "txn", "--idempotency-key", "swap"], JSON.stringify(SWAP));
+  await swap();
+  service.execute({ type: "compact", revision: 3, retry: { kind: "none" } });
+  expect((await swap()).errors).toMatch(/^SYNOD_ERR_RESULT_LOST.*\nIt ran the steps in "then". Do not repeat it.\n$/);
+});
