@@ -101,7 +101,7 @@ const MACHINE = {
   // With its head, a result then fits in the MiB that a session keeps.
   dataBytes: bytes(1_000 * KIB, "A command, its result, or the initial state", "The value is refused."),
   dataDepth: count(100, "Levels of nested data", "The value is refused."),
-  arrayGap: count(100_000, "Items by which one assignment extends an array", "SYNOD_ERR_REJECTED"),
+  arrayGap: count(100_000, "Holes in a new array, or from one assignment", "SYNOD_ERR_REJECTED"),
   replicaCalls: count(65_536, "Open calls of one replica", "SYNOD_ERR_BUSY"),
   replicaCallBytes: bytes(64 * MIB, "Their commands", "SYNOD_ERR_BUSY"),
 };

@@ -45,6 +45,8 @@ describe("a mistake", () => {
     ],
     ["Object.freeze", Object.freeze],
     ["holes", (state) => ((state["list"] as number[])[1e9] = 1)],
+    ["holes", (state) => void (state["new"] = Object.assign([], { 200_000: 1 }))],
+    ["holes", () => Object.assign([], { 200_000: 1 })],
     ...NOT_PLAIN.flatMap((value): [string, (state: Fields) => unknown][] => [
       ["state.bad.0", (state) => void (state["bad"] = [value])],
       ["result.0", () => [value]],

@@ -1,7 +1,9 @@
 import { describe } from "../apply.ts";
 import { guarded } from "../state/built-ins.ts";
+import { draftOf } from "../state/draft.ts";
 import { copy } from "../state/plain-data.ts";
-import { State, synchronously } from "../state/state.ts";
+import { synchronously } from "../state/state.ts";
+import { Tree } from "../state/tree.ts";
 import { type Difference, differences, show } from "./difference.ts";
 import { type Line, Mistake } from "./story.ts";
 import { type Surroundings, within } from "./surroundings.ts";
@@ -47,9 +49,9 @@ export class Evaluation {
 
   /** Evaluates it on a state of plain data, which stays as it is. */
   on(state: unknown, surroundings = this.input.surroundings): Effect {
-    let effect: Effect | undefined;
-    new State(state, 0).read((draft) => void (effect = this.onDraft(draft, surroundings)));
-    return effect as Effect;
+    // As on a replica, only a query gets copies of small records.
+    const tree = new Tree(this.input.name === "apply" ? undefined : (node) => node);
+    return this.onDraft(draftOf(state, tree).proxy, surroundings);
   }
 
   onDraft(draft: unknown, surroundings: Surroundings): Effect {

@@ -13,8 +13,11 @@ import { type Line, Mistake, type Story } from "./story.ts";
 import { type Surroundings, within } from "./surroundings.ts";
 
 /** The words of JavaScript's own errors. Their class says too little, because `apply` may throw a TypeError on purpose. */
-const CRASH =
-  /^(ReferenceError|DataCloneError|TypeError: (Cannot (read|set|destructure) propert|.*(is not (a function|iterable)|on proxy|built-ins)))/;
+const CRASHES = [
+  /^(ReferenceError|DataCloneError|SynodError: An array|RangeError: (Maximum call|Invalid (time value|array length)))/,
+  /^TypeError: Cannot ((read|set|destructure|create|add|assign to read only) propert|convert undefined|mix Big|use 'in')/,
+  /^TypeError: .*(is not (a function|iterable)|constant variable|Reduce of empty|incompatible receiver|on proxy|built-ins)/,
+];
 
 /** A command that a client has sent. */
 export interface Sent {
@@ -88,7 +91,7 @@ export class Model {
 
   #checkRejected({ effect: { value: cause }, line }: Evaluation): void {
     const { name, message } = describe(cause);
-    if (!CRASH.test(`${name}: ${message}`)) return;
+    if (!CRASHES.some((words) => words.test(`${name}: ${message}`))) return;
     const advice = "a bug in apply. See this error's cause. To reject a command, throw an error of your own.";
     throw new Mistake(`apply crashed with a ${name}: ${message}`, advice, [line], { cause });
   }

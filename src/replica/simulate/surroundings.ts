@@ -96,6 +96,7 @@ function* trapDefaultDates(): Generator<() => void> {
       Reflect.construct(Real, given.length > 0 ? given : [now("new Date")], Made === date ? Real : Made),
   });
   yield replace(globalThis, "Date", { value: date, writable: true });
+  yield replace(Date.prototype, "constructor", { value: date, writable: true });
   const { prototype } = Intl.DateTimeFormat;
   for (const name of ["format", "formatToParts"]) {
     const real = Reflect.getOwnPropertyDescriptor(prototype, name) as PropertyDescriptor;

@@ -1,7 +1,6 @@
-import { LIMITS } from "../../base/limits.ts";
 import { notice, watch } from "./built-ins.ts";
 import { Overlay } from "./overlay.ts";
-import { badData, type Container, copy, field, isContainer, kindOf } from "./plain-data.ts";
+import { badData, checkHoles, type Container, copy, field, isContainer, kindOf } from "./plain-data.ts";
 import { OVERLAY, type Tree } from "./tree.ts";
 
 /** A draft behaves like `base`, but keeps all changes in its overlay. The user's code gets its `proxy`. */
@@ -78,7 +77,10 @@ class ObjectDraft extends Draft {
     return this.holds(name) ? this.read(name) : watch(this.inherited(name));
   }
 
-  set(_: object, name: string | symbol, value: unknown): boolean {
+  set(_: object, name: string | symbol, value: unknown, receiver: object): boolean {
+    // An assignment to `Object.create(draft)` arrives here too.
+    if (receiver !== this.proxy && Object.getPrototypeOf(receiver) !== this.getPrototypeOf())
+      return Reflect.set({}, name, value, receiver);
     if (name === "__proto__" && this.kind === "object" && !this.holds(name)) return this.setPrototypeOf();
     this.write(name, value);
     return true;
@@ -243,8 +245,7 @@ class ArrayDraft extends Draft {
   }
 
   #resize(length: number): void {
-    if (length - this.#length > LIMITS.arrayGap.value)
-      throw badData(["An array"], "would get too many holes. Use a Map");
+    checkHoles(length - this.#length);
     while (this.#length > length) this.remove(this.#order?.pop() ?? --this.#end);
     while (this.#length < length) {
       const key = this.#newKey(undefined);

@@ -27,6 +27,10 @@ export interface Access<Node = unknown, Key = unknown> {
 export const BAD_KEY = "has an object or a symbol as a key. Use a string or a number";
 export const TOO_DEEP = `contains itself, or has more than ${LIMITS.dataDepth.value} levels`;
 
+export function checkHoles(count: number): void {
+  if (count > LIMITS.arrayGap.value) throw badData(["An array"], "would get too many holes. Use a Map");
+}
+
 export function field(value: unknown): PropertyDescriptor {
   return { value, writable: true, enumerable: true, configurable: true };
 }
@@ -56,7 +60,12 @@ export const ACCESS: Readonly<Record<Container, Access>> = {
   dictionary: { ...OBJECT, create: () => Object.create(null) },
   array: {
     create: () => [],
-    contents: (node: unknown[]) => ({ keys: [], values: [...node] }),
+    contents(node: unknown[]) {
+      // `list[id] = 1` costs nothing in a new array, but its copy could exhaust the memory of every member.
+      if (node.length > LIMITS.arrayGap.value)
+        for (let index = 0, holes = 0; index < node.length; index++) if (!(index in node)) checkHoles(++holes);
+      return { keys: [], values: [...node] };
+    },
     has: (node: unknown[], index: number) => index < node.length,
     get: (node: unknown[], index: number) => node[index],
     set: (node: unknown[], index: number, value) => (node[index] = value),

@@ -321,6 +321,11 @@ describe("a state", () => {
     expect(state.read(clone)).toEqual(new State(whole(state)).read(clone));
   });
 
+  it("keeps an assignment to an heir out of the state", () => {
+    const text = "const heir = Object.create(s.a); heir.in = 1; [heir.in, s.a]";
+    expect(change(sample(), script(text))).toEqual([1, { in: {} }]);
+  });
+
   it("keeps __proto__ as an own key, and an object without a prototype", () => {
     const state = new State({ bare: Object.create(null), ["__proto__"]: 0 });
     change(state, script("s.__proto__ = { admin: true }"));
