@@ -46,7 +46,7 @@ export const CI_SUITES: readonly Suite[] = [
     "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership,resources}", "replica/tutorial"),
-  long("node", "package/oldest-node"),
+  long("node", "package/{oldest-node,job-queue}"),
   long("age", "age/restart"),
   long("archive", "backup/{lifetime,archive/random-histories,revert/revert}"),
   long("page", "page/{page,live}"),

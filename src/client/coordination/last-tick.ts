@@ -129,16 +129,19 @@ export class LastTick {
    */
   async saveLate(signal: AbortSignal): Promise<void> {
     const { raw, term, coordination } = this.#scope;
+    const end = this.#latest as TickRecord;
     const subject = `The end of the job ${JSON.stringify(this.#lock.name)}`;
     const stopReminding = coordination.holdings.remind(SLOW_DRAIN_MS, () =>
       term.warn("SYNOD_ERR_UNREACHABLE", `${subject} is not recorded yet. This process waits for that.`),
     );
-    await untilSuccess({ clock: raw.calls.clock, signal }, () => this.#replaceStart(signal)).finally(stopReminding);
+    await untilSuccess({ clock: raw.calls.clock, signal }, () => this.#replaceStart(end, signal)).finally(
+      stopReminding,
+    );
   }
 
   /** It also replaces the start of a later attempt. Otherwise replicas that all outlast their TTL would take turns. */
-  async #replaceStart(signal: AbortSignal): Promise<void> {
-    const [{ raw }, key, end] = [this.#scope, this.#key, this.#latest as TickRecord];
+  async #replaceStart(end: TickRecord, signal: AbortSignal): Promise<void> {
+    const [{ raw }, key] = [this.#scope, this.#key];
     const then = [{ put: key, value: RECORD.encode(end, "tick") }];
     while (end.outcome !== "unknown") {
       const [item] = (await raw.read(getQuery(keyFromText(key)), { signal })).items;

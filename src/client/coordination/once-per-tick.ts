@@ -24,7 +24,7 @@ export async function oncePerTick<V>(
 ): Promise<boolean> {
   const { everyMs, at = new Date(), catchUp = false, ...lockOptions } = options;
   const fullName = scope.namespace.prefix + name;
-  const tick = new Tick(job, { at: at.getTime(), everyMs, catchUp, signal: options.signal });
+  const tick = new Tick(job, { at: at.getTime(), everyMs, catchUp });
   const leave = tick.join(scope.coordination.ticks, fullName);
   const stop = new EitherSignal(scope.ended, options.signal, tick.overtaken);
   let hasTurn = false;
@@ -53,7 +53,6 @@ interface Schedule {
   readonly at: number;
   readonly everyMs: number;
   readonly catchUp: boolean;
-  readonly signal: AbortSignal | undefined;
 }
 
 /** One call of `oncePerTick`. */
@@ -148,7 +147,8 @@ class Tick<V> {
   /** Whether the tick must be tried again after this error of its job. */
   async #isInterruption(error: unknown, { ended, term }: HeldScope<V>): Promise<boolean> {
     await term.checkAfterRefusal(error);
-    if (ended.aborted || hasCause(error, (each) => each === this.#schedule.signal?.reason)) return true;
+    // The outer client refuses new locks during `close`. That must not cost a deploy its tick.
+    if (ended.aborted || hasCause(error, (each) => term.isReasonToStop(each))) return true;
     const isRetryable = hasCause(error, (each) => each instanceof SynodError && each.retryable);
     if (isRetryable) term.interruption ??= "trouble";
     return isRetryable;

@@ -103,9 +103,14 @@ export class Term<V = unknown> extends LifeCycle implements Holder {
 
   /** Whether the error, or one of its causes, only says that the function was asked to stop. */
   #isStop(error: unknown): boolean {
-    const { aborted, reason } = this.stop.signal;
-    const hasItsCode = (code: unknown): boolean => code !== undefined && code === reason?.code;
-    return aborted && hasCause(error, (each) => each === reason || each.name === "AbortError" || hasItsCode(each.code));
+    return (
+      this.stop.signal.aborted && hasCause(error, (each) => this.isReasonToStop(each) || each.name === "AbortError")
+    );
+  }
+
+  isReasonToStop(error: Partial<SynodError>): boolean {
+    const { reason } = this.stop.signal;
+    return error === reason || (error.code !== undefined && error.code === reason?.code);
   }
 
   /** The refusal of a fenced write can overtake the news of the loss. This fetches that news. */

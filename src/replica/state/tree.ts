@@ -105,6 +105,8 @@ export class Tree {
     this.#places.set(value, place);
     if (!isContainer(kind)) return copy(value, kind ? [] : pathOf(place));
     checkDepth(place);
+    if ((kind === "map" || kind === "set") && Object.keys(value as object).length > 0)
+      throw badData(pathOf(place), "is a Map or Set with a field. Use its methods");
     return build(kind, ACCESS[kind].contents(value), (inner, name) => this.add(kind, inner, place, name));
   }
 

@@ -53,3 +53,10 @@ describe.each<[string, "held" | "lost", (world: Started, tick: Tick) => unknown]
     expect([runs, own, other]).toEqual(repeats ? [2, !closes, closes] : [1, error?.message ?? true, false]);
   });
 });
+
+it("another replica repeats a job that the closing outer client has refused a lock", async () => {
+  const { client, connect } = await start();
+  const job = (): Promise<void> => (void client.close(), client.withLock("b", () => {}));
+  expect(await client.oncePerTick("a", job, HOURLY)).toBe(false);
+  expect(await connect().oncePerTick("a", () => {}, HOURLY)).toBe(true);
+});

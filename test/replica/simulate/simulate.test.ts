@@ -87,7 +87,7 @@ test.each<[string, object, RegExp]>([
   [
     "a routine that throws",
     { commands: async ({ query }: Client) => expect(await query.total()).toBe(0) },
-    /routine of client . threw 'expected 300/,
+    /routine of client \d+ threw 'expected 300/,
   ],
   ["a command that is no plain data", { commands: () => ({ from: Symbol() }) }, /command\.from is not plain data/],
   ["a run without commands", { commands: async () => {} }, /No command was executed/],

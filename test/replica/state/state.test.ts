@@ -226,6 +226,11 @@ describe("a state", () => {
     expect(whole(state)).toEqual({ a: expected, b: shared });
   });
 
+  it.for([new Map(), new Set()])("refuses a field on a new %o", (collection) => {
+    const store = (draft: { a: object }): void => void (draft.a = Object.assign(collection, { key: 1 }));
+    expect(() => change(new State({}), store)).toThrow("state.a is a Map or Set with a field");
+  });
+
   it("prints a draft, and has the newer methods of Map and Set", () => {
     const state = new State({ map: new Map(), set: new Set([1]) });
     const script = `s.map.getOrInsert(1, []).push(2); s.map.getOrInsertComputed(3, (key) => key);

@@ -29,7 +29,7 @@ import {
 import type { MemberRequest, MemberAnswer } from "../../../../src/engine/member/membership/member-request-codec.ts";
 import { EMPTY_HISTORY } from "../forks/report.ts";
 
-const KINDS = 18;
+const KINDS = 19;
 const anyBytes = fc.uint8Array({ maxLength: 40 });
 const anyChecksum = fc.nat({ max: 0xffffffff });
 const anyCode = fc.constantFrom(...(Object.keys(ERRORS) as ErrorCode[]));
