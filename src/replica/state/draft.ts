@@ -137,6 +137,8 @@ class ArrayDraft extends Draft {
         return (...items: unknown[]) => (this.#splice([0, 0, ...items]), this.#length);
       case "splice":
         return (...given: unknown[]) => this.#splice(given);
+      case Symbol.iterator:
+        return () => unclosable(this.#items());
       case "filter":
         return (test: Function, self: unknown) => this.#filter(test, self);
       case "reverse":
@@ -215,7 +217,11 @@ class ArrayDraft extends Draft {
     return this.#end++;
   }
 
-  /** The native method would pass two traps for each item. */
+  /** The native iterator and the native `filter` would pass two traps for each item. */
+  *#items(): Iterable<unknown> {
+    for (let index = 0; index < this.#length; index++) yield this.#at(index);
+  }
+
   #filter(test: Function, self: unknown): unknown[] {
     const kept = [];
     for (let index = 0, end = this.#length; index < end && index < this.#length; index++) {
@@ -254,7 +260,7 @@ class ArrayDraft extends Draft {
   }
 }
 
-/** A `break` would end a generator, but the iterator of a Map goes on afterward. */
+/** A `break` would end a generator, but a native iterator goes on afterward. */
 function unclosable(generator: Iterable<unknown>): Iterable<unknown> {
   return Object.assign(generator, { return: undefined });
 }

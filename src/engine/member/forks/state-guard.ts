@@ -127,7 +127,7 @@ export class StateGuard {
     if (endsReplay) this.#send(peers.all(), true);
   }
 
-  /** A peer's snapshot has replaced the state, so the comparisons begin anew. */
+  /** A peer's snapshot has replaced the state, so the comparisons start again. */
   replaced(): void {
     this.#hasMended ||= this.#context.doubted;
     this.#wrongBy = null;

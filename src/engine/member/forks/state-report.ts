@@ -4,7 +4,7 @@ import { readSlot } from "../../../paxos/encoding.ts";
 import type { Checkpoint } from "./history-report.ts";
 
 /**
- * What a member knows about its own state.
+ * A member's verdict on its own state.
  *
  * - `sound`: no peer differs, or a majority has sided with this member since.
  * - `doubted`: a peer differs, and the other voters have yet to answer.
