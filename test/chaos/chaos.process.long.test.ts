@@ -6,13 +6,14 @@ import type { Result } from "../../src/chaos/result.ts";
 import { axeFindings, HAS_BROWSER, useBrowser } from "../page/browser.ts";
 import { SYNOD, synod } from "../../tools/harness/process/separate-members.ts";
 import { clusterFile, Program, Scratch } from "../../tools/harness/program.ts";
+import { ROOT } from "../../tools/programs.ts";
 
 /** Runs `synod dev` for the tests of a block, and gives them commands in its folder. */
-function useCluster(options: readonly string[], env: Record<string, string> = {}) {
+function useCluster(options: readonly string[], env: Record<string, string> = {}, node = process.execPath) {
   const scratch = new Scratch();
   const folder = scratch.folder();
   const start = (args: readonly string[], variables = {}): Program => {
-    const program = new Program([...SYNOD, ...args], variables, folder);
+    const program = new Program([node, ...SYNOD.slice(1), ...args], variables, folder);
     scratch.onClean(() => (program.child.kill(), program.ended));
     return program;
   };
@@ -134,7 +135,9 @@ describe("synod chaos on a sound cluster", () => {
 
 describe("synod chaos on a build whose fencing tokens guard nothing", () => {
   const preload = `--import=${join(import.meta.dirname, "planted-bug.ts")}`;
-  const { chaos } = useCluster(["--nodes", "3"], { NODE_OPTIONS: preload, PLANTED_BUG: "guard-always-holds" });
+  // A plant runs the sources, which need the clone's Node.js.
+  const node = join(ROOT, "node_modules/.bin/node");
+  const { chaos } = useCluster(["--nodes", "3"], { NODE_OPTIONS: preload, PLANTED_BUG: "guard-always-holds" }, node);
 
   it("fails", async () => {
     const program = await chaos("--faults", "1");
