@@ -20,7 +20,7 @@ export class RecentPositions {
 
   constructor(loadedSlot: number, state: ReplicatedState) {
     this.loadedSlot = loadedSlot;
-    this.#firstSlot = state.slot;
+    this.#firstSlot = Math.min(state.slot, loadedSlot);
     this.add(state);
   }
 
