@@ -12,6 +12,14 @@ export interface Checkpoint {
   readonly checksum: number;
 }
 
+export function writeCheckpoint(writer: ByteWriter, { slot, checksum }: Checkpoint): ByteWriter {
+  return writer.u53(slot).u32(checksum);
+}
+
+export function readCheckpoint(reader: ByteReader): Checkpoint {
+  return { slot: readSlot(reader), checksum: reader.u32() };
+}
+
 /** No correct report is this large. The bound limits the work of a comparison (rule 26, bounded work). */
 const MAX_REPORT_BYTES = 32 * 1024;
 
@@ -33,7 +41,7 @@ export interface HistoryReport extends Timeline {
 
 export function writeHistoryReport(writer: ByteWriter, report: HistoryReport): ByteWriter {
   writeEpochs(writer.u53(report.through), report.epochs).text(report.name);
-  writer.u53(report.applied.slot).u32(report.applied.checksum).u32(report.votes.length);
+  writeCheckpoint(writer, report.applied).u32(report.votes.length);
   for (const { slot, origin } of report.votes) writeBallot(writer.u53(slot), origin);
   writer.u32(report.boots.length);
   for (const { member, nonce, from, through } of report.boots)
@@ -51,7 +59,7 @@ export function readHistoryReport(reader: ByteReader): HistoryReport {
     through: readSlot(reader),
     epochs: readEpochs(reader),
     name: reader.text(),
-    applied: { slot: readSlot(reader), checksum: reader.u32() },
+    applied: readCheckpoint(reader),
     votes: reader.list(32, () => ({ slot: readSlot(reader), origin: readBallot(reader) })),
     boots: reader.list(40, () => readBoot(reader)),
     heard: reader.boolean(),

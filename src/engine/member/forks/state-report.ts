@@ -1,7 +1,6 @@
 import { type ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
-import { readSlot } from "../../../paxos/encoding.ts";
-import type { Checkpoint } from "./history-report.ts";
+import { type Checkpoint, readCheckpoint, writeCheckpoint } from "./history-report.ts";
 
 /**
  * A member's verdict on its own state.
@@ -24,14 +23,14 @@ export interface StateReport extends Checkpoint {
 }
 
 export function writeStateReport(writer: ByteWriter, report: StateReport): ByteWriter {
-  writer.u53(report.slot).u32(report.checksum).u53(report.confirmed.slot).u32(report.confirmed.checksum);
+  writeCheckpoint(writer, report);
+  writeCheckpoint(writer, report.confirmed);
   return writer.u8(STANDINGS.indexOf(report.standing)).u8(Number(report.asks));
 }
 
 /** Throws `DecodeError`. */
 export function readStateReport(reader: ByteReader): StateReport {
-  const checkpoint = (): Checkpoint => ({ slot: readSlot(reader), checksum: reader.u32() });
-  const [applied, confirmed, standing] = [checkpoint(), checkpoint(), STANDINGS[reader.u8()]];
+  const [applied, confirmed, standing] = [readCheckpoint(reader), readCheckpoint(reader), STANDINGS[reader.u8()]];
   if (standing === undefined) throw new DecodeError("unknown standing");
   return { ...applied, confirmed, standing, asks: reader.boolean() };
 }
