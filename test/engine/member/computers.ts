@@ -4,6 +4,7 @@ import { scenarioConfiguration } from "../../../src/simulation/scenario/names.ts
 import { Computer, type ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { type StoreComputer, storeProgram } from "../../../src/simulation/simulator/store-program.ts";
 
@@ -22,7 +23,7 @@ const DEFAULTS = {
   isRemembered: () => false,
 };
 
-type Options = Partial<Omit<ComputerOptions, "program">> & Pick<ComputerOptions, "world" | "network" | "segmentBytes">;
+type Options = Partial<ComputerOptions<StoreMember>> & Pick<ComputerOptions, "world" | "network" | "segmentBytes">;
 
 /** Simulated computers with real members, without faults and checks. The last `learners` of them are learners. */
 export function createComputers(size: number, options: Options, learners = 0): StoreComputer[] {

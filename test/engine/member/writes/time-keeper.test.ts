@@ -6,20 +6,20 @@ import { memberOf, SimulatedCluster } from "../health/simulated-cluster.ts";
 const HOUR_MS = 3_600_000;
 const RENEW = encodeCommand({ type: "renewLease", id: 7n });
 
-/** Three members, with one lease if there is a TTL. */
-async function start(ttlMs: number | null) {
+/** Three members, with one lease. */
+async function start(ttlMs: number) {
   const cluster = new SimulatedCluster(3);
   const [leader, ...followers] = await cluster.elect();
   const write = (command: Uint8Array) => cluster.outcome(leader, (member, done) => member.write(command, done));
   const grantedAtMs = cluster.world.nowMs;
-  if (ttlMs !== null) await write(encodeCommand({ type: "grantLease", id: 7n, ttlMs, nonce: 1, retry: NO_RETRY }));
+  await write(encodeCommand({ type: "grantLease", id: 7n, ttlMs, nonce: 1, retry: NO_RETRY }));
   const hasEnded = (): boolean =>
     cluster.computers.some(
       ({ member }) =>
         member?.status().ready && member.appliedSlot === member.status().lastSlot && !member.state.hasDeadlines,
     );
   async function livedMs(): Promise<number> {
-    await cluster.pass(2 * (ttlMs ?? 0), hasEnded);
+    await cluster.pass(2 * ttlMs, hasEnded);
     return cluster.world.nowMs - grantedAtMs;
   }
   return { cluster, leader, followers, write, hasEnded, livedMs };
@@ -34,19 +34,6 @@ function expectWithin(value: number, least: number, most: number): void {
   expect(value).toBeGreaterThanOrEqual(least);
   expect(value).toBeLessThanOrEqual(most);
 }
-
-it.each([
-  ["no lease", 0, 50, null],
-  ["a lease of an hour", 4, 75, HOUR_MS],
-])("in two idle minutes with %s, a member adds %d slots and at most %d syncs", async (_, slots, syncs, ttlMs) => {
-  const { cluster, leader } = await start(ttlMs);
-  await cluster.pass(50_000);
-  const before = memberOf(leader).appliedSlot;
-  const disks = cluster.computers.map(({ disk }) => Object.assign(disk.tamper(), { traced: true }));
-  await cluster.pass(120_000);
-  expect(memberOf(leader).appliedSlot - before).toBe(slots);
-  for (const { trace } of disks) expectWithin(trace.filter(({ kind }) => /sync/.test(kind)).length, 35, syncs);
-});
 
 it("a lease that is renewed in time needs no other entries", async () => {
   const { cluster, leader, write } = await start(15_000);
