@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { roundsOf } from "./rounds.ts";
 import type { System } from "./systems/system.ts";
 import { LARGE_STORE_KEYS, type LARGE_STORE_TRIALS, type Workload } from "./workloads.ts";
 
@@ -23,18 +24,17 @@ export async function measureLargeStore(
 ): Promise<Record<TrialId, number[]>> {
   await system.fill(LARGE_STORE_KEYS * scale);
   const memory = Math.max(...system.memoryMib());
-  const ops = Math.ceil(PAGES.ops * scale);
-  await system.measure(PAGES, Math.ceil(ops / 10));
+  const pages = await roundsOf(system, PAGES, scale);
   const results: Record<TrialId, number[]> = { page: [], memory: [memory], restart: [] };
   for (let round = 1; round <= rounds; round++) {
-    results.page.push((await system.measure(PAGES, ops)).opsPerSecond);
-    results.restart.push(await restart(system));
+    results.page.push((await pages()).opsPerSecond);
+    results.restart.push((await restartFollower(system)).seconds);
   }
   return results;
 }
 
 /** Kills a follower and starts it again. Returns the seconds from the start until it serves a write. */
-async function restart(system: System): Promise<number> {
+export async function restartFollower(system: System): Promise<{ member: string; seconds: number }> {
   const leader = await system.leader();
   const follower = system.members.find((member) => member !== leader) as string;
   await system.signal(follower, "SIGKILL");
@@ -43,7 +43,7 @@ async function restart(system: System): Promise<number> {
   while (!(await serves(system, follower))) await pause(PAUSE_MS);
   const seconds = (performance.now() - startedMs) / 1_000;
   await revived;
-  return seconds;
+  return { member: follower, seconds };
 }
 
 async function serves(system: System, member: string): Promise<boolean> {

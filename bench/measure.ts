@@ -1,13 +1,11 @@
 import { measureGap } from "./gap/gap.ts";
 import { measureLargeStore } from "./large-store.ts";
 import type { BenchOptions } from "./options.ts";
-import type { GapSeries, Series, TrialSeries } from "./report/results.ts";
-import type { Measurement, System } from "./systems/system.ts";
+import type { GapSeries, Round, Series, TrialSeries } from "./report/results.ts";
+import { roundsOf, WARM_UP_SHARE } from "./rounds.ts";
+import type { System } from "./systems/system.ts";
 import { RUN_TRIAL } from "./trials.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, type Workload } from "./workloads.ts";
-
-/** The warm-up round before each workload and trial has this share of its operations. It is not counted. */
-const WARM_UP_SHARE = 0.5;
 
 /** Alternates between the systems after each round, so that other work on the machine affects all of them. */
 export async function measureThroughput(
@@ -17,12 +15,12 @@ export async function measureThroughput(
 ): Promise<Series[]> {
   const all: Series[] = [];
   for (const workload of workloads.filter(({ id }) => only.has(id))) {
-    const ops = Math.ceil(workload.ops * scale);
-    const measured = systems.map((system) => ({ system, results: [] as Measurement[] }));
-    for (const { system } of measured) await system.measure(workload, Math.ceil(ops * WARM_UP_SHARE));
+    const measured = [];
+    for (const system of systems)
+      measured.push({ system, next: await roundsOf(system, workload, scale), results: [] as Round[] });
     for (let round = 1; round <= rounds; round++) {
-      for (const { system, results } of measured) {
-        const result = await system.measure(workload, ops);
+      for (const { system, next, results } of measured) {
+        const result = await next();
         results.push(result);
         progress(
           `${workload.id}, round ${round} of ${rounds}, ${system.name}: ${result.opsPerSecond.toFixed(0)} ops/s, p99 ${result.p99Ms.toFixed(2)} ms`,
@@ -30,7 +28,7 @@ export async function measureThroughput(
       }
     }
     for (const { system, results } of measured)
-      all.push({ workload: workload.id, column: columnOf(system), rounds: results });
+      all.push({ workload: workload.id, column: system.name, rounds: results });
   }
   return all;
 }
@@ -42,17 +40,20 @@ export async function measureTrials(
   const all: TrialSeries[] = [];
   for (const { id, unit } of TRIALS.filter(({ id }) => only.has(id))) {
     const measured = systems.map((system) => ({ system, results: [] as number[] }));
-    for (const { system } of measured) await RUN_TRIAL[id](system, scale * WARM_UP_SHARE);
-    for (let round = 1; round <= trialRounds; round++) {
+    // A search consists of many rounds, and its first ones warm the system up.
+    const isSearch = id === "watch-rate";
+    const rounds = isSearch ? 1 : trialRounds;
+    if (!isSearch) for (const { system } of measured) await RUN_TRIAL[id](system, scale * WARM_UP_SHARE);
+    for (let round = 1; round <= rounds; round++) {
       for (const { system, results } of measured) {
         const cpu = system.cpuSeconds();
         const result = await RUN_TRIAL[id](system, scale);
         results.push(result);
         const used = `the members used ${(system.cpuSeconds() - cpu).toFixed(1)} s of CPU time`;
-        progress(`${id}, round ${round} of ${trialRounds}, ${system.name}: ${result.toFixed(1)} ${unit}, ${used}`);
+        progress(`${id}, round ${round} of ${rounds}, ${system.name}: ${result.toFixed(1)} ${unit}, ${used}`);
       }
     }
-    all.push(...measured.map(({ system, results }) => ({ trial: id, column: columnOf(system), results })));
+    all.push(...measured.map(({ system, results }) => ({ trial: id, column: system.name, results })));
   }
   return all;
 }
@@ -67,30 +68,25 @@ export async function measureLargeStores(
     for (const { id, unit } of LARGE_STORE_TRIALS.filter(({ id }) => only.has(id))) {
       const results = measured[id];
       progress(`${id}, ${system.name}: ${results.map((result) => result.toFixed(1)).join(", ")} ${unit}`);
-      all.push({ trial: id, column: columnOf(system), results });
+      all.push({ trial: id, column: system.name, results });
     }
   }
   return all;
-}
-
-function columnOf(system: System): "synod" | "etcd" {
-  return system.name as "synod" | "etcd";
 }
 
 export async function measureGaps(systems: readonly System[], { gapRounds, only }: BenchOptions): Promise<GapSeries[]> {
   const all: GapSeries[] = [];
   for (const failure of LEADER_FAILURES.filter(({ id }) => only.has(id))) {
     const measured = systems.map((system) => ({ system, gapsMs: [] as number[] }));
-    for (let round = 1; round <= gapRounds; round++) {
+    const rounds = gapRounds ?? failure.rounds;
+    for (let round = 1; round <= rounds; round++) {
       for (const { system, gapsMs } of measured) {
         const gapMs = await measureGap(system, failure.signal);
         gapsMs.push(gapMs);
-        progress(
-          `${failure.id}, round ${round} of ${gapRounds}, ${system.name}: ${gapMs.toFixed(0)} ms without writes`,
-        );
+        progress(`${failure.id}, round ${round} of ${rounds}, ${system.name}: ${gapMs.toFixed(0)} ms without writes`);
       }
     }
-    for (const { system, gapsMs } of measured) all.push({ failure: failure.id, column: columnOf(system), gapsMs });
+    for (const { system, gapsMs } of measured) all.push({ failure: failure.id, column: system.name, gapsMs });
   }
   return all;
 }

@@ -3,12 +3,13 @@ import { FLOODS } from "../tools/stress/catalogue.ts";
 import { API_ROWS } from "./etcd-api/rows.ts";
 import { KUBERNETES_LOADS } from "./kubernetes/loads.ts";
 import { DISK_ROWS, NETWORK_ROWS } from "./slow/rows.ts";
-import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
+import { ALL_TRIALS, LEADER_FAILURES, WORKLOADS } from "./workloads.ts";
 
 export interface BenchOptions {
-  /** Rounds of each workload, and of each leader failure. */
+  /** Rounds of each workload. */
   readonly rounds: number;
-  readonly gapRounds: number;
+  /** Rounds of each leader failure; null for the number that the failure names. */
+  readonly gapRounds: number | null;
   /** Rounds of each trial. */
   readonly trialRounds: number;
   /** Factor for the operations per round of each workload and trial, and for the keys of the large store. */
@@ -68,7 +69,7 @@ interface Flags {
   readonly encrypted?: true;
 }
 
-const IDS = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES].map(({ id }) => id);
+const IDS = [...WORKLOADS, ...ALL_TRIALS, ...LEADER_FAILURES].map(({ id }) => id).concat("etcd-api");
 const API_IDS = API_ROWS.map(({ id }) => id);
 export const ATTACK_IDS = ["none", ...Object.keys(FLOODS)];
 const KUBERNETES_IDS = Object.keys(KUBERNETES_LOADS);
@@ -79,11 +80,15 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
   const program = new Command("bench")
     .description("compare synod with etcd on this machine (needs `etcd`, its `benchmark` tool and `go` on PATH)")
     .option("--quick", "run fewer rounds and operations")
-    .option("--rounds <count>", "rounds of each workload (default 5, or 3 with --etcd-api)", parsePositive)
-    .option("--gap-rounds <count>", "rounds of each leader failure (default 10)", parsePositive)
+    .option("--rounds <count>", "rounds of each workload (default 3)", parsePositive)
+    .option(
+      "--gap-rounds <count>",
+      "rounds of each leader failure (default 3, 20 for a planned stop, 10 with --network or --disk)",
+      parsePositive,
+    )
     .option(
       "--trial-rounds <count>",
-      "rounds of each trial of watches, locks and a large store (default 3)",
+      "rounds of each trial of watches, locks, restarts and idle time (default 3)",
       parsePositive,
     )
     .option("--only <ids>", `measure only some of ${IDS.join(", ")}`, parseIds)
@@ -116,7 +121,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
         .argParser(parsePositive)
         .conflicts(["etcdApi", "kubernetes"]),
     )
-    .option("--etcd-api", `run etcd's tool against both systems instead; the ids are ${API_IDS.join(", ")}`)
+    .option("--etcd-api", `only run etcd's tool, also against an echo server; the ids are ${API_IDS.join(", ")}`)
     .addOption(
       new Option(
         "--kubernetes",
@@ -141,8 +146,8 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
   const unknown = flags.only?.find((id) => !ids.includes(id));
   if (unknown !== undefined) program.error(`There is no measurement "${unknown}". Choose from ${ids.join(", ")}.`);
   return {
-    rounds: flags.rounds ?? (quick ? 1 : flags.etcdApi ? 3 : 5),
-    gapRounds: flags.gapRounds ?? (quick ? 2 : 10),
+    rounds: flags.rounds ?? (quick ? 1 : 3),
+    gapRounds: flags.gapRounds ?? (quick ? 2 : null),
     trialRounds: flags.trialRounds ?? (quick ? 1 : 3),
     scale,
     only: new Set(flags.only ?? ids),

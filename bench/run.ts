@@ -1,5 +1,5 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { availableParallelism, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KEY_FOLDER } from "../src/local/dev-folder.ts";
 import { runArchiving } from "./archiving.ts";
@@ -10,11 +10,13 @@ import { compareKubernetes } from "./kubernetes/compare.ts";
 import { LoadProcess } from "./load/process.ts";
 import { measureGaps, measureLargeStores, measureThroughput, measureTrials, progress } from "./measure.ts";
 import { measureNeighbours } from "./neighbour/measure.ts";
+import { measureOldMembers } from "./old-member.ts";
 import { parseOptions } from "./options.ts";
 import { drawChart } from "./report/chart.ts";
 import { chartsOf } from "./report/panels.ts";
 import type { Results, Series, TrialSeries } from "./report/results.ts";
 import { formatResults } from "./report/report.ts";
+import { readSetting } from "./report/setting.ts";
 import { SlowComparison } from "./slow/compare.ts";
 import { runStability } from "./stability.ts";
 import { EtcdSystem } from "./systems/etcd.ts";
@@ -23,7 +25,7 @@ import { EtcdLoad } from "./systems/etcd-load.ts";
 import { SynodSystem } from "./systems/synod.ts";
 import type { System } from "./systems/system.ts";
 import { checkTimeLimits } from "./time-limits/measure.ts";
-import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
+import { LARGE_STORE_TRIALS, LEADER_FAILURES, OLD_MEMBER_TRIALS, TRIALS, WORKLOADS } from "./workloads.ts";
 
 const RESULTS_FOLDER = join(import.meta.dirname, "results");
 
@@ -31,9 +33,7 @@ const PLAIN = WORKLOADS.filter(({ secure }) => secure !== true);
 const SECURE = WORKLOADS.filter(({ secure }) => secure === true);
 
 const NOTHING: Results = {
-  startedAt: new Date().toISOString(),
-  node: process.version,
-  cores: availableParallelism(),
+  ...readSetting(process.argv.slice(2)),
   series: [],
   trials: [],
   gaps: [],
@@ -68,10 +68,12 @@ try {
 }
 
 /** Stops the clusters that run, and starts new ones with an empty store. Returns the one of synod. */
-async function startSynod(etcdLoad: EtcdLoad | null = null, secure = false): Promise<SynodSystem> {
+async function startSynod(
+  etcdLoad: EtcdLoad | null = null,
+  { secure = false, etcdPort = false } = {},
+): Promise<SynodSystem> {
   await stopSystems();
   const clusters = mkdtempSync(join(folder, "clusters-"));
-  const etcdPort = options.etcdApi || options.kubernetes || options.neighbourSeconds !== null;
   const synod = new SynodSystem({ folder: join(clusters, "synod"), load, etcdPort, ...options, secure });
   // etcd uses the certificate that synod gets at its start.
   const keyFolder = secure ? join(clusters, "synod", KEY_FOLDER) : null;
@@ -87,14 +89,14 @@ async function buildEtcdLoad(): Promise<EtcdLoad | null> {
 
 async function compareNeighbours(seconds: number): Promise<string> {
   const etcdLoad = await buildEtcdLoad();
-  return measureNeighbours(() => startSynod(etcdLoad).then(() => systems), options, seconds);
+  return measureNeighbours(() => startSynod(etcdLoad, { etcdPort: true }).then(() => systems), options, seconds);
 }
 
 /** Measures synod and then etcd, unless the options leave etcd out. */
 async function compareOnEtcdPort(): Promise<void> {
   if (!(await findEtcd())) throw new Error("Put `etcd`, its `benchmark` tool and `go` on PATH.");
   const etcdLoad = await EtcdLoad.build(folder);
-  await startSynod(options.etcd ? etcdLoad : null);
+  await startSynod(options.etcd ? etcdLoad : null, { etcdPort: true });
   if (options.kubernetes) return say(await compareKubernetes(systems, options, folder, etcdLoad));
   const { text, ratios } = await compareEtcdApi(systems, options);
   report({ ...NOTHING, etcdApi: ratios }, text);
@@ -104,10 +106,19 @@ async function compare(): Promise<void> {
   const etcdLoad = await buildEtcdLoad();
   if (etcdLoad === null)
     progress("Measuring only synod. To compare it with etcd, put `etcd`, its `benchmark` tool and `go` on PATH.");
+  if (NOTHING.commit === null) progress("The code has changes that are not committed, so you cannot publish this run.");
+  const old = selects(OLD_MEMBER_TRIALS) ? await measureOld(etcdLoad) : [];
   const small = selects([...PLAIN, ...TRIALS, ...LEADER_FAILURES]) ? await measureSmallStore(etcdLoad) : NOTHING;
   const secure = selects(SECURE) ? await measureSecure(etcdLoad) : [];
   const large = selects(LARGE_STORE_TRIALS) ? await measureLargeStore(etcdLoad) : [];
-  report({ ...small, series: [...small.series, ...secure], trials: [...small.trials, ...large] });
+  const api = etcdLoad !== null && options.only.has("etcd-api") ? await measureEtcdApi(etcdLoad) : null;
+  const results = {
+    ...small,
+    series: [...small.series, ...secure],
+    trials: [...small.trials, ...large, ...old],
+    etcdApi: api?.ratios ?? {},
+  };
+  report(results, `${formatResults(results)}\n${api?.text ?? ""}`);
 }
 
 function selects(list: readonly { readonly id: string }[]): boolean {
@@ -128,7 +139,7 @@ async function measureSmallStore(etcdLoad: EtcdLoad | null): Promise<Results> {
 }
 
 async function measureSecure(etcdLoad: EtcdLoad | null): Promise<Series[]> {
-  await startSynod(etcdLoad, true);
+  await startSynod(etcdLoad, { secure: true });
   return measureThroughput(systems, SECURE, options);
 }
 
@@ -137,7 +148,17 @@ async function measureLargeStore(etcdLoad: EtcdLoad | null): Promise<TrialSeries
   return measureLargeStores(systems, options);
 }
 
-function report(results: Results, text = formatResults(results)): void {
+async function measureOld(etcdLoad: EtcdLoad | null): Promise<TrialSeries[]> {
+  await startSynod(etcdLoad);
+  return measureOldMembers(systems, options);
+}
+
+async function measureEtcdApi(etcdLoad: EtcdLoad): ReturnType<typeof compareEtcdApi> {
+  await startSynod(etcdLoad, { etcdPort: true });
+  return compareEtcdApi(systems, options);
+}
+
+function report(results: Results, text: string): void {
   mkdirSync(RESULTS_FOLDER, { recursive: true });
   const file = join(RESULTS_FOLDER, `${results.startedAt.replaceAll(":", "-")}.json`);
   writeFileSync(file, `${JSON.stringify(results, null, 2)}\n`);

@@ -12,12 +12,12 @@ export const RUN_TRIAL: Readonly<
   Record<(typeof TRIALS)[number]["id"], (system: System, scale: number) => Promise<number>>
 > = {
   "watch-latency": async (system, scale) => {
-    const load = { prefixes: 1, watchersOfEach: 1_000, putsPerSecond: 100, puts: Math.ceil(800 * scale) };
+    const load = { prefixes: 1, watchersOfEach: 1_000, putsPerSecond: 100, puts: Math.ceil(300 * scale) };
     return (await system.watch(load)).p99Ms;
   },
   "watch-rate": (system, scale) => highestRate(system, SEARCH_SECONDS * scale),
-  "lock-shared": (system, scale) => system.lock({ locks: 1, contenders: 50, ops: Math.ceil(1_000 * scale) }),
-  "lock-own": (system, scale) => system.lock({ locks: 50, contenders: 50, ops: Math.ceil(5_000 * scale) }),
+  "lock-shared": (system, scale) => system.lock({ locks: 1, contenders: 50, ops: Math.ceil(300 * scale) }),
+  "lock-own": (system, scale) => system.lock({ locks: 50, contenders: 50, ops: Math.ceil(2_000 * scale) }),
 };
 
 /** The highest rate of writes at which every watcher hears of each within a second. */

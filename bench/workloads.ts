@@ -1,5 +1,7 @@
 export type Operation =
   | "put"
+  /** Puts a larger value, see `FLOOD`. */
+  | "flood"
   | "read"
   /** Changes a key if it is as the client left it. */
   | "transaction"
@@ -16,7 +18,7 @@ export interface Workload {
   readonly clients: number;
   readonly connections: number;
   readonly target: "leader" | "follower" | "all";
-  /** Operations per round. */
+  /** Operations per round. A slow system gets fewer, see `roundsOf`. */
   readonly ops: number;
   /** The goal for the throughput relative to etcd; null without a goal. */
   readonly minRatio: number | null;
@@ -31,9 +33,10 @@ export interface LeaderFailure {
   readonly signal: "SIGKILL" | "SIGTERM" | "SIGSTOP";
   /** The goal for the median interruption relative to that of etcd. */
   readonly maxRatio: number;
+  readonly rounds: number;
 }
 
-const PUT_100: Workload = {
+export const PUT_100: Workload = {
   id: "put-100",
   title: "put, 100 clients",
   op: "put",
@@ -166,6 +169,27 @@ export const LARGE_STORE_TRIALS = [
   { id: "restart", title: "restart of a member", unit: "s", goal: { atMost: 0.5 } },
 ] as const satisfies readonly Trial[];
 
+export const IDLE_TRIAL = { id: "idle", title: "idle, all members", unit: "millicores", goal: { atMost: 2 } } as const;
+
+export const RESTART_TRIALS = [
+  { id: "old-restart", title: "time until the member serves", unit: "s", goal: { atMost: 2 } },
+  { id: "old-memory", title: "its peak memory", unit: "MiB", goal: { atMost: 3 } },
+] as const satisfies readonly Trial[];
+
+export const FLOOD_TRIALS = [
+  { id: "flood-rate", title: "sustained rate", unit: "puts/s", goal: { atLeast: 2 } },
+  { id: "flood-bytes", title: "written by a member for each put", unit: "bytes", goal: { atMost: 1 } },
+  { id: "flood-pause", title: "longest pause", unit: "ms", goal: { atMost: 1 } },
+] as const satisfies readonly Trial[];
+
+/** Trials after `OLD_MEMBER_PUTS` puts. They run on clusters of their own. */
+export const OLD_MEMBER_TRIALS = [IDLE_TRIAL, ...RESTART_TRIALS, ...FLOOD_TRIALS] as const;
+export const ALL_TRIALS: readonly Trial[] = [...TRIALS, ...LARGE_STORE_TRIALS, ...OLD_MEMBER_TRIALS];
+
+export const OLD_MEMBER_PUTS = 100_000;
+/** The flood ends early after `ops` puts, because more could exceed etcd's quota. */
+export const FLOOD = { clients: 100, connections: 10, valueBytes: 1_024, durationMs: 30_000, ops: 1_000_000 };
+
 export const LARGE_STORE_KEYS = 1_000_000;
 /** The first bytes of these keys. No other key starts with an l. */
 export const LARGE_STORE_PREFIX = "large/";
@@ -173,9 +197,9 @@ export const LARGE_STORE_KEY_BYTES = 40;
 export const LARGE_STORE_VALUE_BYTES = 100;
 
 export const LEADER_FAILURES: readonly LeaderFailure[] = [
-  { id: "sigkill", title: "crash (SIGKILL)", signal: "SIGKILL", maxRatio: 1 / 10 },
-  { id: "sigterm", title: "planned stop (SIGTERM)", signal: "SIGTERM", maxRatio: 1 },
-  { id: "sigstop", title: "hang (SIGSTOP)", signal: "SIGSTOP", maxRatio: 1 / 2 },
+  { id: "sigkill", title: "crash (SIGKILL)", signal: "SIGKILL", maxRatio: 1 / 10, rounds: 3 },
+  { id: "sigterm", title: "planned stop (SIGTERM)", signal: "SIGTERM", maxRatio: 1, rounds: 20 },
+  { id: "sigstop", title: "hang (SIGSTOP)", signal: "SIGSTOP", maxRatio: 1 / 2, rounds: 3 },
 ];
 
 export const VALUE_BYTES = 256;

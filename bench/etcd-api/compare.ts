@@ -52,8 +52,8 @@ export async function compareEtcdApi(systems: readonly System[], options: BenchO
   const ratios: Record<string, number> = {};
   const warm = new Set<ApiRow>();
   try {
-    for (const row of API_ROWS.filter(({ id }) => options.only.has(id))) {
-      const targets = row.echo ? [...stores, echo] : stores;
+    for (const row of API_ROWS.filter(({ id }) => !options.etcdApi || options.only.has(id))) {
+      const targets = row.echo && options.etcdApi ? [...stores, echo] : stores;
       // One client sends too few requests to get the code compiled.
       const warmUp = API_ROWS.find(({ id }) => id === row.id.replace(/\d+$/, "100")) ?? row;
       if (!warm.has(warmUp)) for (const target of targets) await measure(warmUp, target, options.scale);

@@ -50,7 +50,7 @@ function row(command: Command, clients: number): ApiRow {
   const connections = Math.ceil(clients / 10);
   return {
     id: `${command}-${clients}`,
-    requests: clients === 1 ? 1000 : watch ? 5000 : reads ? 20_000 : 15_000,
+    requests: clients === 1 ? 400 : watch ? 2000 : reads ? 8000 : 6000,
     opsPerRequest: watch ? WATCHERS : 1,
     minRatio: clients === 1 ? 1.1 : reads ? 1.2 : 2,
     echo: reads,

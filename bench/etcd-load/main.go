@@ -22,13 +22,14 @@ var (
 	keys        = flag.Int("keys", 1, "number of keys to fill the store with, of watched prefixes, or of locks")
 	keyBytes    = flag.Int("key-bytes", 40, "size of a key, for the fill job")
 	watchers    = flag.Int("watchers", 1, "number of watchers of each prefix")
+	durationMs  = flag.Float64("duration-ms", 1000, "length of the flood job")
 	rate        = flag.Float64("rate", 100, "puts per second, for the watch job")
 )
 
 func main() {
 	flag.Parse()
 	jobs := map[string]func([]*clientv3.Client) (any, error){
-		"copies": copies, "fill": fill, "lock": locks, "transaction": transactions, "watch": watch,
+		"copies": copies, "fill": fill, "flood": flood, "lock": locks, "transaction": transactions, "watch": watch,
 	}
 	job, known := jobs[flag.Arg(0)]
 	if !known {

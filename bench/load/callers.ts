@@ -1,7 +1,7 @@
 import { type SynodClient, SynodError } from "synod";
-import { LARGE_STORE_PREFIX, type Operation, VALUE_BYTES } from "../workloads.ts";
+import { FLOOD, LARGE_STORE_PREFIX, type Operation, VALUE_BYTES } from "../workloads.ts";
 import type { Ledger } from "./ledger.ts";
-import { KeyDraw, keyName, stampedValue } from "./payload.ts";
+import { KeyDraw, keyName, randomText, stampedValue } from "./payload.ts";
 
 /** Makes one call, and rejects if it fails. */
 export type Caller = () => Promise<unknown>;
@@ -16,6 +16,11 @@ const keys = new KeyDraw();
 /** Prepares caller number `index` of a load. The preparation is not measured. */
 export const CALLERS: Readonly<Record<Operation, CreateCaller>> = {
   put: (client, _, ledger) => () => put(client, keys.next(), ledger),
+
+  flood(client) {
+    const value = randomText(FLOOD.valueBytes);
+    return () => client.put(keyName(keys.next()), value);
+  },
 
   async read(client, index, ledger) {
     if (index === 0) await put(client, 0, ledger);

@@ -69,6 +69,8 @@ export interface LoadResult {
   /** The message of the last failure. */
   readonly failure: string | null;
   readonly seconds: number;
+  /** The longest time in which no caller got an answer. */
+  readonly pauseMs: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly maxMs: number;

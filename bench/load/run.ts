@@ -13,6 +13,8 @@ export async function runCallers(
   const startedMs = performance.now();
   const endMs = durationMs === null ? Infinity : startedMs + durationMs;
   let started = 0;
+  let lastAnswerMs = startedMs;
+  let pauseMs = 0;
   let failures = 0;
   let failure: string | null = null;
   const repeat = async (call: Caller): Promise<void> => {
@@ -26,10 +28,11 @@ export async function runCallers(
       }
       const answeredMs = performance.now();
       latencies.add(answeredMs - sentMs);
-      sentMs = answeredMs;
+      pauseMs = Math.max(pauseMs, answeredMs - lastAnswerMs);
+      sentMs = lastAnswerMs = answeredMs;
     }
   };
   await Promise.all(callers.map(repeat));
   const seconds = (performance.now() - startedMs) / 1_000;
-  return { ops: started, failures, failure, seconds, ...latencies.percentiles() };
+  return { ops: started, failures, failure, seconds, pauseMs, ...latencies.percentiles() };
 }

@@ -1,5 +1,14 @@
 import { median } from "../load/latencies.ts";
-import { LARGE_STORE_TRIALS, LEADER_FAILURES, type Trial, TRIALS, WORKLOADS } from "../workloads.ts";
+import {
+  FLOOD_TRIALS,
+  IDLE_TRIAL,
+  LARGE_STORE_TRIALS,
+  LEADER_FAILURES,
+  RESTART_TRIALS,
+  type Trial,
+  TRIALS,
+  WORKLOADS,
+} from "../workloads.ts";
 import type { Results } from "./results.ts";
 
 /** The medians of both systems in one measurement. */
@@ -38,6 +47,11 @@ export function chartsOf(results: Results): [name: string, panels: Panel[]][] {
       { title: "Memory", rows: memory },
     ],
     latency: [{ title: "Latency, 99th percentile", rows: workloads(results, "p99Ms") }],
+    costs: [
+      { title: "CPU time", rows: [...cpuTimes(results), ...trials(results, [IDLE_TRIAL])] },
+      { title: "A flood of 1 KiB puts", rows: trials(results, FLOOD_TRIALS) },
+      { title: "A restart after 100,000 puts", rows: trials(results, RESTART_TRIALS) },
+    ],
     coordination: [
       { title: "Watches and locks", rows: trials(results, TRIALS) },
       { title: "A large store", rows: trials(results, LARGE_STORE_TRIALS) },
@@ -62,14 +76,28 @@ export function amount(value: number, unit: string): string {
   return `${value.toLocaleString("en", { maximumSignificantDigits: value < 100 ? 2 : 3 })} ${unit}`;
 }
 
-export function workloads({ series }: Results, field: "opsPerSecond" | "p99Ms", list = WORKLOADS): Comparison[] {
-  const kind =
-    field === "p99Ms" ? ({ unit: "ms", better: "less" } as const) : ({ unit: "ops/s", better: "more" } as const);
+const KINDS = {
+  opsPerSecond: { unit: "ops/s", better: "more" },
+  p99Ms: { unit: "ms", better: "less" },
+  cpuMicros: { unit: "µs", better: "less" },
+  leaderCpuMicros: { unit: "µs", better: "less" },
+} as const;
+
+export function workloads({ series }: Results, field: keyof typeof KINDS, list = WORKLOADS): Comparison[] {
   return list.flatMap(({ id, title }) =>
-    compare({ title, ...kind }, (column) =>
-      series.find((each) => each.workload === id && each.column === column)?.rounds.map((round) => round[field]),
+    compare({ title, ...KINDS[field] }, (column) =>
+      series
+        .find((each) => each.workload === id && each.column === column)
+        ?.rounds.flatMap((round) => round[field] ?? []),
     ),
   );
+}
+
+function cpuTimes(results: Results): Comparison[] {
+  return WORKLOADS.filter(({ id }) => id === "put-100" || id === "read-100").flatMap((workload) => [
+    ...workloads(results, "leaderCpuMicros", [{ ...workload, title: `a ${workload.op}, the leader` }]),
+    ...workloads(results, "cpuMicros", [{ ...workload, title: `a ${workload.op}, all members` }]),
+  ]);
 }
 
 function trials(results: Results, list: readonly Trial[]): Comparison[] {

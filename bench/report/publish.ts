@@ -1,26 +1,45 @@
-// `npm run bench:publish -- FILE...` puts the rows of these runs into the docs. Without a file, it draws them again.
+// `npm run bench:publish -- FILE` puts this run into the docs. Without a file, it draws the last one again.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { CLIENT_COUNTS, COMMANDS } from "../etcd-api/rows.ts";
-import { WORKLOADS } from "../workloads.ts";
+import { API_ROWS, CLIENT_COUNTS, COMMANDS } from "../etcd-api/rows.ts";
+import { ALL_TRIALS, LEADER_FAILURES, WORKLOADS } from "../workloads.ts";
 import { drawChart } from "./chart.ts";
 import { amount, chartsOf, verdictOf, workloads } from "./panels.ts";
 import { MISSING, table } from "./report.ts";
-import { mergeResults, type Results } from "./results.ts";
+import type { Results } from "./results.ts";
+import { describeSetting } from "./setting.ts";
 
 export const PUBLISHED = join(import.meta.dirname, "published.json");
 const ROOT = join(import.meta.dirname, "../..");
 
-/** The text of each file that shows these results, by its path. */
+/** The text of each file that shows these results, by its path. Throws unless they are a whole run of a commit. */
 export function publishedFiles(results: Results): Map<string, string> {
+  const lacks = lacksOf(results);
+  if (lacks.length > 0)
+    throw new Error(`Run all of \`npm run bench\` on a commit. This run lacks: ${lacks.join("; ")}.`);
   const summary = summaryOf(results);
   return new Map([
     ...chartsOf(results).map(
       ([name, panels]) => [join(ROOT, `docs/images/bench-${name}.svg`), drawChart(panels)] as const,
     ),
     filled("README.md", { summary }),
-    filled("docs/performance.md", { summary, "etcd-api": apiTable(results), results: fullTable(results) }),
+    filled("docs/performance.md", {
+      summary,
+      setting: describeSetting(results),
+      "etcd-api": apiTable(results),
+      results: fullTable(results),
+    }),
   ]);
+}
+
+function lacksOf(results: Results): string[] {
+  const shown = chartsOf(results).flatMap(([, panels]) => panels.flatMap(({ rows }) => rows.map(({ title }) => title)));
+  const titles = [...WORKLOADS, ...ALL_TRIALS, ...LEADER_FAILURES].map(({ title }) => title);
+  return [
+    ...(results.commit ? [] : ["a commit"]),
+    ...titles.filter((title) => !shown.includes(title)),
+    ...(API_ROWS.every(({ id }) => id in results.etcdApi) ? [] : ["etcd's API"]),
+  ];
 }
 
 /** Replaces the paragraph after each comment `<!-- NAME -->` in a page. Returns the page's path and its new text. */
@@ -80,8 +99,9 @@ function fullTable(results: Results): string {
 }
 
 if (import.meta.main) {
-  const runs = [PUBLISHED, ...process.argv.slice(2)].map((file) => JSON.parse(readFileSync(file, "utf8")) as Results);
-  const results = runs.reduce(mergeResults);
+  const [file = PUBLISHED, ...others] = process.argv.slice(2);
+  if (others.length > 0) throw new Error("Name one file. The docs show a single run.");
+  const results = JSON.parse(readFileSync(file, "utf8")) as Results;
   for (const [path, text] of publishedFiles(results)) writeFileSync(path, text);
   writeFileSync(PUBLISHED, `${JSON.stringify(results)}\n`);
 }

@@ -1,19 +1,20 @@
 import { median } from "../load/latencies.ts";
-import { LARGE_STORE_TRIALS, LEADER_FAILURES, type Trial, TRIALS, type Workload, WORKLOADS } from "../workloads.ts";
+import { ALL_TRIALS, LEADER_FAILURES, type Workload, WORKLOADS } from "../workloads.ts";
 import type { Measurement } from "../systems/system.ts";
 import type { Results, Series } from "./results.ts";
+import { describeSetting } from "./setting.ts";
 
 export const MISSING = "–";
 
 /** The results as Markdown. All values are medians over the rounds, except those called "worst". */
 export function formatResults(results: Results): string {
   const sections = [
-    `${results.startedAt}, Node ${results.node}, ${results.cores} cores`,
+    describeSetting(results),
     section("Throughput (operations per second)", throughputTable(results)),
     section("Latency (ms)", latencyTable(results)),
     section("fdatasync calls (per second and member)", syncTable(results)),
     section("CPU time of all members for one operation (µs)", cpuTable(results)),
-    section("Watches, locks and a large store", trialTable(results)),
+    section("Watches, locks, a large store and old members", trialTable(results)),
     section("Interruption of writes after a signal to the leader (ms)", interruptionTable(results)),
     ...Object.entries(results.memoryMib).map(
       ([system, members]) => `Memory per member of ${system}: ${members.join(", ")} MiB`,
@@ -88,7 +89,7 @@ function cpuTable(results: Results): string[][] {
 }
 
 function trialTable({ trials }: Results): string[][] {
-  const rows = [...TRIALS, ...LARGE_STORE_TRIALS].flatMap(({ id, title, unit, goal }: Trial) => {
+  const rows = ALL_TRIALS.flatMap(({ id, title, unit, goal }) => {
     const resultOf = (column: string): number | null => {
       const results = trials.find((series) => series.trial === id && series.column === column)?.results ?? [];
       return results.length === 0 ? null : median(results);

@@ -1,10 +1,16 @@
 import type { Measurement } from "../systems/system.ts";
+import type { Setting } from "./setting.ts";
+
+export interface Round extends Measurement {
+  /** The leader's part of `cpuMicros`. A secure workload has none. */
+  readonly leaderCpuMicros?: number;
+}
 
 /** All rounds of a workload on one system. */
 export interface Series {
   readonly workload: string;
   readonly column: "synod" | "etcd";
-  readonly rounds: readonly Measurement[];
+  readonly rounds: readonly Round[];
 }
 
 /** The interruptions of writes in all rounds of a leader failure on one system. */
@@ -21,32 +27,12 @@ export interface TrialSeries {
   readonly results: readonly number[];
 }
 
-/** A later run may have only some measurements. The others stay as they were. */
-export function mergeResults(earlier: Results, later: Results): Results {
-  const merge = <T>(old: readonly T[], fresh: readonly T[], id: keyof T): T[] => [
-    ...old.filter((row) => !fresh.some((each) => each[id] === row[id])),
-    ...fresh,
-  ];
-  return {
-    ...later,
-    series: merge(earlier.series, later.series, "workload"),
-    trials: merge(earlier.trials, later.trials, "trial"),
-    gaps: merge(earlier.gaps, later.gaps, "failure"),
-    memoryMib: { ...earlier.memoryMib, ...later.memoryMib },
-    etcdApi: { ...earlier.etcdApi, ...later.etcdApi },
-    verified: { ...earlier.verified, ...later.verified },
-  };
-}
-
-export interface Results {
-  readonly startedAt: string;
-  readonly node: string;
-  readonly cores: number;
+export interface Results extends Setting {
   readonly series: readonly Series[];
   readonly trials: readonly TrialSeries[];
   readonly gaps: readonly GapSeries[];
   readonly memoryMib: Readonly<Record<string, readonly number[]>>;
-  /** synod's rate divided by etcd's, for each row of `--etcd-api`. */
+  /** synod's rate divided by etcd's, for each row of etcd's API. */
   readonly etcdApi: Readonly<Record<string, number>>;
   readonly verified: Readonly<Record<string, string>>;
 }

@@ -68,7 +68,7 @@ export function pauseOfWrites(
   return async ({ system, network, gapRounds }) => {
     network.conditions = { roundTripMs };
     const gapsMs: number[] = [];
-    while (gapsMs.length < gapRounds) gapsMs.push(await measureGap(system, signal, roundTripMs + syncMs));
+    while (gapsMs.length < (gapRounds ?? 10)) gapsMs.push(await measureGap(system, signal, roundTripMs + syncMs));
     return [
       { title: "median pause, ms", value: median(gapsMs), goal },
       { title: "worst pause, ms", value: Math.max(...gapsMs) },

@@ -8,7 +8,7 @@ export interface Setup {
   /** Factor for durations and sizes. */
   readonly scale: number;
   /** How often to take the leader away. */
-  readonly gapRounds: number;
+  readonly gapRounds: number | null;
 }
 
 /** A bound for synod's value. With `ofEtcd`, it is a factor for etcd's value. */

@@ -65,8 +65,9 @@ async function commandOf({ op }: Workload, urls: readonly string[]): Promise<str
       return ["lease-keepalive"];
     case "page":
       return ["range", LARGE_STORE_PREFIX, "m", "--limit", "1000", "--consistency", "l"];
+    case "flood":
     case "transaction":
-      throw new Error("etcd's tool has no transactions with a compare");
+      throw new Error(`etcd's tool cannot measure a ${op}`);
   }
 }
 

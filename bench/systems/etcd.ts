@@ -6,13 +6,21 @@ import { CA_FILE, TLS_FILE } from "../../src/security/access/access-file.ts";
 import { freePorts } from "../../tools/harness/free-ports.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import { withSlowSyncs } from "../slow/slow-disk.ts";
-import { LARGE_STORE_KEY_BYTES, LARGE_STORE_VALUE_BYTES, VALUE_BYTES, type Workload } from "../workloads.ts";
+import {
+  FLOOD,
+  KEY_SPACE,
+  LARGE_STORE_KEY_BYTES,
+  LARGE_STORE_VALUE_BYTES,
+  VALUE_BYTES,
+  type Workload,
+} from "../workloads.ts";
 import { requireLogin, runEtcdBenchmark } from "./etcd-benchmark.ts";
 import type { EtcdLoad } from "./etcd-load.ts";
 import { call, EtcdWriter } from "./etcd-http.ts";
 import { verifyEtcd } from "./etcd-verify.ts";
 import { cpuSeconds, residentMib, sumMetric } from "./process-facts.ts";
 import {
+  type FloodResult,
   FULL_SPEED,
   type LoadMeasurement,
   type Measurement,
@@ -172,6 +180,19 @@ export class EtcdSystem implements System {
     return this.#load.run("transaction", leader, flags);
   }
 
+  async flood(durationMs: number): Promise<FloodResult> {
+    const { clients, connections, ops: total, valueBytes } = FLOOD;
+    const flags = {
+      clients,
+      connections,
+      total,
+      keys: KEY_SPACE,
+      "value-bytes": valueBytes,
+      "duration-ms": durationMs,
+    };
+    return this.#load.run("flood", [this.#urlOf(await this.leader())], flags);
+  }
+
   watch({ prefixes, watchersOfEach, putsPerSecond, puts }: WatchLoad): Promise<WatchResult> {
     const flags = {
       connections: CONNECTIONS,
@@ -196,6 +217,10 @@ export class EtcdSystem implements System {
       "value-bytes": LARGE_STORE_VALUE_BYTES,
     };
     await this.#load.run("fill", this.etcdUrls(), flags);
+  }
+
+  pidOf(member: string): number {
+    return this.#processes.get(member)?.pid ?? 0;
   }
 
   cpuSeconds(): number {

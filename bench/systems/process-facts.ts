@@ -1,13 +1,18 @@
 import { readFileSync } from "node:fs";
 
-/** Resident memory of a process in MiB; 0 if it is unknown. */
-export function residentMib(pid: number): number {
+/** Resident memory of a process in MiB, now or at its peak; 0 if it is unknown. */
+export function residentMib(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): number {
   try {
-    const line = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"));
+    const line = new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(readFileSync(`/proc/${pid}/status`, "utf8"));
     return Math.round(Number(line?.[1] ?? 0) / 1024);
   } catch {
     return 0;
   }
+}
+
+/** The bytes that a process has sent toward the disk so far. */
+export function writtenBytes(pid: number): number {
+  return Number(/^write_bytes: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]);
 }
 
 const TICKS_PER_SECOND = 100;

@@ -6,10 +6,10 @@ import type { Status } from "../../src/api/types.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { LoadProcess } from "../load/process.ts";
 import { withSlowSyncs } from "../slow/slow-disk.ts";
-import type { Workload } from "../workloads.ts";
+import { FLOOD, type Workload } from "../workloads.ts";
 import { cpuSeconds, residentMib, sumMetric } from "./process-facts.ts";
 import { SynodWriter } from "./synod-writer.ts";
-import { FULL_SPEED, type Measurement, type Slowness, type System, type Writer } from "./system.ts";
+import { type FloodResult, FULL_SPEED, type Measurement, type Slowness, type System, type Writer } from "./system.ts";
 import { verifySynod } from "./synod-verify.ts";
 import { waitFor } from "./wait.ts";
 
@@ -114,6 +114,17 @@ export class SynodSystem implements System {
     };
   }
 
+  async flood(durationMs: number): Promise<FloodResult> {
+    const result = await this.#load.load({
+      ...FLOOD,
+      op: "flood",
+      urls: [this.#urlOf(await this.leader())],
+      durationMs,
+    });
+    if (result.failures > 0) throw new Error(`${result.failures} puts of the flood failed: ${result.failure}`);
+    return result;
+  }
+
   async #targets(workload: Workload): Promise<string[]> {
     if (workload.target === "all") return this.urls();
     const leader = await this.leader();
@@ -131,6 +142,10 @@ export class SynodSystem implements System {
 
   #urlOf(member: string): string {
     return this.#cluster.node(member).url;
+  }
+
+  pidOf(member: string): number {
+    return this.#cluster.node(member).pid ?? 0;
   }
 
   cpuSeconds(): number {

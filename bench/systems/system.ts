@@ -1,4 +1,4 @@
-import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
+import type { LoadResult, LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { SlowNetwork } from "../slow/slow-network.ts";
 import type { Workload } from "../workloads.ts";
 
@@ -20,6 +20,8 @@ export interface Measurement extends LoadMeasurement {
   readonly cpuMicros: number;
 }
 
+export type FloodResult = Pick<LoadResult, "ops" | "seconds" | "pauseMs">;
+
 /** Writes to one member. */
 export interface Writer {
   /** Resolves with true if the write was acknowledged. Never rejects. The default key is one for each member. */
@@ -39,7 +41,7 @@ export const FULL_SPEED: Slowness = { network: null, syncMs: 0 };
 
 /** A cluster of three members to measure. */
 export interface System {
-  readonly name: string;
+  readonly name: "synod" | "etcd";
   readonly members: readonly string[];
   start(): Promise<void>;
   /** Stops all processes. */
@@ -47,6 +49,8 @@ export interface System {
   /** The URLs of etcd's API, one for each member that serves it. */
   etcdUrls(): string[];
   measure(workload: Workload, ops: number): Promise<Measurement>;
+  /** Sends `FLOOD` to the leader. Throws if a put fails. */
+  flood(durationMs: number): Promise<FloodResult>;
   watch(load: WatchLoad): Promise<WatchResult>;
   /** Returns the locks taken per second. */
   lock(load: LockLoad): Promise<number>;
@@ -64,6 +68,7 @@ export interface System {
   add(): Promise<string>;
   /** A count that grows with every election, at each member that takes part. */
   elections(): Promise<number>;
+  pidOf(member: string): number;
   /** CPU time that the members have used so far, in seconds. */
   cpuSeconds(): number;
   /** Resident memory of each member, in MiB. */

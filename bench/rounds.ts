@@ -1,0 +1,28 @@
+import type { Round } from "./report/results.ts";
+import { cpuSeconds } from "./systems/process-facts.ts";
+import type { System } from "./systems/system.ts";
+import type { Workload } from "./workloads.ts";
+
+/** The warm-up round before each workload and trial has this share of its operations. It is not counted. */
+export const WARM_UP_SHARE = 0.25;
+const ROUND_SECONDS = 2;
+/** With fewer operations for each client, a round would measure mostly its start and its end. */
+const LEAST_OPS_PER_CLIENT = 4;
+
+/**
+ * Warms a system up, and returns a function that measures one round. A round has only as many operations as fit into
+ * `ROUND_SECONDS` at the last rate. Otherwise the slower system would take most of a run's time.
+ */
+export async function roundsOf(system: System, workload: Workload, scale: number): Promise<() => Promise<Round>> {
+  let last = await system.measure(workload, Math.ceil(workload.ops * scale * WARM_UP_SHARE));
+  return async () => {
+    const fitting = Math.max(last.opsPerSecond * ROUND_SECONDS, workload.clients * LEAST_OPS_PER_CLIENT);
+    const ops = Math.ceil(Math.min(workload.ops, fitting) * scale);
+    // A secure etcd serves only its tool, so nobody else can ask it for the leader.
+    if (workload.secure) return (last = await system.measure(workload, ops));
+    const leader = system.pidOf(await system.leader());
+    const before = cpuSeconds(leader);
+    last = await system.measure(workload, ops);
+    return { ...last, leaderCpuMicros: ((cpuSeconds(leader) - before) * 1e6) / ops };
+  };
+}
