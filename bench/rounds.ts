@@ -18,8 +18,6 @@ export async function roundsOf(system: System, workload: Workload, scale: number
   return async () => {
     const fitting = Math.max(last.opsPerSecond * ROUND_SECONDS, workload.clients * LEAST_OPS_PER_CLIENT);
     const ops = Math.ceil(Math.min(workload.ops, fitting) * scale);
-    // A secure etcd serves only its tool, so nobody else can ask it for the leader.
-    if (workload.secure) return (last = await system.measure(workload, ops));
     const leader = system.pidOf(await system.leader());
     const before = cpuSeconds(leader);
     last = await system.measure(workload, ops);

@@ -86,8 +86,9 @@ async function prepare(system: System): Promise<Target> {
 
 async function measure(row: ApiRow, target: Target, scale: number): Promise<Round> {
   const requests = Math.ceil(row.requests * scale);
+  const urls = target.urls.slice(0, row.clients);
   const cpu = target.cpuSeconds();
-  const result = await runBenchmarkTool([...row.args(requests), "--precise", `--endpoints=${target.urls.join(",")}`]);
+  const result = await runBenchmarkTool([...row.args(requests), "--precise", `--endpoints=${urls.join(",")}`]);
   if (result.failures > 0) throw new Error(`${result.failures} requests of ${row.id} failed on ${target.name}.`);
   return {
     ...result,

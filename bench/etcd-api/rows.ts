@@ -3,6 +3,7 @@ import { KEY_SPACE, VALUE_BYTES } from "../workloads.ts";
 /** One command of etcd's `benchmark` tool, with a number of clients. */
 export interface ApiRow {
   readonly id: string;
+  readonly clients: number;
   /** The requests of one round. For `watch`, these are the puts. */
   readonly requests: number;
   /** The tool counts this many operations for each request. */
@@ -50,6 +51,7 @@ function row(command: Command, clients: number): ApiRow {
   const connections = Math.ceil(clients / 10);
   return {
     id: `${command}-${clients}`,
+    clients,
     requests: clients === 1 ? 400 : watch ? 2000 : reads ? 8000 : 6000,
     opsPerRequest: watch ? WATCHERS : 1,
     minRatio: clients === 1 ? 1.1 : reads ? 1.2 : 2,

@@ -86,9 +86,7 @@ const KINDS = {
 export function workloads({ series }: Results, field: keyof typeof KINDS, list = WORKLOADS): Comparison[] {
   return list.flatMap(({ id, title }) =>
     compare({ title, ...KINDS[field] }, (column) =>
-      series
-        .find((each) => each.workload === id && each.column === column)
-        ?.rounds.flatMap((round) => round[field] ?? []),
+      series.find((each) => each.workload === id && each.column === column)?.rounds.map((round) => round[field]),
     ),
   );
 }

@@ -2,8 +2,8 @@ import type { Measurement } from "../systems/system.ts";
 import type { Setting } from "./setting.ts";
 
 export interface Round extends Measurement {
-  /** The leader's part of `cpuMicros`. A secure workload has none. */
-  readonly leaderCpuMicros?: number;
+  /** The leader's part of `cpuMicros`. */
+  readonly leaderCpuMicros: number;
 }
 
 /** All rounds of a workload on one system. */

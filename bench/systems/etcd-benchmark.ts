@@ -43,7 +43,6 @@ export async function runEtcdBenchmark(
     "--clients",
     String(workload.clients),
     "--precise",
-    ...(workload.target === "leader" ? ["--target-leader"] : []),
   ];
   const work = [...(await commandOf(workload, urls)), "--total", String(ops)];
   return runBenchmarkTool([...work, ...common]);

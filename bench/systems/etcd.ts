@@ -18,7 +18,7 @@ import { requireLogin, runEtcdBenchmark } from "./etcd-benchmark.ts";
 import type { EtcdLoad } from "./etcd-load.ts";
 import { call, EtcdWriter } from "./etcd-http.ts";
 import { verifyEtcd } from "./etcd-verify.ts";
-import { cpuSeconds, residentMib, sumMetric } from "./process-facts.ts";
+import { cpuSeconds, readMetric, residentMib, sumMetric } from "./process-facts.ts";
 import {
   type FloodResult,
   FULL_SPEED,
@@ -167,11 +167,10 @@ export class EtcdSystem implements System {
     };
   }
 
-  /** etcd's tool finds the leader by itself. */
   async #targets({ target }: Workload): Promise<string[]> {
-    if (target !== "follower") return this.etcdUrls();
+    if (target === "all") return this.etcdUrls();
     const leader = await this.leader();
-    return [this.#urlOf(this.members.find((member) => member !== leader) as string)];
+    return [this.#urlOf(target === "leader" ? leader : (this.members.find((member) => member !== leader) as string))];
   }
 
   async #transact({ clients, connections }: Workload, ops: number): Promise<LoadMeasurement> {
@@ -241,11 +240,20 @@ export class EtcdSystem implements System {
 
   leader(): Promise<string> {
     return waitFor("electing an etcd leader", SETTLE_MS, async () => {
+      if (this.#tls !== null) return this.#leaderByMetrics();
       const statuses = await this.#statuses();
       const leader = statuses[0]?.leader ?? "0";
       if (leader === "0" || statuses.some((status) => status.leader !== leader)) return null;
       return this.members[statuses.findIndex((status) => status.header.member_id === leader)] ?? null;
     });
+  }
+
+  /** The status of a secure member needs a login. */
+  async #leaderByMetrics(): Promise<string | null> {
+    const leads = await Promise.all(
+      this.etcdUrls().map((url) => readMetric(`${url}/metrics`, "etcd_server_is_leader")),
+    );
+    return this.members[leads.indexOf(1)] ?? null;
   }
 
   writer(member: string): Promise<Writer> {

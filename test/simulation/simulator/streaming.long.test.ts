@@ -26,7 +26,7 @@ class Cluster {
   slowestWriteMs = 0;
   #writes = 0;
 
-  constructor(climate: string, options: Partial<ComputerOptions> = {}) {
+  constructor(climate: string, options: Partial<Omit<ComputerOptions, "program">> = {}) {
     this.computers = createComputers(3, {
       world: this.world,
       network: () => network,
@@ -119,7 +119,7 @@ describe("a slow link that loses nothing", () => {
 });
 
 describe("a member that is 12 MiB behind, with a round trip of 60 ms", () => {
-  it.each<[string, Partial<ComputerOptions>]>([
+  it.each<[string, Partial<Omit<ComputerOptions, "program">>]>([
     ["the leader's memory", { limits: { maxChosenBytes: 64 * MIB } }],
     ["the leader's disk", { limits: { maxChosenBytes: 0 } }],
     ["a snapshot", { snapshotBytes: 11 * MIB, limits: { retainedLogBytes: 0 } }],
