@@ -1,3 +1,5 @@
+import { execFileSync } from "node:child_process";
+import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { restartFollower } from "./large-store.ts";
 import { progress } from "./measure.ts";
@@ -59,10 +61,16 @@ async function restart(system: System): Promise<Round> {
   return { "old-restart": seconds, "old-memory": residentMib(system.pidOf(member), "VmHWM") };
 }
 
+function written(): number {
+  execFileSync("sync");
+  return writtenBytes(tmpdir());
+}
+
 async function flood(system: System, scale: number): Promise<Round> {
-  const written = (): number => system.members.reduce((sum, member) => sum + writtenBytes(system.pidOf(member)), 0);
   const before = written();
   const { ops, seconds, pauseMs } = await system.flood(Math.ceil(FLOOD.durationMs * scale));
   const bytes = (written() - before) / system.members.length;
-  return { "flood-rate": ops / seconds, "flood-bytes": bytes / ops, "flood-pause": pauseMs };
+  // A late snapshot must not count for the next system.
+  await system.stop();
+  return { "flood-rate": ops / seconds, ...(bytes > 0 && { "flood-bytes": bytes / ops }), "flood-pause": pauseMs };
 }

@@ -107,9 +107,10 @@ async function compare(): Promise<void> {
   if (etcdLoad === null)
     progress("Measuring only synod. To compare it with etcd, put `etcd`, its `benchmark` tool and `go` on PATH.");
   if (NOTHING.commit === null) progress("The code has changes that are not committed, so you cannot publish this run.");
-  const old = selects(OLD_MEMBER_TRIALS) ? await measureOld(etcdLoad) : [];
+  // This comes first, because its check expects every put that the load generator has ever made.
   const small = selects([...PLAIN, ...TRIALS, ...LEADER_FAILURES]) ? await measureSmallStore(etcdLoad) : NOTHING;
   const secure = selects(SECURE) ? await measureSecure(etcdLoad) : [];
+  const old = selects(OLD_MEMBER_TRIALS) ? await measureOld(etcdLoad) : [];
   const large = selects(LARGE_STORE_TRIALS) ? await measureLargeStore(etcdLoad) : [];
   const api = etcdLoad !== null && options.only.has("etcd-api") ? await measureEtcdApi(etcdLoad) : null;
   const results = {

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 
 /** Resident memory of a process in MiB, now or at its peak; 0 if it is unknown. */
 export function residentMib(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): number {
@@ -10,9 +10,14 @@ export function residentMib(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): nu
   }
 }
 
-/** The bytes that a process has sent toward the disk so far. */
-export function writtenBytes(pid: number): number {
-  return Number(/^write_bytes: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]);
+/**
+ * The bytes that the disk of `folder` has written so far; NaN if it has no disk. The count of a process is useless,
+ * because Linux charges each small write with a whole cached page, which can have a megabyte.
+ */
+export function writtenBytes(folder: string): number {
+  const { dev } = statSync(folder);
+  const path = `/sys/dev/block/${(dev >> 8) & 0xfff}:${(dev & 0xff) | ((dev >> 12) & 0xfff00)}/stat`;
+  return existsSync(path) ? 512 * Number(readFileSync(path, "utf8").trim().split(/\s+/)[6]) : NaN;
 }
 
 const TICKS_PER_SECOND = 100;

@@ -38,7 +38,8 @@ export const LOADS: readonly Load[] = [
     name: "10,000 puts of 1 KiB, with snapshots",
     shrink: 64,
     async work(client, cluster) {
-      await hundred((index) => repeat(100, () => put(client, index, 1_024)));
+      // Without a rest, the puts would fill the small quota between two compactions.
+      await hundred((index) => repeat(100, () => put(client, index, 1_024).then(() => cluster.sleep(10))));
       expect(cluster.snapshots).toBeGreaterThan(5);
     },
   },
