@@ -142,14 +142,14 @@ Promise(a) == \E b \in Ballots :
   /\ answers' = [answers EXCEPT ![a] = @ \cup {Answer(a, b, 1)}]
   /\ UNCHANGED <<log, acks, phase, first, accepts, initial, change, chosen, turn>>
 
-(* The leader of b stops, and its acceptor a promises the successor's       *)
-(* ballot unasked (rule 12; Transfer.expectedPrepare in src/paxos). The     *)
-(* successor may never open that ballot. Nobody named a first slot, so the  *)
-(* report leaves out what the leader knows to be chosen. The planted        *)
-(* mistake sends the promise, but does not keep it.                         *)
+(* The leader of b resigns, and acceptor a promises the successor's ballot  *)
+(* unasked (rule 12; leadership-transfer.ts). Any number of acceptors do    *)
+(* so, however late. The successor may never open that ballot. The report   *)
+(* leaves out what the leader knows to be chosen. The planted mistake sends *)
+(* the promise, but does not keep it.                                       *)
 PromiseEarly(a) == \E b \in Ballots : \E next \in (b + 1)..MaxBallot, from \in 1..(KnownThrough(b) + 1) :
   /\ ~Reduced
-  /\ phase[b] = "leading" /\ promised[a] = b
+  /\ phase[b] /= "open" /\ promised[a] = b
   /\ Wanted(a, next)
   /\ promised' = [promised EXCEPT ![a] = IF Plant = "early-not-kept" THEN b ELSE next]
   /\ answers' = [x \in Acceptors |-> {p \in answers[x] : p.ballot /= b} \cup (IF x = a THEN {Answer(a, next, from)} ELSE {})]

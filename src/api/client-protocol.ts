@@ -21,6 +21,9 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
  *   SYNOD_ERR_BAD_REQUEST   a message could not be parsed
  *   SYNOD_ERR_STOPPING      the member is stopping; it has not executed the requests that are still unanswered
  *
+ * A member that is about to stop sends the reply `leaving`, and serves on for a moment. The client should connect to
+ * another member meanwhile, and then close this connection.
+ *
  * The handshake names the client's cluster and the member's, with the headers of other-cluster.ts. A connection that
  * opened before the member had a cluster ends with SYNOD_ERR_STOPPING once it has one.
  *

@@ -14,6 +14,7 @@ import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
  *       result  as src/store/results.ts encodes it
  *       read    as query-codec.ts encodes it
  *       status  JSON text
+ *       leaving nothing; the id is 0
  *       error   code text, message text, retryable u8, outcomeUnknown u8, details JSON text (empty: none)
  *
  * watch-messages.ts describes the replies to watches.
@@ -27,6 +28,7 @@ export type Reply =
   /** `ids` lists the other watches that get the same changes. */
   | { readonly type: "changes"; readonly id: number; readonly ids: readonly number[]; readonly batch: ChangeBatch }
   | { readonly type: "unwatched"; readonly id: number }
+  | { readonly type: "leaving"; readonly id: number }
   | { readonly type: "error"; readonly id: number; readonly error: SynodError };
 
 const RESULT = 1;
@@ -36,6 +38,7 @@ const READ = 6;
 const WATCHING = 7;
 const CHANGES = 8;
 const UNWATCHED = 9;
+const LEAVING = 10;
 
 export function writeResultReply(writer: ByteWriter, id: number, result: Result): void {
   writeResult(writer.u8(RESULT).u32(id), result);
@@ -78,6 +81,10 @@ export function writeUnwatchedReply(writer: ByteWriter, id: number): void {
   writer.u8(UNWATCHED).u32(id);
 }
 
+export function writeLeavingReply(writer: ByteWriter, id: number): void {
+  writer.u8(LEAVING).u32(id);
+}
+
 /** Reads the next reply of a message. Values are views into the message. Throws `DecodeError`. */
 export function readReply(reader: ByteReader): Reply {
   const kind = reader.u8();
@@ -97,6 +104,8 @@ export function readReply(reader: ByteReader): Reply {
       return { type: "changes", id, ids: readIds(reader), batch: readChanges(reader) };
     case UNWATCHED:
       return { type: "unwatched", id };
+    case LEAVING:
+      return { type: "leaving", id };
     default:
       throw new DecodeError(`unknown reply ${kind}`);
   }

@@ -65,6 +65,8 @@ export interface WatchEvents {
 
 export interface ConnectionEvents {
   readonly onOpen?: () => void;
+  /** The member is about to stop. It still serves this connection for a moment. */
+  readonly onLeaving?: () => void;
   /** Called once, after every outstanding request has failed. Also called if the connection never opened. */
   readonly onClose?: (reason: string) => void;
 }
@@ -321,6 +323,7 @@ export class ClientConnection {
   }
 
   #settle(reply: Reply): void {
+    if (reply.type === "leaving") return this.#events.onLeaving?.();
     if (reply.id === CONNECTION_ID && reply.type === "error") {
       this.#reason = reply.error.message;
       if (reply.error.code === "SYNOD_ERR_STOPPING") this.#stopping = reply.error;

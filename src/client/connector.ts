@@ -138,6 +138,7 @@ export class Connector {
       this.#urls[index] as string,
       {
         onOpen: () => this.#opened(connection),
+        onLeaving: () => this.#replace(connection),
         onClose: (reason) => this.#lost(connection, reason),
       },
       { credentials: this.#owner.credentials, cluster: this.#cluster.id, handshakeTimeoutMs },
@@ -147,6 +148,11 @@ export class Connector {
     this.#cancelDelay();
     if (this.#opening.size < this.#urls.length)
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
+  }
+
+  /** Calls keep using the old connection until a new one is open, so they do not wait for its handshakes. */
+  #replace(connection: ClientConnection): void {
+    if (connection === this.#chosen && !this.#closed) this.#connect();
   }
 
   /** Returns how long the attempt took, or null if it had ended before. */
@@ -167,7 +173,9 @@ export class Connector {
     this.#cancelDelay();
     this.#denials = 0;
     this.#wasAdmitted = true;
+    const replaced = this.#chosen;
     this.#chosen = connection;
+    replaced?.retire();
     connection.unref();
     const slower = [...this.#opening.keys()];
     this.#opening.clear();
@@ -180,9 +188,9 @@ export class Connector {
 
   #connectLater(): void {
     if (this.#closed) return;
-    if (!this.#isDown)
+    if (!this.#isDown && this.#chosen === null)
       this.#owner.events.emit("disconnected", new SynodError("SYNOD_ERR_UNREACHABLE", `${this.lastFailure}.`));
-    this.#isDown = true;
+    this.#isDown = this.#chosen === null;
     const delayMs = this.#delayMs();
     this.#attempts += 1;
     this.#cancelDelay();
@@ -204,7 +212,7 @@ export class Connector {
       this.lastFailure = `${connection.url}: ${reason}`;
       if (wasChosen) this.#chosen = null;
       else if (!this.#closed) this.#compareClusters(connection);
-      if (this.#chosen === null) this.#connectLater();
+      this.#connectLater();
       if (connection.denial !== null) this.#denied(connection.denial);
     }
     if (this.#all.size === 0) this.#onDrained();

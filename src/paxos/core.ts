@@ -40,6 +40,7 @@ import type {
   Prepare,
   PreVote,
   PromiseReply,
+  Resign,
   TransferLeadership,
   ValueBytes,
 } from "./messages.ts";
@@ -51,7 +52,7 @@ import type { AppliedPrefix, LogRecord, RecoveredState, SnapshotHandle } from ".
 import { type LogEntry, ReplicaLog } from "./replica-log.ts";
 import { Timeouts } from "./measured-timeouts.ts";
 import { TransferBackOff } from "./transfer-back-off.ts";
-import { Transfer } from "./leadership-transfer.ts";
+import { expectedPrepare, Transfer } from "./leadership-transfer.ts";
 
 /**
  * A leader that is being removed, or whose disk lags, asks a voter to take over. If that fails, it does not ask the
@@ -442,11 +443,13 @@ export class PaxosCore {
     this.#leader?.noticeChosen();
     if (this.#leader?.excluded === true) this.#handOverAfterRemoval(this.#leader);
     if (this.#leader?.overtaken === true) this.#campaignAgain();
-    if (this.#transfer !== null && !this.#transfer.pump()) this.#transfer = null;
+    const transfer = this.#transfer?.pump();
+    if (transfer === "failed") this.#transfer = null;
     this.#readRounds?.pump();
     this.#leader?.pump();
-    const expected = this.#transfer?.expectedPrepare ?? null;
-    if (expected !== null) this.#receivePrepare(expected.ballot.memberId, expected);
+    // The last accepts leave first, because a voter rejects them after its new promise.
+    if (transfer === "resign" && this.#transfer !== null)
+      this.#receivePrepare(this.#transfer.target, this.#transfer.resign());
     if (this.#leader === null) this.#forwardedReads.pump(this.#election.leader);
     this.#learner.pumpCatchUp();
     if (!this.#fenced) this.#learner.recordChosen();
@@ -668,6 +671,8 @@ export class PaxosCore {
         return this.#forwardedReads.handleReply(message);
       case "transferLeadership":
         return this.#receiveTransfer(from, message);
+      case "resign":
+        return this.#receiveResign(from, message);
       default:
         return unreachable(message);
     }
@@ -838,20 +843,29 @@ export class PaxosCore {
    * The leader asks this member to take over (rule 12, leadership transfer). The member does not wait for a timeout,
    * but it asks for pre-votes first: a campaign that cannot win would only end the current leadership.
    */
-  #receiveTransfer(from: MemberId, message: TransferLeadership): void {
+  #receiveTransfer(from: MemberId, { ballot }: TransferLeadership): void {
+    if (this.#isLedBy(from, ballot) && this.#mayTakeOver && this.#election.startPreVote(ballot)) this.#campaign();
+  }
+
+  /** The leader has stepped down, so a campaign disturbs nobody (rule 12, leadership transfer). */
+  #receiveResign(from: MemberId, message: Resign): void {
+    if (!this.#isLedBy(from, message.ballot)) return;
+    this.#noteLeader(from, message.ballot, message.chosenThrough);
+    if (message.successor !== this.#context.self)
+      return this.#receivePrepare(message.successor, expectedPrepare(message));
+    if (!this.#mayTakeOver) return;
+    this.#election.noteHandover();
+    this.#campaign();
+  }
+
+  /** A campaign or a promise ends this, so a repeated message is ignored. */
+  #isLedBy(member: MemberId, ballot: Ballot): boolean {
+    return member === this.#election.leader && ballotsEqual(ballot, this.#acceptor.promised);
+  }
+
+  get #mayTakeOver(): boolean {
     const { configuration, self } = this.#context;
-    const mine = ballotsEqual(message.ballot, this.#acceptor.promised) && from === this.#election.leader;
-    // A campaign raises the promise, so a repeated request no longer matches and is ignored.
-    if (
-      !mine ||
-      this.#leader !== null ||
-      this.#phaseOne !== null ||
-      this.#diverged ||
-      this.#diskStall.isStalled() ||
-      !isVoter(configuration, self)
-    )
-      return;
-    if (this.#election.startPreVote(message.ballot)) this.#campaign();
+    return this.#phaseOne === null && !this.#diverged && !this.#diskStall.isStalled() && isVoter(configuration, self);
   }
 
   #propose(proposalId: number, commands: readonly Uint8Array[], grows: boolean): void {

@@ -111,6 +111,11 @@ export class Election {
     return this.#reason;
   }
 
+  /** This member campaigns without pre-votes, because its leader has resigned. */
+  noteHandover(): void {
+    this.#reason = "handover";
+  }
+
   get preVoting(): boolean {
     return this.#preVotes.length > 0;
   }

@@ -1,14 +1,17 @@
 import { assert } from "../base/codec/assert.ts";
-import { isQuorum, isVoter } from "./configuration.ts";
+import { isVoter } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";
-import type { Prepare } from "./messages.ts";
+import type { Prepare, Resign } from "./messages.ts";
 
 /**
  * A transfer of leadership (rule 12, leadership transfer). The leader holds new proposals back, waits until the target
  * has acknowledged everything, and then asks it to campaign. If no higher ballot appears within `transferMs`, the
  * transfer has failed and the leader continues.
+ *
+ * A leader that stops cannot continue anyway, so it resigns instead. Then all voters sync the next ballot at the same
+ * time, and the target needs neither pre-votes nor a round trip.
  */
 export class Transfer {
   readonly target: MemberId;
@@ -33,39 +36,40 @@ export class Transfer {
     return this.#deadlineMs;
   }
 
-  /**
-   * The prepare that the target is about to send, if this leader should answer it in advance; otherwise null.
-   *
-   * Then both sync the new ballot at the same time, and the target needs no round trip for its promise. An acceptor may
-   * always promise, so this is safe even if the target never opens that ballot. But the promise ends this leadership.
-   * So only a leader that stops gives it, and only if the target needs no other one.
-   */
-  get expectedPrepare(): Prepare | null {
-    const { configuration, self, log } = this.#context;
-    if (!this.#sent || !this.#stopping || !this.#leader.configurationDone) return null;
-    if (!isQuorum(configuration, (voter) => voter === self || voter === this.target)) return null;
-    const ballot = { round: this.#leader.ballot.round + 1, memberId: this.target };
-    return { type: "prepare", ballot, fromSlot: (log.chosenThrough + 1) as Slot };
-  }
-
-  /** Asks the target to campaign once it has caught up. Returns false if the transfer has failed. */
-  pump(): boolean {
+  /** Asks the target to campaign once it has caught up, unless the leader should resign now. */
+  pump(): "waiting" | "failed" | "resign" {
     const { nowMs, outbox } = this.#context;
+    const { ballot } = this.#leader;
     if (nowMs >= this.#deadlineMs) {
       this.#leader.paused = false;
-      outbox.emit({ type: "transferFailed", ballot: this.#leader.ballot, to: this.target });
-      return false;
+      outbox.emit({ type: "transferFailed", ballot, to: this.target });
+      return "failed";
     }
     // Writes must not wait while the target catches up.
-    if (this.#sent || this.#leader.isBehind(this.target)) return true;
+    if (this.#sent || this.#leader.isBehind(this.target)) return "waiting";
     this.#leader.paused = true;
-    if (this.#leader.hasAcknowledgedAll(this.target)) {
-      this.#sent = true;
-      // The target then knows what is chosen, and asks for no report of it.
-      if (this.expectedPrepare !== null) this.#leader.heartbeat();
-      const nonce = this.#context.nextNonce();
-      outbox.send(this.target, { type: "transferLeadership", ballot: this.#leader.ballot, nonce });
-    }
-    return true;
+    if (!this.#leader.hasAcknowledgedAll(this.target)) return "waiting";
+    if (this.#stopping && this.#leader.configurationDone) return "resign";
+    this.#sent = true;
+    outbox.send(this.target, { type: "transferLeadership", ballot, nonce: this.#context.nextNonce() });
+    return "waiting";
   }
+
+  /** Tells the other voters. The leader itself must answer the prepare that this returns, which ends its leadership. */
+  resign(): Prepare {
+    const { configuration, self, log, outbox } = this.#context;
+    const { ballot } = this.#leader;
+    const message = { type: "resign", ballot, successor: this.target, chosenThrough: log.chosenThrough } as const;
+    for (const { id } of configuration.voters) if (id !== self) outbox.send(id, message);
+    return expectedPrepare(message);
+  }
+}
+
+/**
+ * The prepare that the successor is about to send. An acceptor may always promise, so it is safe to answer this even if
+ * the successor never opens that ballot.
+ */
+export function expectedPrepare({ ballot, successor, chosenThrough }: Resign): Prepare {
+  const next = { round: ballot.round + 1, memberId: successor };
+  return { type: "prepare", ballot: next, fromSlot: (chosenThrough + 1) as Slot };
 }

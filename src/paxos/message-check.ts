@@ -44,6 +44,7 @@ export function faultIn(from: MemberId, message: Message, receiver: Receiver): s
     case "prepare":
     case "heartbeat":
     case "transferLeadership":
+    case "resign":
       return faultOfOwner(from, message.ballot);
     case "accept":
       return faultOfOwner(from, message.ballot) ?? faultInValues(message.values);

@@ -1,7 +1,7 @@
 import { unreachable } from "../base/codec/assert.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
-import { readBallot, readSlot, writeBallot } from "./encoding.ts";
+import { readBallot, readMemberId, readSlot, writeBallot, writeMemberId } from "./encoding.ts";
 import { type Message, MESSAGE_TYPES, type MessageType, type ReportedEntry, type ValueBytes } from "./messages.ts";
 
 const NUMBERS = new Map<MessageType, number>(MESSAGE_TYPES.map((type, index) => [type, index]));
@@ -61,6 +61,8 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
       return writeBallot(writer, message.ballot).u53(message.nonce).u53(message.slot);
     case "transferLeadership":
       return writeBallot(writer, message.ballot).u53(message.nonce);
+    case "resign":
+      return writeMemberId(writeBallot(writer, message.ballot), message.successor).u53(message.chosenThrough);
     default:
       return unreachable(message);
   }
@@ -141,6 +143,8 @@ function readBody(reader: ByteReader, type: MessageType): Message {
       return { type, ballot: readBallot(reader), nonce: reader.u53(), slot: readSlot(reader) };
     case "transferLeadership":
       return { type, ballot: readBallot(reader), nonce: reader.u53() };
+    case "resign":
+      return { type, ballot: readBallot(reader), successor: readMemberId(reader), chosenThrough: readSlot(reader) };
     default:
       return unreachable(type);
   }
@@ -182,12 +186,16 @@ function readReported(reader: ByteReader): ReportedEntry[] {
   return entries;
 }
 
-/** Whether a message is small and must overtake bulk data (rule 26, bounded work). Messages with values are bulk. */
+/**
+ * Whether a message is small and must overtake bulk data (rule 26, bounded work). Messages with values are bulk. So is
+ * `resign`, because a voter rejects the accepts that follow it.
+ */
 export function isUrgent(message: Message): boolean {
   switch (message.type) {
     case "accept":
     case "chosenEntries":
     case "promise":
+    case "resign":
       return false;
     default:
       return true;

@@ -171,6 +171,17 @@ export interface TransferLeadership {
   readonly nonce: number;
 }
 
+/**
+ * The leader of `ballot` stops. `successor` campaigns in the next round, and the other voters promise that ballot
+ * without waiting for its prepare (rule 12, leadership transfer).
+ */
+export interface Resign {
+  readonly type: "resign";
+  readonly ballot: Ballot;
+  readonly successor: MemberId;
+  readonly chosenThrough: Slot;
+}
+
 export type Message =
   | PreVote
   | PreVoteReply
@@ -188,7 +199,8 @@ export type Message =
   | NeedsSnapshot
   | ReadIndexRequest
   | ReadIndexReply
-  | TransferLeadership;
+  | TransferLeadership
+  | Resign;
 
 export type MessageType = Message["type"];
 
@@ -220,4 +232,5 @@ export const MESSAGE_TYPES = [
   "readIndexRequest",
   "readIndexReply",
   "transferLeadership",
+  "resign",
 ] as const satisfies readonly MessageType[];

@@ -153,6 +153,8 @@ export class PhaseOne {
 
   /** Whether a quorum of the governing configuration has promised. */
   hasQuorum(): boolean {
+    // After a leader resigned, the others can promise before the ballot is durable here (rule 5a, one boot, one ballot).
+    if (!this.hasOwnPromise) return false;
     return isQuorum(this.#options.configuration(), (voter) => this.#promisedBy.has(voter));
   }
 

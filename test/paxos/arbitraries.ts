@@ -79,5 +79,6 @@ export const anyMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: type("needsSnapshot"), snapshotSlot: anySlot }),
   fc.record({ type: type("readIndexRequest"), nonce: anyNumber }),
   fc.record({ type: type("readIndexReply"), ballot: anyBallot, nonce: anyNumber, slot: anySlot }),
+  fc.record({ type: type("resign"), ballot: anyBallot, successor: anyMemberId, chosenThrough: anySlot }),
   fc.record({ type: type("transferLeadership"), ballot: anyBallot, nonce: anyNumber }),
 );

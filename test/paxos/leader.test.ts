@@ -294,14 +294,10 @@ describe("a transfer of leadership", () => {
     expect(target.status()).toMatchObject({ role: "leader", ballot: ballot(2, 2), chosenThrough: 2 });
   });
 
-  it("comes with no promise if the leader stays, or if the target needs other promises too", () => {
-    for (const core of [
-      new LoneCore().serve().input(transfer),
-      new LoneCore({ size: 5 }).serve([2, 3]).input({ ...transfer, stopping: true }),
-    ]) {
-      expect(core.all("transferLeadership")).toHaveLength(1);
-      expect([core.all("promise"), core.core.leads]).toEqual([[], true]);
-    }
+  it("comes with no promise if the leader stays", () => {
+    const core = new LoneCore().serve().input(transfer);
+    expect(core.all("transferLeadership")).toHaveLength(1);
+    expect([core.all("promise"), core.all("resign"), core.core.leads]).toEqual([[], [], true]);
   });
 
   it("releases the queued proposals when it fails", () => {
@@ -402,6 +398,37 @@ describe("a member that is asked to take over", () => {
   it("campaigns once, even if the request arrives several times", () => {
     const core = follow(3).receive(2, request()).pass(2_000).receive(2, request());
     expect(core.all("prepare", 3)).toHaveLength(1);
+  });
+});
+
+describe("when its leader resigns, a member", () => {
+  const OLD = { ballot: ballot(4, 2), chosenThrough: slot(0) };
+  const follow = (): LoneCore => new LoneCore({ size: 5 }).receive(2, { type: "heartbeat", nonce: 1, ...OLD });
+  const resign = (successor: number) => ({ type: "resign", successor: memberIdOf(successor), ...OLD }) as const;
+
+  it("promises the successor's ballot once, without a prepare", () => {
+    const core = follow().receive(2, resign(3)).receive(2, resign(3));
+    expect(core.all("promise", 3)).toMatchObject([{ ballot: ballot(5, 3), fromSlot: 1 }]);
+    expect(core.core.candidate).toBe(memberIdOf(3));
+  });
+
+  it("does not lead before its own ballot is durable, although all others have promised", () => {
+    const core = follow();
+    core.fastDisk = false;
+    core.receive(2, resign(1));
+    for (const from of [2, 3, 4, 5])
+      core.receive(from, { type: "promise", ...OLD, ballot: ballot(5, 1), fromSlot: slot(1), entries: [], nextSlot: null });
+    expect([core.core.leads, core.all("preVote")]).toEqual([false, []]);
+    expect(core.sync().events).toContainEqual(expect.objectContaining({ type: "electionWon", reason: "handover" }));
+  });
+
+  it.each([1, 3])("ignores a late message that names member %i", (successor) => {
+    const core = follow().receive(2, { type: "heartbeat", nonce: 2, ...OLD, ballot: ballot(5, 2) });
+    expect(core.receive(2, resign(successor)).core.ballot).toEqual(ballot(5, 2));
+  });
+
+  it("campaigns itself if the successor does not", () => {
+    expect(follow().receive(2, resign(3)).pass(800).all("preVote", 4)).not.toEqual([]);
   });
 });
 

@@ -202,6 +202,7 @@ export class RandomRun {
         return cluster.input(member, {
           type: "transferLeadership",
           target: this.#random.chance(0.3) ? null : memberIdOf(other),
+          stopping: other % 2 === 0,
         });
       case "campaign":
         return cluster.input(member, { type: "campaign" });

@@ -56,6 +56,12 @@ export const DURABILITY: readonly Plant[] = [
     ],
   },
   {
+    name: "successor-leads-before-its-round",
+    rule: "5a",
+    mistake: "The successor of a leader that resigned wins with the others' promises, before its own round is durable.",
+    patches: [{ file: "paxos/phase-one.ts", replace: "if (!this.hasOwnPromise) return false;", by: "" }],
+  },
+  {
     name: "ballot-is-used-again",
     rule: "5a",
     mistake: "After a restart, a member campaigns again at its own ballot, although it may have led there before.",

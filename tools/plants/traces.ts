@@ -59,7 +59,7 @@ export const TRACES: readonly Trace[] = [
   {
     rule: "5a",
     trace: "A leads ballot 5, sends accept(7,x) and crashes. It resumes at ballot 5 and gets y chosen in slot 7.",
-    plants: ["ballot-is-used-again", "prepare-before-its-round"],
+    plants: ["ballot-is-used-again", "prepare-before-its-round", "successor-leads-before-its-round"],
   },
   {
     rule: "5b",

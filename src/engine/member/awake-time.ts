@@ -25,7 +25,9 @@ export class AwakeTime {
 
   /** Returns the awake time, which never decreases. */
   advance(nowMs: number): number {
-    this.#awakeMs += Math.min(Math.max(0, nowMs - this.#lastMs), this.#maxStepMs);
+    // A late tick must not turn the clock back, or the time after it would count twice.
+    if (nowMs <= this.#lastMs) return this.#awakeMs;
+    this.#awakeMs += Math.min(nowMs - this.#lastMs, this.#maxStepMs);
     this.#lastMs = nowMs;
     return this.#awakeMs;
   }

@@ -10,7 +10,7 @@ import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
 import type { Applier } from "./apply/applier.ts";
 import { AwakeTime } from "./awake-time.ts";
 import { peerCodec } from "./peers/peer-codec.ts";
-import { LogClock } from "./writes/log-clock.ts";
+import { LogClock, MAX_STEP_MS } from "./writes/log-clock.ts";
 import { LinkedPeers } from "./peers/linked-peers.ts";
 import type { MemberClock, MemberParts, StateListener } from "./member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "./memory/memory-plan.ts";
@@ -18,6 +18,8 @@ import { type Wait, waitMs } from "./request-timeouts.ts";
 
 /** A tick advances the core's clock by at most this many tick periods. See `AwakeTime`. */
 const MAX_TICK_STEPS = 3;
+/** An idle member rests for at most this share of the election timeout. By default, the next heartbeat comes first. */
+const REST_SHARE = 0.3;
 /** With fast disks, an ordinary election is over within this many election timeouts. */
 const ELECTION_TIMEOUTS = 2;
 
@@ -31,6 +33,8 @@ export class Context {
   readonly listeners: StateListener[] = [];
   readonly clock: MemberClock;
   readonly tickMs: number;
+  /** As in `TickerOptions`. */
+  readonly restMs: number;
   readonly plan: MemoryPlan;
   readonly core: PaxosCore;
   readonly applier: Applier;
@@ -70,6 +74,7 @@ export class Context {
     this.commands = withEngineCommands(machine.commands);
     this.clock = clock;
     this.tickMs = timings.tickMs;
+    this.restMs = parts.passesIdleTicks === true ? Math.min(timings.electionTimeoutMs * REST_SHARE, MAX_STEP_MS) : this.tickMs;
     this.plan = memory;
     this.core = new PaxosCore({
       self,

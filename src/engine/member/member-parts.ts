@@ -42,6 +42,8 @@ export interface MemberObserver<R extends Result = Result> {
   /** Commands that this member proposed were applied with these results. */
   applied?(results: readonly R[]): void;
   turnEnded(seconds: number): void;
+  /** Other work of the thread, or a pause, has held a tick up for this long. */
+  tickDelayed?(seconds: number): void;
   /** Entries of this total size were read from the disk for a peer. */
   logRead?(bytes: number): void;
   dropped(reason: string): void;
@@ -82,7 +84,7 @@ export interface StateListener<R extends Result = Result> {
   turnEnded?(): void;
   /** The state cannot be read any longer, for a while or for good. */
   readsEnded?(error: SynodError): void;
-  /** Runs every 50 ms. A simulated member that is idle may skip it for a second, unless `isBusy`. */
+  /** Runs every 50 ms. An idle member may skip it for a second, unless `isBusy`. */
   sweep?(): void;
   isBusy?(): boolean;
   everySecond?(): void;
@@ -101,7 +103,7 @@ export interface MemberParts<S extends ReplicatedState = ReplicatedState> {
   readonly limits?: Partial<Limits>;
   /** As in `CoreOptions`. */
   readonly thrifty?: boolean;
-  /** Ticks before `quietUntilMs` only move the clocks. The simulator's tests show that this changes nothing. */
+  /** The member sleeps until `quietUntilMs`. The simulator's tests show that this changes nothing. */
   readonly passesIdleTicks?: boolean;
   /** Default: the plan for a large machine. */
   readonly memory?: MemoryPlan;

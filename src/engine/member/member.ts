@@ -27,6 +27,7 @@ import type { Wait } from "./request-timeouts.ts";
 import { Context } from "./context.ts";
 import { Components } from "./components.ts";
 import { Sweeper } from "./sweeper.ts";
+import { Ticker } from "./ticker.ts";
 import type { WriteDone } from "./writes/write.ts";
 import type { MemberRequest, MembersView, MemberAnswer } from "./membership/member-request-codec.ts";
 import type { Boot } from "./forks/boots.ts";
@@ -53,7 +54,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   readonly #held = new HeldMessages();
   readonly #sweeper: Sweeper;
   readonly #leaderTimers: LeaderTimers;
-  readonly #stopTicks: () => void;
+  readonly #ticker: Ticker;
   /** The size of the unapplied entries, as last reported to the core. */
   #unappliedBytes = 0;
 
@@ -63,7 +64,13 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#components = new Components(context, (handle) => this.#replaceState(handle));
     this.#sweeper = new Sweeper(this.#components, context.listeners);
     this.#leaderTimers = new LeaderTimers(context);
-    this.#stopTicks = context.clock.every(context.tickMs, () => this.#tick());
+    this.#ticker = new Ticker(context.clock, {
+      tickMs: context.tickMs,
+      restMs: context.restMs,
+      quietUntilMs: () => this.quietUntilMs,
+      tick: (nowMs, lateMs) => this.#tick(nowMs, lateMs),
+      pass: (atMs) => this.passTick(atMs),
+    });
     this.#components.states?.applied();
     context.schedule();
   }
@@ -128,6 +135,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
    * this member does not lead, or no voter can take over.
    */
   transferLeadership(target: MemberId | null, { stopping = false } = {}): boolean {
+    this.#ticker.catchUp();
     this.#context.step({ type: "transferLeadership", target, stopping });
     return this.#context.core.isTransferring;
   }
@@ -138,6 +146,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     const { core, parts, applier, clock, listeners } = this.#context;
     const { writes, reads, health, forwardedWrites } = this.#components;
     const startedMs = clock.nowMs();
+    this.#ticker.catchUp();
     const moreWrites = !core.collects && writes.route();
     reads.route();
     const effects = core.takeEffects();
@@ -156,6 +165,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     parts.links.flush();
     this.#leaderTimers.update();
     if (moreWrites || moreToApply) this.#context.schedule();
+    this.#ticker.plan();
     parts.observer.turnEnded((clock.nowMs() - startedMs) / 1_000);
   }
 
@@ -183,6 +193,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     if (effects.events.some(({ type }) => type === "leaderChanged")) {
       this.#probeFormerLeaders();
       health.leaderChanged();
+      writes.leaderChanged();
     }
     this.#publish(effects.events);
     // Run another turn: writes that were definitely not executed go to the next leader, if there is one by then.
@@ -241,6 +252,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   receive(from: MemberId, bytes: Uint8Array): void {
     const { core, parts, peers } = this.#context;
     if (this.#context.stopped) return;
+    this.#ticker.catchUp();
     let message: PeerMessage;
     try {
       message = peers.read(from, bytes);
@@ -266,12 +278,14 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   }
 
   linkDown(peer: MemberId): void {
+    this.#ticker.catchUp();
     this.#components.linkDown(peer);
   }
 
   /** All log records up to number `record` are durable. */
   durable(record: number): void {
     if (this.#context.stopped) return;
+    this.#ticker.catchUp();
     this.#components.latency.durable(record);
     this.#context.core.step({ type: "durable", record });
     this.#components.health.diskResponded();
@@ -341,10 +355,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   // Time.
 
-  #tick(): void {
-    const nowMs = this.#context.clock.nowMs();
-    const mayPass = this.#context.parts.passesIdleTicks === true && !this.#sweeper.sweepsAt(nowMs);
-    if (mayPass && nowMs < this.quietUntilMs) return this.passTick(nowMs);
+  #tick(nowMs: number, lateMs: number): void {
+    this.#context.parts.observer.tickDelayed?.(lateMs / 1_000);
     this.#context.logClock.tick(nowMs);
     // Defer the tick until waiting messages are handled, so that a heartbeat that has already arrived beats the
     // election timer.
@@ -356,8 +368,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   }
 
   /**
-   * The next time at which a tick can have an effect, if no other input arrives first. A simulated clock can skip the
-   * ticks before it, but must call `passTick` for each of them before the next input.
+   * The next time at which a tick can have an effect, if no other input arrives first. A clock can skip the ticks
+   * before it, but must call `passTick` for each of them before the next input.
    */
   get quietUntilMs(): number {
     if (this.#context.scheduled || this.#components.writes.routable || this.#components.reads.routable)
@@ -394,7 +406,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#components.forks.report();
     this.#components.states?.tick();
     this.#context.stopped = true;
-    this.#stopTicks();
+    this.#ticker.stop();
     this.#components.writes.stop();
     this.#components.membership.stop();
     this.#components.endReads(new SynodError("SYNOD_ERR_STOPPING"));
@@ -493,6 +505,10 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   get diskFull(): boolean {
     return this.#components.space.full;
+  }
+
+  get isDispensable(): boolean {
+    return this.#components.health.isDispensable;
   }
 
   get problem(): Problem | null {

@@ -33,20 +33,20 @@ export class Sweeper {
     const open = writes.sizes.held + reads.held + membership.held;
     const isFollowed = this.#listeners.some((listener) => listener.isBusy?.() === true);
     const isBusy = open > 0 || isFollowed || snapshots.busy || repair.busy || time.busy;
-    return isBusy ? this.#sweptAtMs + SWEEP_MS : this.#reportedAtMs + REPORT_MS;
+    return Math.max(this.#sweptAtMs + SWEEP_MS, isBusy ? 0 : this.#reportedAtMs + REPORT_MS);
   }
 
-  sweepsAt(nowMs: number): boolean {
+  #sweepsAt(nowMs: number): boolean {
     return nowMs - this.#sweptAtMs >= SWEEP_MS;
   }
 
   /** Stands in for a tick that was skipped before `dueMs`. */
   passTick(nowMs: number): void {
-    if (this.sweepsAt(nowMs)) this.#sweptAtMs = nowMs;
+    if (this.#sweepsAt(nowMs)) this.#sweptAtMs = nowMs;
   }
 
   tick(nowMs: number): void {
-    if (!this.sweepsAt(nowMs)) return;
+    if (!this.#sweepsAt(nowMs)) return;
     const { writes, reads, membership, snapshots } = this.#components;
     this.#sweptAtMs = nowMs;
     writes.expire();

@@ -68,6 +68,7 @@ const FIXED: Readonly<Partial<Record<Payload["type"], string>>> = {
   readIndexRequest: "a read",
   readIndexReply: "read slot",
   transferLeadership: "take over",
+  resign: "resign",
   promiseNeedsSnapshot: "promise",
   needsSnapshot: "snapshot needed",
 };

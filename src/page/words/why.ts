@@ -74,6 +74,8 @@ function reasonOf(reaction: Reaction): string {
       return `Member ${to} may answer the read once it has applied slot ${payload.slot}.`;
     case "transferLeadership":
       return `Member ${from} asks ${to} to take over. ${to} does not wait for a timeout, but asks for pre-votes first.`;
+    case "resign":
+      return `Member ${from} stops and names its successor. All voters promise the successor's ballot at once.`;
     case "snapshot":
       return before.appliedThrough === after.appliedThrough
         ? `Member ${to} ignores the snapshot: its own state is at least as recent.`

@@ -8,6 +8,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import {
   writeChangesHead,
   writeErrorReply,
+  writeLeavingReply,
   writeReadReply,
   writeResultReply,
   writeStatusReply,
@@ -150,6 +151,13 @@ export class ClientLink {
     if (last !== null) writeErrorReply(this.#batch, CONNECTION_ID, last);
     if (this.#batch.length > 0) this.#send();
     if (last !== null) this.#close(GOING_AWAY, "stopping");
+  }
+
+  /** Asks the client to move to another member. Resolves when it has closed this connection. */
+  dismiss(): Promise<void> {
+    writeLeavingReply(this.#batch, CONNECTION_ID);
+    this.#schedule();
+    return new Promise((resolve) => this.#socket.once("close", () => resolve()));
   }
 
   /** Closes the connection after the last outstanding reply, or at once if there is none. New requests are refused. */

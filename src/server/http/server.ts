@@ -117,6 +117,11 @@ export interface Api {
   /** Port 0 selects a free port, which the result has. Each call adds an address. Throws `SYNOD_ERR_BAD_REQUEST`. */
   listen<Address extends ListenAddress>(address: Address): Promise<Address>;
   /**
+   * Asks the clients on WebSockets to move to other members, and takes no new ones. Their requests are still served.
+   * Resolves when they have left, or after a moment.
+   */
+  dismissClients(): Promise<void>;
+  /**
    * Stops accepting requests, answers the outstanding ones, ends event streams and watches, and closes client
    * connections (code 1001). Once `closeGraceMs` has passed and `answered` has resolved, it force-closes whatever is
    * still open. Repeated calls return the same promise.
@@ -202,6 +207,10 @@ class ApiServer implements Api {
   async listen<Address extends ListenAddress>(address: Address): Promise<Address> {
     await this.#app.ready();
     return this.#listener.listen(this.server, address);
+  }
+
+  dismissClients(): Promise<void> {
+    return this.#gateway.dismiss();
   }
 
   close(answered = Promise.resolve()): Promise<void> {

@@ -12,7 +12,10 @@ import { ClientLink, type LinkHost } from "./client-link.ts";
 import { type Caller, revokedError } from "../gate/access-control.ts";
 import { refuseSocket } from "./http-errors.ts";
 import { handshakeHeaders, refuseCluster } from "./named-cluster.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
 
+/** How long a member that stops waits for its clients to move. One that needs longer only pauses for the rest. */
+const MOVE_MS = 300;
 const MAX_LINK_WATCH_BYTES = 512 * 1024;
 /** The time budget per turn of the event loop for sending changes to watches (rule 26, bounded work). */
 const WATCHES_BUDGET_MS = 4;
@@ -35,6 +38,7 @@ export class WebSocketEndpoint implements LinkHost {
   #toFlush: ClientLink[] = [];
   /** Links that have changes waiting to be sent to their watches. */
   readonly #watching = new Set<ClientLink>();
+  #leaving = false;
   #stopping = false;
 
   constructor(service: Service, ledger: Ledger, probeMs: number) {
@@ -52,6 +56,7 @@ export class WebSocketEndpoint implements LinkHost {
 
   /** Accepts a client's WebSocket handshake. An invalid one gets an error response. */
   accept(request: IncomingMessage, socket: Duplex, head: Buffer, caller: Caller): void {
+    if (this.#leaving) return refuseSocket(socket, new SynodError("SYNOD_ERR_STOPPING"));
     const refusal = refuseCluster(request, caller.service.identity().cluster);
     if (refusal !== null) return refuseSocket(socket, refusal, handshakeHeaders(caller.service));
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
@@ -86,6 +91,15 @@ export class WebSocketEndpoint implements LinkHost {
 
   get watchBytes(): number {
     return Math.min(MAX_LINK_WATCH_BYTES, (this.#ledger.limit - this.#ledger.kept) / 2 / this.#links.size);
+  }
+
+  /** As `Api.dismissClients`. */
+  dismiss(): Promise<void> {
+    this.#leaving = true;
+    return new Promise((resolve) => {
+      const cancel = systemClock.schedule(MOVE_MS, resolve);
+      void Promise.all(Array.from(this.#links, (link) => link.dismiss())).then(cancel).then(resolve);
+    });
   }
 
   /** Refuses new requests, answers the outstanding ones, and closes each connection after its last response. */

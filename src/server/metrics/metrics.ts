@@ -1,4 +1,3 @@
-import { monitorEventLoopDelay } from "node:perf_hooks";
 import { collectDefaultMetrics, Registry } from "prom-client";
 import type { LimitName } from "../../base/limit-reached.ts";
 import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
@@ -53,8 +52,13 @@ const STEP_DOWN_REASONS: readonly StepDownReason[] = [
 /** prom-client cannot stop the observers behind these, so all members of a thread share one set. */
 const PROCESS_METRICS = new Registry();
 
-/** How often to sample the delay of the event loop. */
-const DELAY_RESOLUTION_MS = 10;
+/** prom-client would wake the process 100 times a second to sample the event loop. A member's ticks show the same. */
+function collectProcessMetrics(): void {
+  collectDefaultMetrics({ register: PROCESS_METRICS, eventLoopMonitoringPrecision: 3_600_000 });
+  for (const { name } of PROCESS_METRICS.getMetricsAsArray())
+    if (name.startsWith("nodejs_eventloop_lag_") && name !== "nodejs_eventloop_lag_seconds")
+      PROCESS_METRICS.removeSingleMetric(name);
+}
 
 /**
  * The metrics of one member. Each member has a registry of its own, because a process can run several members. Metrics
@@ -69,7 +73,6 @@ export class MemberMetrics {
   listener: TimingListener | null = null;
   readonly #gauges: MemberGauges;
   readonly #peers: PeerMetrics;
-  readonly #delay = monitorEventLoopDelay({ resolution: DELAY_RESOLUTION_MS });
   readonly #commitSeconds: BucketSeries;
   readonly #syncSeconds: BucketSeries;
   readonly #turnSeconds: BucketSeries;
@@ -93,8 +96,7 @@ export class MemberMetrics {
   /** `sample` is called once for each scrape. */
   constructor(sample: () => MemberSample) {
     this.sample = sample;
-    if (PROCESS_METRICS.getMetricsAsArray().length === 0) collectDefaultMetrics({ register: PROCESS_METRICS });
-    this.#delay.enable();
+    if (PROCESS_METRICS.getMetricsAsArray().length === 0) collectProcessMetrics();
     this.#commitSeconds = this.#histogram(
       "synod_commit_duration_seconds",
       "Time from proposing a slot until it is chosen, measured by the leader.",
@@ -219,8 +221,12 @@ export class MemberMetrics {
 
   /** Called after each turn of the event loop in which the member did any work. */
   turnEnded(seconds: number): void {
-    if (seconds > this.#longestTurnSeconds) this.#longestTurnSeconds = seconds;
+    this.threadBlocked(seconds);
     this.#turnSeconds.observe(seconds);
+  }
+
+  threadBlocked(seconds: number): void {
+    if (seconds > this.#longestTurnSeconds) this.#longestTurnSeconds = seconds;
   }
 
   /** `type` must come from a small fixed set: each value becomes a series. */
@@ -236,7 +242,8 @@ export class MemberMetrics {
   async scrape(): Promise<{ readonly contentType: string; readonly text: string }> {
     this.beforeScrape();
     const sample = this.sample();
-    this.#gauges.set(sample, this.#takeLongestTurnSeconds());
+    this.#gauges.set(sample, this.#longestTurnSeconds);
+    this.#longestTurnSeconds = 0;
     this.#peers.set(sample.peers);
     return {
       contentType: this.registry.contentType,
@@ -245,7 +252,6 @@ export class MemberMetrics {
   }
 
   close(): void {
-    this.#delay.disable();
     this.registry.clear();
   }
 
@@ -279,17 +285,5 @@ export class MemberMetrics {
       failed: tally.series(consistency, "failed"),
     });
     return { linearizable: ends("linearizable"), local: ends("local") };
-  }
-
-  /**
-   * The longest turn since the last scrape: the longest reported one, or the longest delay of a timer if that was
-   * longer.
-   */
-  #takeLongestTurnSeconds(): number {
-    const delaySeconds = Math.max(0, this.#delay.max / 1e9 - DELAY_RESOLUTION_MS / 1000);
-    const longest = Math.max(this.#longestTurnSeconds, this.#delay.count === 0 ? 0 : delaySeconds);
-    this.#longestTurnSeconds = 0;
-    this.#delay.reset();
-    return longest;
   }
 }

@@ -19,6 +19,7 @@ export function memberObserver(service: MemberService, log: Logger): Omit<Member
     proposalsEnded: (outcome, commands) => metrics.proposalsEnded(outcome, commands),
     committed: (seconds) => metrics.committed(seconds),
     turnEnded: (seconds) => metrics.turnEnded(seconds),
+    tickDelayed: (seconds) => metrics.threadBlocked(seconds),
     dropped: (reason) => metrics.messagesDropped(reason),
     brokeRules: (peer, fault) => {
       metrics.messagesDropped("fault");

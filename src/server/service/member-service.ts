@@ -483,7 +483,7 @@ export class MemberService<M extends Member = Member> implements Service {
   }
 
   /**
-   * Hands leadership to the most up-to-date voter. Resolves when another member leads, the transfer fails, or time is
+   * Hands leadership to the most up-to-date voter. Resolves when another member serves, the transfer fails, or time is
    * up.
    */
   handOver(): Promise<void> {
@@ -499,7 +499,9 @@ export class MemberService<M extends Member = Member> implements Service {
       const timer = setTimeout(finish, member.waitMs("handOver"));
       const unfollow = this.eventHistory.follow((event) => {
         const another = event.type === "leaderChanged" && event["leader"] !== null && event["leader"] !== self;
-        if (another || event.type === "transferFailed") finish();
+        // The new leader answers a read once its barrier is chosen. It may need this member's vote for that.
+        if (another) member.read(finish);
+        else if (event.type === "transferFailed") finish();
       });
       if (!member.transferLeadership(null, { stopping: true })) finish();
     });

@@ -219,6 +219,8 @@ export class Checker {
         this.#noteCommitment(member, message.ballot, 0);
         return this.#checkVotes(member, message);
       case "accept":
+        this.#noteCommitment(member, message.ballot, message.ballot.round);
+        this.#mustBeDurable(member, disk, message.type);
         return this.#checkAccept(member, message);
       case "heartbeat":
         return this.#checkChosen(member, message.chosenThrough);

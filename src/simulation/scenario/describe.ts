@@ -47,6 +47,8 @@ export function describePayload(payload: Payload): string {
       return `read index ${payload.slot}`;
     case "transferLeadership":
       return `take over from ${ballotName(payload.ballot)}`;
+    case "resign":
+      return `resign ${ballotName(payload.ballot)} for ${memberNumber(payload.successor)}`;
     case "snapshot":
       return "snapshot";
     default:

@@ -59,7 +59,7 @@ export class LoneMember {
   turns = 0;
   /** Runs the next turn. By default, all turns follow each other before anything else happens. */
   defer: (task: () => void) => void = queueMicrotask;
-  readonly #timers: (() => void)[] = [];
+  readonly #timers = new Set<{ readonly task: () => void; readonly dueMs: number }>();
   readonly #soon: (() => void)[] = [];
 
   constructor(
@@ -106,9 +106,11 @@ export class LoneMember {
           this.#soon.push(task);
           return () => {};
         },
-        every: (_, task) => {
-          this.#timers.push(task);
-          return () => {};
+        every: (periodMs, task) => {
+          // A member that rests sets a new timer for each tick.
+          const timer = { task, dueMs: options.passesIdleTicks === true ? this.nowMs + periodMs : 0 };
+          this.#timers.add(timer);
+          return () => void this.#timers.delete(timer);
         },
       },
     });
@@ -144,7 +146,7 @@ export class LoneMember {
   /** Moves the clock, then runs every periodic task once. */
   async passes(ms: number): Promise<void> {
     this.nowMs += ms;
-    for (const task of [...this.#timers]) task();
+    for (const { task, dueMs } of [...this.#timers]) if (dueMs <= this.nowMs) task();
     await new Promise((resolve) => setImmediate(resolve));
   }
 

@@ -31,6 +31,7 @@ describe("a simulated cluster", () => {
       "reject",
       "readIndexReply",
       "transferLeadership",
+      "resign",
       "electionLost",
       "steppedDown",
       "replaced",

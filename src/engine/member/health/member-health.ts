@@ -170,7 +170,9 @@ export class MemberHealth {
     const problem = this.problem();
     // So a member whose state differs is not promoted, and is the last choice for a handover.
     const behind = this.#isBehind || problem === "diverged";
-    if (when === "ifChanged" && this.#told?.problem === problem && this.#told.behind === behind) return;
+    // All members wait for a new leader at once. If each told all others, they would delay that leader's first write.
+    const isKnown = this.#told?.problem === problem || (this.#told?.problem === null && problem === "newLeader");
+    if (when === "ifChanged" && isKnown && this.#told?.behind === behind) return;
     this.#told = { problem, behind };
     this.#context.core.step({ type: "health", member: this.#context.self, works: works(problem), behind });
     for (const [peer, { missedReports }] of this.#peers)

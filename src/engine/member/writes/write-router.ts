@@ -176,7 +176,8 @@ export class WriteRouter {
     if (this.#context.mayPropose) return this.#propose();
     if (this.#context.core.isCampaigning) return false;
     this.#refuseForwarded();
-    const next = [this.#context.linkedLeader, this.#context.linkedCandidate].find(
+    // A member supports a candidate only until it hears a leader. So the candidate is the newer of the two.
+    const next = [this.#context.linkedCandidate, this.#context.linkedLeader].find(
       (peer) => peer !== null && !this.#recentlyRefused(peer),
     );
     return next !== undefined && next !== null && this.#waiting.length > 0 && this.#forward(next);
@@ -476,6 +477,11 @@ export class WriteRouter {
   #waitForAnotherLeader(write: Write, refusedBy: MemberId): void {
     this.#refusals.set(refusedBy, this.#context.clock.nowMs() + REFUSAL_MS);
     this.#wait(write);
+  }
+
+  /** A successor may have refused a write just before it heard that it should lead. */
+  leaderChanged(): void {
+    this.#refusals.clear();
   }
 
   /** Whether a batch that was forwarded to `peer` still has no response. */

@@ -1,0 +1,80 @@
+import type { Cancel } from "../../base/time/clock.ts";
+import type { MemberClock } from "./member-parts.ts";
+
+/** Node.js may fire a timer this much too early. The tick would then find nothing to do. */
+const EARLY_MS = 1;
+
+export interface TickerOptions {
+  readonly tickMs: number;
+  /** The longest time between two ticks. A member cannot tell a pause of its process from a rest, so keep it short. */
+  readonly restMs: number;
+  /** Ticks before this time have no effect, unless another input arrives first. */
+  quietUntilMs(): number;
+  /** `lateMs`: for how long other work has held this tick up. */
+  tick(nowMs: number, lateMs: number): void;
+  /** Stands in for a tick that was left out. */
+  pass(atMs: number): void;
+}
+
+/**
+ * Calls a member's tick, and leaves out those that would have no effect. Waking up is most of an idle member's CPU
+ * time. A follower that hears its leader is hardly ever woken by this timer.
+ */
+export class Ticker {
+  readonly #clock: MemberClock;
+  readonly #options: TickerOptions;
+  /** The last tick that ran or was passed. */
+  #lastMs: number;
+  #dueMs = 0;
+  #cancel: Cancel | null = null;
+
+  constructor(clock: MemberClock, options: TickerOptions) {
+    this.#clock = clock;
+    this.#options = options;
+    this.#lastMs = clock.nowMs();
+    this.#setTimer(this.#lastMs, options.tickMs);
+  }
+
+  get #rests(): boolean {
+    return this.#cancel !== null && this.#options.restMs > this.#options.tickMs;
+  }
+
+  /** Passes the ticks that were left out so far. Call this before an input, which must not get an old time. */
+  catchUp(): void {
+    if (!this.#rests || this.#dueMs === Infinity) return;
+    const { tickMs, pass } = this.#options;
+    const untilMs = Math.min(this.#clock.nowMs(), this.#dueMs - 2 * EARLY_MS);
+    while (this.#lastMs + tickMs <= untilMs) pass((this.#lastMs += tickMs));
+  }
+
+  /** Call this after each turn. The next tick may now be needed earlier or later. */
+  plan(): void {
+    if (!this.#rests) return;
+    const { tickMs, restMs, quietUntilMs } = this.#options;
+    const nowMs = this.#clock.nowMs();
+    // A tick that is near stays, so a busy member neither moves its timer in each turn nor puts it off forever.
+    if (this.#dueMs - nowMs <= tickMs) return;
+    const dueMs = Math.max(this.#lastMs + tickMs, Math.min(quietUntilMs() + EARLY_MS, this.#lastMs + restMs));
+    if (Math.abs(dueMs - this.#dueMs) >= EARLY_MS) this.#setTimer(nowMs, Math.max(1, Math.ceil(dueMs - nowMs)));
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = null;
+  }
+
+  #setTimer(nowMs: number, periodMs: number): void {
+    this.#dueMs = nowMs + periodMs;
+    this.#cancel?.();
+    this.#cancel = this.#clock.every(periodMs, () => this.#tick());
+  }
+
+  #tick(): void {
+    this.catchUp();
+    const nowMs = (this.#lastMs = this.#clock.nowMs());
+    const lateMs = Math.max(0, nowMs - this.#dueMs);
+    // The turn that follows this tick plans the next one.
+    this.#dueMs = this.#rests ? Infinity : nowMs + this.#options.tickMs;
+    this.#options.tick(nowMs, lateMs);
+  }
+}
