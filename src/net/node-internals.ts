@@ -36,6 +36,12 @@ export function heapFlag(space: "min-semi" | "max-semi" | "initial-old" | "max-o
   return `--${space}-space-size=${Math.ceil(bytes / 2 ** 20)}`;
 }
 
+/**
+ * V8 compiles a function at its first call, and drops its code after a long rest. So writes would wait for the compiler
+ * in nearly every election. These flags make V8 compile all at the start and keep it, which takes about 5 MiB.
+ */
+export const COMPILE_FLAGS = ["--no-lazy", "--no-flush-bytecode"] as const;
+
 let collect: NodeJS.GCFunction | undefined;
 
 /** Frees all unreachable objects and their buffers now. */

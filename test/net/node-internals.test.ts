@@ -9,6 +9,7 @@ import { connect as connectTls, createSecureContext, createServer, type TLSSocke
 import { expect, it, onTestFinished } from "vitest";
 import { ROOT } from "../../tools/programs.ts";
 import {
+  COMPILE_FLAGS,
   forceCollection,
   heapFlag,
   socketBelow,
@@ -110,6 +111,13 @@ it.runIf(HAS_GLIBC && isBuiltin("node:ffi"))(
     expect([outputOf(), outputOf("--no-experimental-ffi")]).toEqual(["true\n", "false\n"]);
   },
 );
+
+it("`COMPILE_FLAGS` make V8 compile a function that was never called", () => {
+  const program = ["--print-bytecode", "--print-bytecode-filter=unused", "-e", "function unused() {}"];
+  const compiles = (...flags: string[]): boolean =>
+    spawnSync(process.execPath, [...flags, ...program]).stdout.includes("bytecode for function: unused");
+  expect([compiles(), compiles(...COMPILE_FLAGS)]).toEqual([false, true]);
+});
 
 it("`openDatabase` prints no warning, and hides none of the application's", () => {
   const program = `import { openDatabase } from ${JSON.stringify(join(ROOT, MODULE))};

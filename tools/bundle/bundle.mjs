@@ -36,13 +36,6 @@ function traceSources(programs) {
   return { name: "trace-sources", transform: { filter: { id: /main\.ts$/ }, handler } };
 }
 
-/**
- * V8 compiles a function at its first call, and writes would wait for that in a member's first election. This comment
- * makes it compile the protocol when it loads.
- */
-const eagerHint = ({ moduleIds }) =>
-  moduleIds.includes(join(SRC, "paxos/core.ts")) ? "//# allFunctionsCalledOnLoad" : "";
-
 /** Keeps only the places where a new line of a source begins. A member then reads the map without a long pause. */
 function onlyLines({ version, sources, mappings }) {
   const beginsLine = ([, source, line], at, all) => source !== all[at - 1]?.[1] || line !== all[at - 1]?.[2];
@@ -72,7 +65,6 @@ export async function bundle(entries, commands = {}) {
       strict: true,
       // A process that runs during a build keeps finding the chunks of its own build.
       chunkFileNames: "[name]-[hash].js",
-      postBanner: eagerHint,
       sourcemap: true,
       sourcemapExcludeSources: true,
       comments: false,

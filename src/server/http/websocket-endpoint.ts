@@ -15,7 +15,7 @@ import { handshakeHeaders, refuseCluster } from "./named-cluster.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 
 /** How long a member that stops waits for its clients to move. One that needs longer only pauses for the rest. */
-const MOVE_MS = 300;
+const MOVE_MS = 500;
 const MAX_LINK_WATCH_BYTES = 512 * 1024;
 /** The time budget per turn of the event loop for sending changes to watches (rule 26, bounded work). */
 const WATCHES_BUDGET_MS = 4;

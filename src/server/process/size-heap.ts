@@ -1,7 +1,7 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
 import { MAX_MEMORY_MIB } from "../../base/limits.ts";
-import { heapFlag } from "../../net/node-internals.ts";
+import { COMPILE_FLAGS, heapFlag } from "../../net/node-internals.ts";
 import { planHeap } from "../../engine/member/memory/memory-plan.ts";
 import { availableBytes } from "./process-memory.ts";
 
@@ -27,7 +27,7 @@ export function sizeHeap(): void {
   if (flags.length === 0 || !canRestart(args)) return;
   flushCompileCache();
   // The flag for SIGUSR1 covers the time until the new program can ignore that signal.
-  const command = [process.execPath, "--disable-sigusr1", ...flags, ...process.execArgv, ...args];
+  const command = [process.execPath, "--disable-sigusr1", ...flags, ...COMPILE_FLAGS, ...process.execArgv, ...args];
   process.execve?.(process.execPath, command, process.env);
 }
 

@@ -43,7 +43,7 @@ describe("a member sizes its own heap", () => {
   it.runIf(process.platform === "linux")("it keeps its pid and the options of Node.js", async () => {
     const program = await start([process.execPath, "--no-deprecation", MAIN, ...MEMBER, "--memory-mib", "512"]);
     expect(readFileSync(`/proc/${program.child.pid}/cmdline`, "utf8").split("\0")).toEqual(
-      expect.arrayContaining([...heapFlags(512 * MIB, ""), "--no-deprecation"]),
+      expect.arrayContaining([...heapFlags(512 * MIB, ""), "--no-lazy", "--no-deprecation"]),
     );
     program.child.kill();
     expect(await program.ended).toBe(0);

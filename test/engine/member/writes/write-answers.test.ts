@@ -337,16 +337,19 @@ describe("writes during an election", () => {
     expect(world.sent.map(({ to }) => to)).toEqual([CANDIDATE]);
   });
 
-  it("go to the candidate when the old leader refuses, and to neither of them again while both refuse", () => {
+  it("go to the candidate, then to the old leader, and to neither again until the leader changes", () => {
     const world = new WriteWorld();
     world.candidate = CANDIDATE;
     world.submit(PLAIN);
     world.router.route();
-    world.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
-    world.router.route();
     world.forwarded(CANDIDATE, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
     world.router.route();
-    expect(world.sent.map(({ to }) => to)).toEqual([LEADER, CANDIDATE]);
+    world.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
+    world.router.route();
+    expect(world.sent.map(({ to }) => to)).toEqual([CANDIDATE, LEADER]);
+    world.router.leaderChanged();
+    world.router.route();
+    expect(world.sent.map(({ to }) => to)).toEqual([CANDIDATE, LEADER, CANDIDATE]);
   });
 
   it("wait on the candidate, and are proposed when it wins", () => {
