@@ -1,9 +1,10 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { changeLeader } from "../tools/harness/kubernetes/change-leader.ts";
-import { LoadRun } from "../tools/harness/kubernetes/load-run.ts";
 import type { PaxosUnderTest } from "../tools/harness/kubernetes/paxos-under-test.ts";
 import { Place } from "../tools/harness/kubernetes/place.ts";
 import { prepareCluster } from "../tools/harness/kubernetes/prepare.ts";
 import { Release } from "../tools/harness/kubernetes/release.ts";
+import { until } from "../tools/harness/kubernetes/until.ts";
 
 /*
  * `npm run bench:handover` measures changes of leader on the Kubernetes of the end-to-end tests. It exits with 1 if it
@@ -11,6 +12,10 @@ import { Release } from "../tools/harness/kubernetes/release.ts";
  */
 
 const ROUNDS = 5;
+const DELETIONS = 9;
+const UPDATES = 3;
+/** The writer reports within this time. */
+const REPORT_MS = 5_500;
 const START_BOUND_MS = 120_000;
 
 function report(what: string, ms: number, goalMs: number): void {
@@ -21,42 +26,37 @@ function report(what: string, ms: number, goalMs: number): void {
 const median = (times: readonly number[]): number =>
   times.toSorted((a, b) => a - b)[Math.floor(times.length / 2)] as number;
 
-/**
- * Waits until 200 writes pass without a pause of 50 ms, because pods keep the machine busy after their start. Gives up
- * after 20 s, since some machines are never calm.
- */
-async function calm(load: LoadRun): Promise<void> {
-  for (const endMs = performance.now() + 20_000; performance.now() < endMs;) {
-    const fromNs = load.nowNs();
-    await load.acknowledged(200, START_BOUND_MS);
-    if ((await load.longestGapSince(fromNs)).lengthMs < 50) return;
-  }
+/** The pauses in the log of the demo's writer. It reports the longest one every five seconds. */
+async function reportedPauses(cluster: PaxosUnderTest): Promise<number[]> {
+  const log = await cluster.kubectl("logs", `deployment/${cluster.name}-demo-writer`);
+  return Array.from(log.matchAll(/longest pause: (\d+) ms/g), ([, ms]) => Number(ms));
 }
 
-/** Deletes a pod. Resolves with the longest pause of writes until the pod is gone and writes continue. */
-async function pauseOnDeletion(cluster: PaxosUnderTest, load: LoadRun, pod: string): Promise<number> {
-  await calm(load);
-  const fromNs = load.nowNs();
-  await cluster.deletePod(pod);
-  await load.acknowledged(50, START_BOUND_MS);
-  const { lengthMs } = await load.longestGapSince(fromNs);
+/** The writer's longest pause from the start of `change` until the cluster is whole again. */
+async function pauseDuring(cluster: PaxosUnderTest, change: () => Promise<void>): Promise<number> {
+  const before = (await reportedPauses(cluster)).length;
+  await change();
   await cluster.untilFullStrength(START_BOUND_MS);
-  return lengthMs;
+  await pause(REPORT_MS);
+  return Math.max(...(await reportedPauses(cluster)).slice(before));
 }
 
-/** Any pod that stops and starts slows its neighbours down. So the handover costs only the difference to a follower. */
 async function measurePauses(cluster: PaxosUnderTest): Promise<void> {
-  // Clients that fail over end up on one member. Its deletion would then measure how long they take to reconnect.
-  const load = await LoadRun.start(cluster, { seed: 5, restMs: 30, pinned: true, cpu: "500m" });
-  const leaderMs: number[] = [];
-  const followerMs: number[] = [];
-  for (let round = 0; round < ROUNDS; round++) {
-    leaderMs.push(await pauseOnDeletion(cluster, load, await cluster.leader()));
-    followerMs.push(await pauseOnDeletion(cluster, load, (await cluster.followers())[0] as string));
-  }
-  await load.end();
-  report("Pause of writes when the leader's pod is deleted", median(leaderMs), 400);
-  report("The same, minus the pause for a follower's pod", median(leaderMs) - median(followerMs), 100);
+  const measure = async (what: string, rounds: number, goalMs: number, change: (round: number) => Promise<void>) => {
+    const times: number[] = [];
+    for (let round = 0; round < rounds; round++) times.push(await pauseDuring(cluster, () => change(round)));
+    report(`The demo writer's pause ${what}, median of ${times.join(", ")}`, median(times), goalMs);
+  };
+  await until("the writer's first report", START_BOUND_MS, async () =>
+    (await reportedPauses(cluster).catch(() => [])).length > 0 ? null : "there is none",
+  );
+  await measure("without a fault", UPDATES, 100, async () => {});
+  await measure("when the leader's pod is deleted", DELETIONS, 200, async () =>
+    cluster.deletePod(await cluster.leader()),
+  );
+  await measure("in a rolling update", UPDATES, 400, (round) =>
+    cluster.patchSpec({ podAnnotations: { round: `${round}` } }),
+  );
 }
 
 async function measurePublishing({ cluster, controller }: Release): Promise<void> {
@@ -75,7 +75,8 @@ async function measurePublishing({ cluster, controller }: Release): Promise<void
 await prepareCluster();
 const place = await Place.make("handover");
 try {
-  const release = await Release.apply(place, { controller: { replicas: 2 } });
+  const release = await Release.apply(place, { controller: { replicas: 2 }, demo: { enabled: true } });
+  await release.cluster.kubectl("delete", "deployment", "synod-demo-grafana", "synod-demo-prometheus");
   await release.cluster.untilFullStrength(START_BOUND_MS);
   await measurePauses(release.cluster);
   await measurePublishing(release);

@@ -4,9 +4,9 @@ import { backgroundClock, soon } from "../base/system/system-clock.ts";
 
 /** The events of a client, and what their listeners get. */
 export interface ClientEvents {
-  /** The client has connected to a member. */
+  /** The client has connected to a member. If its last member stops gracefully, no `disconnected` comes first. */
   connected: { readonly endpoint: string };
-  /** The client has lost its member, or its first attempt has failed. Alternates with `connected`. */
+  /** The client has lost its member, or its first attempt has failed. It is not repeated until `connected`. */
   disconnected: SynodError;
   /**
    * Another cluster has taken the place of the client's, for example after a restore. Forget all revisions that you

@@ -417,7 +417,14 @@ describe("when its leader resigns, a member", () => {
     core.fastDisk = false;
     core.receive(2, resign(1));
     for (const from of [2, 3, 4, 5])
-      core.receive(from, { type: "promise", ...OLD, ballot: ballot(5, 1), fromSlot: slot(1), entries: [], nextSlot: null });
+      core.receive(from, {
+        type: "promise",
+        ...OLD,
+        ballot: ballot(5, 1),
+        fromSlot: slot(1),
+        entries: [],
+        nextSlot: null,
+      });
     expect([core.core.leads, core.all("preVote")]).toEqual([false, []]);
     expect(core.sync().events).toContainEqual(expect.objectContaining({ type: "electionWon", reason: "handover" }));
   });

@@ -6,7 +6,7 @@ or fenced. The chart has [dashboards and alerts](../how-to/monitoring.md), with 
 each alert.
 
 Times are in seconds, and sizes in bytes. Members also serve the usual \`process_\` and \`nodejs_\` metrics of
-prom-client.`;
+prom-client, except for its samples of the event loop's lag.`;
 
 const ETCD_NOTE = `The etcd port also serves these metrics, so that etcd's own alerts and dashboard work. \`To\` and
 \`From\` hold the name of a peer. There is no \`etcd_disk_backend_commit_duration_seconds\`, because synod has no second

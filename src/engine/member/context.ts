@@ -74,7 +74,8 @@ export class Context {
     this.commands = withEngineCommands(machine.commands);
     this.clock = clock;
     this.tickMs = timings.tickMs;
-    this.restMs = parts.passesIdleTicks === true ? Math.min(timings.electionTimeoutMs * REST_SHARE, MAX_STEP_MS) : this.tickMs;
+    this.restMs =
+      parts.passesIdleTicks === true ? Math.min(timings.electionTimeoutMs * REST_SHARE, MAX_STEP_MS) : this.tickMs;
     this.plan = memory;
     this.core = new PaxosCore({
       self,

@@ -98,7 +98,9 @@ export class WebSocketEndpoint implements LinkHost {
     this.#leaving = true;
     return new Promise((resolve) => {
       const cancel = systemClock.schedule(MOVE_MS, resolve);
-      void Promise.all(Array.from(this.#links, (link) => link.dismiss())).then(cancel).then(resolve);
+      void Promise.all(Array.from(this.#links, (link) => link.dismiss()))
+        .then(cancel)
+        .then(resolve);
     });
   }
 

@@ -21,7 +21,7 @@ const { endpoints, prefix } = settings;
 function connect(number: number, options: { timeoutMs?: number } = {}): SynodClient {
   const first = number % endpoints.length;
   const all = [...endpoints.slice(first), ...endpoints.slice(0, first)];
-  const client = new SynodClient({ endpoints: settings.pinned === true ? all.slice(0, 1) : all, ...options });
+  const client = new SynodClient({ endpoints: all, ...options });
   client.on("warning", ({ message }) => process.stderr.write(`${new Date().toISOString()} ${message}\n`));
   return client;
 }

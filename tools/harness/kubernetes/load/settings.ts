@@ -10,8 +10,6 @@ export interface LoadSettings {
   readonly workers: number;
   /** The longest rest of a client between two requests. */
   readonly restMs?: number;
-  /** Whether each worker stays with its first member, instead of failing over to the others. */
-  readonly pinned?: boolean;
   /** Adds clients that compete for a lock, and a watch. The run must then pass all checks of `synod chaos`. */
   readonly audited?: boolean;
 }
