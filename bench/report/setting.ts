@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { availableParallelism, cpus } from "node:os";
 import { join } from "node:path";
 
-/** What a run measured, and where. */
+/** The code, the programs and the machine of a run. */
 export interface Setting {
   readonly startedAt: string;
   /** Null if the code differs from every commit. */

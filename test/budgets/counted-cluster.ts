@@ -38,7 +38,6 @@ export class CountedCluster {
       segmentBytes: DEFAULT_SEGMENT_BYTES / shrink,
       snapshotBytes: DEFAULT_SNAPSHOT_BYTES / shrink,
       memory: { ...MEMORY, quotaBytes: MEMORY.quotaBytes / shrink },
-      skipIdleTicks: false,
     });
     const network: Network = new Network(this.#world, () => ({ latencyMs: HOP_MS, ...LOSSLESS }), this.#computers);
     for (const computer of this.#computers) {
@@ -101,14 +100,26 @@ export class CountedCluster {
       this.#counts.sent += bytes.length;
       return links.send(to, bytes, ...rest);
     };
-    // The storage has this clock already, so it is changed in place.
-    const clock = parts.clock as ProcessClock;
-    for (const name of ["after", "every"] as const) {
-      const start = clock[name].bind(clock);
-      clock[name] = (ms, task) => start(ms, this.#counted("timers", task));
-    }
-    Object.assign(clock, { schedule: clock.after, defer: clock.defer.bind(clock) });
+    this.#countTimers(parts.clock as ProcessClock);
     return { ...parts, links: { ...links, send }, passesIdleTicks: true };
+  }
+
+  /**
+   * Gives the clock plain timers, as in a real process, so that only the member decides which ticks it leaves out. The
+   * storage has this clock already, so it is changed in place.
+   */
+  #countTimers(clock: ProcessClock): void {
+    const after = clock.after.bind(clock);
+    clock.after = (ms, task) => after(ms, this.#counted("timers", task));
+    clock.every = (ms, task) => {
+      const fire = (): void => {
+        cancel = clock.after(ms, fire);
+        task();
+      };
+      let cancel = clock.after(ms, fire);
+      return () => cancel();
+    };
+    Object.assign(clock, { schedule: clock.after, defer: clock.defer.bind(clock) });
   }
 
   #countedFiles(files: FileSystem): FileSystem {

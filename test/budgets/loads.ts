@@ -33,7 +33,7 @@ function throughBoth(name: string, times: number, work: Work): Load[] {
 export const LOADS: readonly Load[] = [
   ...throughBoth("put", 100, (client) => put(client)),
   ...throughBoth("put and 50 ms of rest", 20, (client, cluster) => put(client).then(() => cluster.sleep(50))),
-  ...throughBoth("100 puts at once", 10, (client) => hundred((index) => put(client, index))),
+  ...throughBoth("100 puts at once", 30, (client) => hundred((index) => put(client, index))),
   {
     name: "10,000 puts of 1 KiB, with snapshots",
     shrink: 64,
