@@ -3,7 +3,7 @@ import { SynodClient } from "../../src/index.ts";
 import { withCluster } from "../../tools/harness/process/cluster.ts";
 
 it("a client leaves a member that stops before that member leaves it", () =>
-  withCluster({ nodes: 3 }, async (cluster) => {
+  withCluster({ nodes: 3, disk: "real" }, async (cluster) => {
     const { name } = await cluster.leader();
     for (const each of cluster.names) await cluster.untilServing(each);
     const endpoints = [...new Set([name, ...cluster.names])].map((each) => cluster.node(each).url);

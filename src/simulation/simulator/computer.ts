@@ -60,6 +60,8 @@ export interface ComputerOptions<M extends Member = Member> {
   readonly checker: ComputerChecker;
   readonly limits: Partial<Limits>;
   readonly thrifty?: boolean;
+  /** Members set all their timers themselves, as in a real process. That is slower to simulate than `Ticks`. */
+  readonly ownTimers?: boolean;
   readonly segmentBytes: number;
   readonly snapshotBytes: number;
   readonly snapshotPartBytes?: number;
@@ -294,6 +296,7 @@ export class Computer<M extends Member = Member> {
       applier,
       limits,
       thrifty: this.#options.thrifty ?? false,
+      passesIdleTicks: this.#options.ownTimers ?? false,
       snapshotBytes,
       snapshotPartBytes,
       memory: this.#options.memory ?? LARGE_MEMORY,
@@ -558,13 +561,14 @@ export class Computer<M extends Member = Member> {
   }
 
   #clockOf(boot: number): ProcessClock {
-    const { world, skipIdleTicks } = this.#options;
+    const { world, skipIdleTicks, ownTimers = false } = this.#options;
     return new ProcessClock({
       world,
       clock: this.#clock,
       pause: this.#pause,
       random: this.#random,
       skipIdleTicks: skipIdleTicks !== false,
+      ownTimers,
       ended: () => boot !== this.#boot,
       run: (task) => this.whenAwake(boot, task),
       member: () => this.#member,

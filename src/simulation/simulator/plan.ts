@@ -100,6 +100,8 @@ export interface Plan {
   /** Whether some internal bounds are tiny. See `drawBound`. */
   readonly tinyBounds: boolean;
   readonly thrifty: boolean;
+  /** As in `ComputerOptions`. */
+  readonly ownTimers: boolean;
   /**
    * Limits on sessions and their results. Idempotency keys keep the production limits, because an expired key may
    * legitimately execute again.
@@ -227,6 +229,7 @@ function drawFastPlan(seed: number): FastPlan {
       maxChosenBytes: new SeededRandom(seed ^ 0x9b05688c).pick([0, 0, 2_000, DEFAULT_LIMITS.maxChosenBytes]),
       maxAheadBytes: seed % 2 === 0 ? 2_000 : DEFAULT_LIMITS.maxAheadBytes,
     },
+    ownTimers: new SeededRandom(seed ^ 0x7131c3e5).below(4) === 0,
     thrifty: new SeededRandom(seed ^ 0x32440304).pick([false, true]),
     stateLimits: drawStateLimits(seed),
     snapshotPartBytes: new SeededRandom(seed ^ 0x510e527f).pick([SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES, 2_000, 300]),

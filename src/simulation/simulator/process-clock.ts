@@ -20,15 +20,19 @@ export interface ProcessDeps {
   member(): Member | null;
   /** Whether to skip ticks that have no effect. */
   readonly skipIdleTicks: boolean;
+  /** As in `ComputerOptions`. */
+  readonly ownTimers: boolean;
 }
 
 /** Time, random numbers and timers of one boot of a process. */
 export class ProcessClock implements MemberClock {
+  readonly schedule?: ProcessClock["after"];
   readonly #deps: ProcessDeps;
   #ticks: Ticks | null = null;
 
   constructor(deps: ProcessDeps) {
     this.#deps = deps;
+    if (deps.ownTimers) this.schedule = (ms, task) => this.after(ms, task);
   }
 
   nowMs(): number {
@@ -56,7 +60,7 @@ export class ProcessClock implements MemberClock {
    * somebody awaits. Other timers can, even those that happen to have the same period.
    */
   every(periodMs: number, task: () => void): () => void {
-    const isTick = periodMs === DEFAULT_TIMINGS.tickMs && this.#ticks === null;
+    const isTick = !this.#deps.ownTimers && periodMs === DEFAULT_TIMINGS.tickMs && this.#ticks === null;
     return isTick ? this.#tick(task) : this.#every(periodMs, task);
   }
 

@@ -70,6 +70,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
         checker: this.checker,
         limits,
         thrifty: plan.thrifty,
+        ownTimers: plan.ownTimers,
         program,
         segmentBytes,
         snapshotBytes,
