@@ -126,6 +126,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   /** Sends a membership request to the current leader. `done` is called exactly once. */
   requestMembers(request: MemberRequest, done: (answer: MemberAnswer) => void): void {
     if (this.#context.stopped) return done(new SynodError("SYNOD_ERR_STOPPING"));
+    this.#ticker.catchUp();
     this.#components.membership.submit(request, done);
     this.#context.schedule();
   }

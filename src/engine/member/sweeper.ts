@@ -31,8 +31,8 @@ export class Sweeper {
   get dueMs(): number {
     const { writes, reads, membership, snapshots, repair, time } = this.#components;
     const open = writes.sizes.held + reads.held + membership.held;
-    const isFollowed = this.#listeners.some((listener) => listener.isBusy?.() === true);
-    const isBusy = open > 0 || isFollowed || snapshots.busy || repair.busy || time.busy;
+    const hasOwnWork = open > 0 || snapshots.busy || repair.busy || time.busy;
+    const isBusy = hasOwnWork || this.#listeners.some((listener) => listener.isBusy?.() === true);
     return Math.max(this.#sweptAtMs + SWEEP_MS, isBusy ? 0 : this.#reportedAtMs + REPORT_MS);
   }
 

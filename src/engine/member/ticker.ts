@@ -32,7 +32,7 @@ export class Ticker {
     this.#clock = clock;
     this.#options = options;
     this.#lastMs = clock.nowMs();
-    this.#setTimer(this.#lastMs, options.tickMs);
+    this.#setTimer(this.#lastMs + options.tickMs, options.tickMs);
   }
 
   get #rests(): boolean {
@@ -55,7 +55,8 @@ export class Ticker {
     // A tick that is near stays, so a busy member neither moves its timer in each turn nor puts it off forever.
     if (this.#dueMs - nowMs <= tickMs) return;
     const dueMs = Math.max(this.#lastMs + tickMs, Math.min(quietUntilMs() + EARLY_MS, this.#lastMs + restMs));
-    if (Math.abs(dueMs - this.#dueMs) >= EARLY_MS) this.#setTimer(nowMs, Math.max(1, Math.ceil(dueMs - nowMs)));
+    // After a pause, `dueMs` is in the past. It must stay there, or `catchUp` would take the pause for a rest.
+    if (Math.abs(dueMs - this.#dueMs) >= EARLY_MS) this.#setTimer(dueMs, Math.max(1, Math.ceil(dueMs - nowMs)));
   }
 
   stop(): void {
@@ -63,8 +64,8 @@ export class Ticker {
     this.#cancel = null;
   }
 
-  #setTimer(nowMs: number, periodMs: number): void {
-    this.#dueMs = nowMs + periodMs;
+  #setTimer(dueMs: number, periodMs: number): void {
+    this.#dueMs = dueMs;
     this.#cancel?.();
     this.#cancel = this.#clock.every(periodMs, () => this.#tick());
   }

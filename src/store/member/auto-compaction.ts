@@ -63,6 +63,11 @@ export class HistoryKeeper {
     this.#retention = retention ?? { ms: DEFAULT_KEEP_HISTORY_MS };
   }
 
+  /** Whether writes may soon need a compaction from this member. */
+  get isShortOfRoom(): boolean {
+    return this.#member.mayPropose && this.#member.memory.own.usedBytes >= ROOMY_SHARE * this.#budget;
+  }
+
   /** Call this often: the shorter the interval, the sooner memory is freed. */
   tick(): void {
     const history = this.#member.state;
@@ -110,7 +115,7 @@ export class HistoryKeeper {
   #surplus({ revision, compactRevision, heldRevision, history, bytes }: StoreState): number {
     const { own, smallestQuota: quota } = this.#member.memory;
     const budget = this.#budget;
-    if (own.usedBytes < ROOMY_SHARE * budget || this.#member.freeing) return 0;
+    if (!this.isShortOfRoom || this.#member.freeing) return 0;
     const readable = history.bytesBetween(compactRevision, revision + 1);
     if (readable === 0) return 0;
     const lastToFree = (excess: number): number =>

@@ -32,7 +32,7 @@ export class StoreMember extends Member<StoreState> {
         history.tick();
         holds.tick();
       },
-      isBusy: () => watches.size > 0 || holds.isHolding,
+      isBusy: () => watches.size > 0 || holds.isHolding || history.isShortOfRoom,
       everySecond: () => watches.noteFirstContact(),
     });
   }
