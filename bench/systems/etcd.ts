@@ -6,13 +6,21 @@ import { CA_FILE, TLS_FILE } from "../../src/security/access/access-file.ts";
 import { freePorts } from "../../tools/harness/free-ports.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import { withSlowSyncs } from "../slow/slow-disk.ts";
-import { LARGE_STORE_KEY_BYTES, LARGE_STORE_VALUE_BYTES, VALUE_BYTES, type Workload } from "../workloads.ts";
+import {
+  FLOOD,
+  KEY_SPACE,
+  LARGE_STORE_KEY_BYTES,
+  LARGE_STORE_VALUE_BYTES,
+  VALUE_BYTES,
+  type Workload,
+} from "../workloads.ts";
 import { requireLogin, runEtcdBenchmark } from "./etcd-benchmark.ts";
 import type { EtcdLoad } from "./etcd-load.ts";
 import { call, EtcdWriter } from "./etcd-http.ts";
 import { verifyEtcd } from "./etcd-verify.ts";
-import { cpuSeconds, residentMib, sumMetric } from "./process-facts.ts";
+import { cpuSeconds, readMetric, residentMib, sumMetric } from "./process-facts.ts";
 import {
+  type FloodResult,
   FULL_SPEED,
   type LoadMeasurement,
   type Measurement,
@@ -159,17 +167,29 @@ export class EtcdSystem implements System {
     };
   }
 
-  /** etcd's tool finds the leader by itself. */
   async #targets({ target }: Workload): Promise<string[]> {
-    if (target !== "follower") return this.etcdUrls();
+    if (target === "all") return this.etcdUrls();
     const leader = await this.leader();
-    return [this.#urlOf(this.members.find((member) => member !== leader) as string)];
+    return [this.#urlOf(target === "leader" ? leader : (this.members.find((member) => member !== leader) as string))];
   }
 
   async #transact({ clients, connections }: Workload, ops: number): Promise<LoadMeasurement> {
     const flags = { clients, connections, total: ops, "value-bytes": VALUE_BYTES };
     const leader = [this.#urlOf(await this.leader())];
     return this.#load.run("transaction", leader, flags);
+  }
+
+  async flood(durationMs: number): Promise<FloodResult> {
+    const { clients, connections, ops: total, valueBytes } = FLOOD;
+    const flags = {
+      clients,
+      connections,
+      total,
+      keys: KEY_SPACE,
+      "value-bytes": valueBytes,
+      "duration-ms": durationMs,
+    };
+    return this.#load.run("flood", [this.#urlOf(await this.leader())], flags);
   }
 
   watch({ prefixes, watchersOfEach, putsPerSecond, puts }: WatchLoad): Promise<WatchResult> {
@@ -198,6 +218,10 @@ export class EtcdSystem implements System {
     await this.#load.run("fill", this.etcdUrls(), flags);
   }
 
+  pidOf(member: string): number {
+    return this.#processes.get(member)?.pid ?? 0;
+  }
+
   cpuSeconds(): number {
     return [...this.#processes.values()].reduce((sum, child) => sum + cpuSeconds(child.pid ?? 0), 0);
   }
@@ -216,11 +240,20 @@ export class EtcdSystem implements System {
 
   leader(): Promise<string> {
     return waitFor("electing an etcd leader", SETTLE_MS, async () => {
+      if (this.#tls !== null) return this.#leaderByMetrics();
       const statuses = await this.#statuses();
       const leader = statuses[0]?.leader ?? "0";
       if (leader === "0" || statuses.some((status) => status.leader !== leader)) return null;
       return this.members[statuses.findIndex((status) => status.header.member_id === leader)] ?? null;
     });
+  }
+
+  /** The status of a secure member needs a login. */
+  async #leaderByMetrics(): Promise<string | null> {
+    const leads = await Promise.all(
+      this.etcdUrls().map((url) => readMetric(`${url}/metrics`, "etcd_server_is_leader")),
+    );
+    return this.members[leads.indexOf(1)] ?? null;
   }
 
   writer(member: string): Promise<Writer> {

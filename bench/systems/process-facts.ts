@@ -1,13 +1,23 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 
-/** Resident memory of a process in MiB; 0 if it is unknown. */
-export function residentMib(pid: number): number {
+/** Resident memory of a process in MiB, now or at its peak; 0 if it is unknown. */
+export function residentMib(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): number {
   try {
-    const line = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"));
+    const line = new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(readFileSync(`/proc/${pid}/status`, "utf8"));
     return Math.round(Number(line?.[1] ?? 0) / 1024);
   } catch {
     return 0;
   }
+}
+
+/**
+ * The bytes that the disk of `folder` has written so far; NaN if it has no disk. The count of a process is useless,
+ * because Linux charges each small write with a whole cached page, which can have a megabyte.
+ */
+export function writtenBytes(folder: string): number {
+  const { dev } = statSync(folder);
+  const path = `/sys/dev/block/${(dev >> 8) & 0xfff}:${(dev & 0xff) | ((dev >> 12) & 0xfff00)}/stat`;
+  return existsSync(path) ? 512 * Number(readFileSync(path, "utf8").trim().split(/\s+/)[6]) : NaN;
 }
 
 const TICKS_PER_SECOND = 100;
