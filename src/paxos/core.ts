@@ -851,11 +851,10 @@ export class PaxosCore {
   #receiveResign(from: MemberId, message: Resign): void {
     if (!this.#isLedBy(from, message.ballot)) return;
     this.#noteLeader(from, message.ballot, message.chosenThrough);
+    this.#election.noteResignation();
     if (message.successor !== this.#context.self)
       return this.#receivePrepare(message.successor, expectedPrepare(message));
-    if (!this.#mayTakeOver) return;
-    this.#election.noteHandover();
-    this.#campaign();
+    if (this.#mayTakeOver) this.#campaign();
   }
 
   /** A campaign or a promise ends this, so a repeated message is ignored. */

@@ -45,8 +45,8 @@ export class Election {
   #reason: ElectionReason = "start";
   /** When the leader last sent something, or this member restarted. Null: there is no leader to protect. */
   #heardAtMs: number | null;
-  /** The link to the leader closed after its last message. */
-  #leaderLinkClosed = false;
+  /** The leader has resigned, or its link has closed, since its last heartbeat or accept. */
+  #leaderGone = false;
   /** The candidate that this member supports, and when that exclusive support ends. */
   #candidate: { readonly memberId: MemberId; readonly untilMs: number } | null = null;
   /** When to ask for pre-votes. Null: not decided yet. */
@@ -111,8 +111,9 @@ export class Election {
     return this.#reason;
   }
 
-  /** This member campaigns without pre-votes, because its leader has resigned. */
-  noteHandover(): void {
+  /** The leader has resigned. If its successor fails, other candidates need not wait for its silence. */
+  noteResignation(): void {
+    this.#leaderGone = true;
     this.#reason = "handover";
   }
 
@@ -137,7 +138,7 @@ export class Election {
     this.#lastLeader = leader;
     this.#leader = leader;
     this.#heardAtMs = this.#context.nowMs;
-    this.#leaderLinkClosed = false;
+    this.#leaderGone = false;
     this.#candidate = null;
     this.#timedOutCampaigns = 0;
     if (chosenStalled) return;
@@ -183,7 +184,7 @@ export class Election {
     this.#lastLeader = this.#context.self;
     this.#leader = this.#context.self;
     this.#heardAtMs = null;
-    this.#leaderLinkClosed = false;
+    this.#leaderGone = false;
     this.#candidate = null;
     this.#preVotes = [];
     this.#timedOutCampaigns = 0;
@@ -229,7 +230,7 @@ export class Election {
       this.#waitRetry();
     }
     if (peer !== this.#leader) return;
-    this.#leaderLinkClosed = true;
+    this.#leaderGone = true;
     const { nowMs, random } = this.#context;
     this.#deadlineMs = Math.min(this.#deadlineMs ?? Infinity, nowMs + random * LINK_LOSS_DELAY_MS);
   }
@@ -246,7 +247,7 @@ export class Election {
     const hasMoreRoom = this.#leader !== null && this.#full.has(this.#leader) && !this.#full.has(candidate);
     if (
       this.#heardAtMs === null ||
-      this.#leaderLinkClosed ||
+      this.#leaderGone ||
       candidate === this.#leader ||
       hasMoreRoom ||
       chosenStalled
@@ -272,7 +273,7 @@ export class Election {
     if (this.#deadlineMs === null) this.#waitFirst();
     const start = nowMs >= (this.#deadlineMs ?? Infinity) && nowMs >= this.#abstainsUntilMs;
     const leaderLost =
-      start && this.#leader !== null && !(chosenStalled && this.inContactWithLeader && !this.#leaderLinkClosed);
+      start && this.#leader !== null && !(chosenStalled && this.inContactWithLeader && !this.#leaderGone);
     if (leaderLost) this.#leader = null;
     return { start, leaderLost };
   }
@@ -301,7 +302,7 @@ export class Election {
   #whyLeaderless(): ElectionReason {
     if (this.#lastLeader === null) return "start";
     if (this.#lastLeader === this.#context.self) return "steppedDown";
-    if (this.#leaderLinkClosed) return "leaderDisconnected";
+    if (this.#leaderGone) return "leaderDisconnected";
     return this.inContactWithLeader ? "leaderStuck" : "leaderSilent";
   }
 

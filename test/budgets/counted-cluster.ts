@@ -119,7 +119,7 @@ export class CountedCluster {
       let cancel = clock.after(ms, fire);
       return () => cancel();
     };
-    Object.assign(clock, { schedule: clock.after, defer: clock.defer.bind(clock) });
+    Object.assign(clock, { schedule: clock.after });
   }
 
   #countedFiles(files: FileSystem): FileSystem {

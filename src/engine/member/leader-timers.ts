@@ -46,7 +46,7 @@ export class LeaderTimers {
   #announceSoon(): void {
     const { unannounced, unchosenBytes } = this.#context.core;
     const { revision, hasDeadlines } = this.#context.state;
-    const { schedule, defer } = this.#context.clock;
+    const { schedule } = this.#context.clock;
     if (unannounced === null || revision === this.#announcedRevision || this.#announcing || schedule === undefined)
       return;
     this.#announcing = true;
@@ -56,7 +56,7 @@ export class LeaderTimers {
       this.#announcedRevision = revision;
       this.#context.stepNow(this.#context.tickAt(this.#context.clock.nowMs()));
     };
-    if (hasDeadlines && unchosenBytes === 0) defer(announce);
+    if (hasDeadlines && unchosenBytes === 0) this.#context.clock.defer(announce);
     else schedule(ANNOUNCE_MS, announce);
   }
 }

@@ -40,5 +40,5 @@ it.each([3, 5])("among %i voters, another leads if the leader resigns and its su
   cluster.kill(followers[0]);
   const { outcome, ms } = await cluster.write(followers[1], put("key", "value"));
   expect([outcome, leader.leads]).toEqual(["written", false]);
-  expect(ms).toBeLessThan(leader.waitMs("handOver"));
+  expect(ms).toBeLessThan(leader.timeouts.electionTimeoutMs);
 });
