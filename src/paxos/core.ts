@@ -852,9 +852,11 @@ export class PaxosCore {
     if (!this.#isLedBy(from, message.ballot)) return;
     this.#noteLeader(from, message.ballot, message.chosenThrough);
     this.#election.noteResignation();
-    if (message.successor !== this.#context.self)
-      return this.#receivePrepare(message.successor, expectedPrepare(message));
-    if (this.#mayTakeOver) this.#campaign();
+    const { successor } = message;
+    // Without its successor, the leader is as good as crashed.
+    if (this.#linksDown.has(successor)) this.#election.linkClosed(from);
+    else if (successor !== this.#context.self) this.#receivePrepare(successor, expectedPrepare(message));
+    else if (this.#mayTakeOver) this.#campaign();
   }
 
   /** A campaign or a promise ends this, so a repeated message is ignored. */

@@ -245,13 +245,7 @@ export class Election {
     const rival = this.#candidate !== null && this.#candidate.memberId !== candidate && nowMs < this.#candidate.untilMs;
     if (rival) return false;
     const hasMoreRoom = this.#leader !== null && this.#full.has(this.#leader) && !this.#full.has(candidate);
-    if (
-      this.#heardAtMs === null ||
-      this.#leaderGone ||
-      candidate === this.#leader ||
-      hasMoreRoom ||
-      chosenStalled
-    )
+    if (this.#heardAtMs === null || this.#leaderGone || candidate === this.#leader || hasMoreRoom || chosenStalled)
       return true;
     return nowMs - this.#heardAtMs >= this.timeoutMs;
   }

@@ -67,6 +67,7 @@ export class Connection {
   #bulkHeld = false;
   #error = "";
   #bytesRead = 0;
+  #hasSent = false;
   #silentIntervals = 0;
   #probedAtBytes: number | null = null;
 
@@ -162,8 +163,8 @@ export class Connection {
   }
 
   /**
-   * Called once per ping interval. Closes the connection if it has been silent for too long, and otherwise pings the
-   * peer.
+   * Called once per ping interval. Closes the connection if it has been silent for too long, and pings the peer unless
+   * bytes have passed both ways.
    */
   checkLiveness(): void {
     if (this.#phase !== "up") return;
@@ -171,7 +172,8 @@ export class Connection {
     this.#bytesRead = this.#socket.bytesRead;
     this.#silentIntervals = alive ? 0 : this.#silentIntervals + 1;
     if (this.#silentIntervals < this.#limits.silentIntervals) {
-      this.#ws.ping();
+      if (!alive || !this.#hasSent) this.#ws.ping();
+      this.#hasSent = false;
       return;
     }
     this.#ws.terminate();
@@ -282,6 +284,7 @@ export class Connection {
     const frame = this.#queue.nextFrame(withBulk, maxBulkBytes);
     this.#counters.sentMessages += frame.messages;
     this.#counters.sentBytes += frame.messageBytes;
+    this.#hasSent = true;
     this.#ws.send(frame.bytes, () => this.#written(frame));
     const mark = this.#window.sent(frame.bytes.length);
     if (mark !== null) this.#ws.ping(mark);

@@ -7,8 +7,9 @@ import { addressOf, type Listed, type Roster, withEntry } from "../members/roste
 import { waitReporter } from "../../server/process/wait-reporter.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 
-/** It only limits the load: no timeout depends on it. */
-const CHECK_MS = 200;
+/** They only limit the load: no timeout depends on them. Under `synod etcd`, starts and exits wait for a check. */
+const CHECK_MS = 1_000;
+const ETCD_CHECK_MS = 200;
 
 export interface RosterKeeperParts {
   readonly service: StoreService;
@@ -49,10 +50,13 @@ export class RosterKeeper {
   }
 
   start(): void {
-    const { service, signal } = this.#parts;
-    const stopTimer = systemClock.every(CHECK_MS, () => this.#check());
+    const { service, signal, asEtcd } = this.#parts;
+    const stopTimer = systemClock.every(asEtcd ? ETCD_CHECK_MS : CHECK_MS, () => this.#check());
     const unfollow = service.events(({ type }) => {
-      if (type === "leaderChanged") setImmediate(() => this.#check());
+      if (type !== "leaderChanged") return;
+      // Only a start needs a check at once. In a later election, it would delay the writes.
+      unfollow();
+      setImmediate(() => this.#check());
     });
     for (const stop of [stopTimer, unfollow]) signal.addEventListener("abort", () => stop());
     this.#check();

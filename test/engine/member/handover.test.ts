@@ -32,13 +32,20 @@ describe.each([2, 3, 4, 5, 7])("when the leader of %i voters stops, requests at 
   });
 });
 
-it.each([3, 5])("among %i voters, another leads if the leader resigns and its successor stops too", async (size) => {
-  const cluster = await SlowCluster.start("rtt=2,sync=5", { size });
-  const { leader, followers } = cluster;
-  cluster.call(leader, () => leader.transferLeadership(followers[0].self, { stopping: true }));
-  await cluster.until(() => !leader.leads);
-  cluster.kill(followers[0]);
-  const { outcome, ms } = await cluster.write(followers[1], put("key", "value"));
-  expect([outcome, leader.leads]).toEqual(["written", false]);
-  expect(ms).toBeLessThan(leader.timeouts.electionTimeoutMs);
-});
+const STOPS = [3, 5].flatMap((size) => [0, 2, 7].map((afterMs) => [size, afterMs] as const));
+
+it.each(STOPS)(
+  "among %i voters, another soon leads if the successor stops %i ms after the leader",
+  async (size, afterMs) => {
+    const cluster = await SlowCluster.start("rtt=2,sync=5", { size });
+    const { leader, followers } = cluster;
+    cluster.call(leader, () => leader.transferLeadership(followers[0].self, { stopping: true }));
+    await cluster.until(() => !leader.leads);
+    await cluster.pass(afterMs);
+    cluster.kill(followers[0]);
+    await cluster.pass(5);
+    const { outcome, ms } = await cluster.write(followers[1], put("key", "value"));
+    expect([outcome, leader.leads]).toEqual(["written", false]);
+    expect(ms).toBeLessThan(leader.timeouts.electionTimeoutMs);
+  },
+);
