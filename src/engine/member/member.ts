@@ -508,10 +508,6 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#components.space.full;
   }
 
-  get isDispensable(): boolean {
-    return this.#components.health.isDispensable;
-  }
-
   get problem(): Problem | null {
     return this.#components.health.problem();
   }

@@ -280,7 +280,7 @@ class MemberProcess<S extends MemberService> {
     this.#joining.abort();
     for (const stop of this.#monitors) stop();
     await this.#service.endBootstraps();
-    if (this.#service.member?.isDispensable === true) await this.#api.dismissClients();
+    if (this.#transport?.links().some(({ state }) => state === "up") === true) await this.#api.dismissClients();
     await this.#service.handOver();
     // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
     // until they are answered.
