@@ -1,3 +1,4 @@
+import { automaticKey } from "../store/retries/automatic-key.ts";
 import type { LeaseId } from "./types.ts";
 
 export const LEASE_PATTERN = /^[0-9a-fA-F]{1,16}$/;
@@ -9,7 +10,7 @@ export function leaseToText(id: LeaseId): string {
 
 /** The default idempotency key for a lease grant, used if the caller gave none. `nonce` is the grant's nonce. */
 export function grantKey(id: LeaseId, nonce: number): string {
-  return `lease ${leaseToText(id)} ${nonce}`;
+  return automaticKey(`lease ${leaseToText(id)} ${nonce}`);
 }
 
 /** Parses the output of `leaseToText`; null for any other text. */

@@ -35,18 +35,19 @@ const STATE = {
   previousBytes: bytes(MIB, "Previous values from one transaction", "SYNOD_ERR_ANSWER_TOO_LARGE"),
   leases: count(100_000, "Leases", "SYNOD_ERR_TOO_MANY_LEASES"),
   idempotencyKeyBytes: bytes(256, "An idempotency key", "SYNOD_ERR_BAD_REQUEST"),
-  idempotencyKeys: count(100_000, "Idempotency keys and their steps", "The client with most loses its oldest."),
+  idempotencyKeys: count(100_000, "Idempotency keys and their steps", "SYNOD_ERR_BUSY"),
   idempotencyWindowMs: time(10 * MINUTE, "The life of an idempotency key", "A retry is executed again."),
   sessions: count(10_000, "Sessions", "The client with most loses one."),
   sessionIdleMs: time(60 * MINUTE, "The time for which a session may be idle", "SYNOD_ERR_SESSION_EXPIRED"),
   sessionWindow: count(1_024, "Unacknowledged writes in one session", "SYNOD_ERR_BUSY"),
-  sessionResults: count(1_000_000, "Results that all sessions keep", "The client with most loses a session."),
+  sessionResults: count(250_000, "Results that all sessions keep", "SYNOD_ERR_BUSY"),
+  keptBytes: bytes(4 * MIB, "Kept results of a client with a lower `maxBytes`", "SYNOD_ERR_BUSY"),
   userNameBytes: bytes(255, "The name of an etcd user or role", "The change is refused."),
   userBytes: bytes(256 * KIB, "One etcd user or role", "The change is refused."),
   usersBytes: bytes(4 * MIB, "All etcd users and roles", "The change is refused."),
   alarms: count(64, "Raised alarms of etcd's API", "The request is refused."),
   rosterBytes: bytes(256 * KIB, "The URLs of all members on the etcd port", "The change is refused."),
-  logInTokens: count(10_000, "Tokens of etcd users", "The oldest expires."),
+  logInTokens: count(10_000, "Tokens of etcd users", "The user with most loses one."),
 };
 
 /** The limits that a member checks when a request arrives. */
@@ -92,7 +93,6 @@ const MEMBER = {
   httpWatches: count(1_000, "Watches over HTTP", "SYNOD_ERR_BUSY"),
   eventStreams: count(256, "Streams of events", "SYNOD_ERR_BUSY"),
   tokenChecks: count(1_024, "Tokens that wait for their check", "SYNOD_ERR_BUSY"),
-  addressTokenChecks: count(64, "Those from one address", "SYNOD_ERR_BUSY"),
   exports: count(2, "Snapshots and hashes on the etcd port", "The etcd port says: too many requests."),
 };
 

@@ -65,8 +65,8 @@ export interface WriteOptions extends CallOptions, OwnKeysOption {
   /**
    * For ten minutes, another write with this key is not executed, whichever process sends it. It returns the first
    * result. The client's own retries need none. A fence is part of the write, so the lock's next holder needs a new
-   * key. Each namespace has keys of its own. The call times out within five minutes. The cluster remembers 100,000
-   * keys, so a flood of them shortens the ten minutes.
+   * key. Each namespace has keys of its own. The call times out within five minutes. A client can use up to 80,000 keys
+   * in ten minutes. Further ones get `SYNOD_ERR_BUSY`.
    */
   readonly idempotencyKey?: string;
 }

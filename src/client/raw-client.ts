@@ -1,3 +1,4 @@
+import { automaticKey } from "../store/retries/automatic-key.ts";
 import { type Bytes, keyOf, type RangeName, rangeOf, valueOf } from "../api/bytes.ts";
 import {
   commandOf,
@@ -131,6 +132,9 @@ export class RawClient implements CoordinationClient {
 
   /** An idempotency key spares a client that only takes locks the session. */
   revokeLease(id: LeaseId, options: CallOptions = {}): Promise<Of<Result, "leaseRevoked">> {
-    return this.write({ type: "revokeLease", id }, "leaseRevoked", { ...options, idempotencyKey: crypto.randomUUID() });
+    return this.write({ type: "revokeLease", id }, "leaseRevoked", {
+      ...options,
+      idempotencyKey: automaticKey(crypto.randomUUID()),
+    });
   }
 }

@@ -7,6 +7,7 @@ const CHECK_MS = 100;
 
 interface Monitored {
   readonly hasLeader: boolean;
+  readonly host: { replaying(): boolean };
   health(): { readonly ready: boolean };
 }
 
@@ -67,7 +68,8 @@ export class LeaderMonitor {
   #check(): void {
     this.#wasReady ||= this.#member.health().ready;
     this.#hadLeader ||= this.#member.hasLeader;
-    this.#failedChecks = this.#member.hasLeader ? 0 : this.#failedChecks + 1;
+    // A member looks for a leader only after its replay.
+    this.#failedChecks = this.#member.hasLeader || this.#member.host.replaying() ? 0 : this.#failedChecks + 1;
     if (this.#hadLeader || this.isCutOff) this.#firstElection.resolve();
     if (!this.isCutOff) return;
     for (const stream of this.#streams) stream.end(Code.unavailable, this.errorFor(stream).message);

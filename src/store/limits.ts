@@ -16,13 +16,13 @@ export const MAX_IDEMPOTENCY_KEY_BYTES = LIMITS.idempotencyKeyBytes.value;
  */
 export interface StateLimits extends SessionLimits {
   /**
-   * The maximum number of idempotency keys. Beyond it, the owner that has most loses its oldest. Each step of a
-   * transaction also counts toward the limit.
+   * The maximum number of idempotency keys. Each owner gets a share. Each step of a transaction also counts toward the
+   * limit.
    */
   readonly maxIdempotencyKeys: number;
   /** An idempotency key expires after this many milliseconds of log time. */
   readonly idempotencyWindowMs: number;
-  /** The maximum number of leases. Further grants are refused. */
+  /** The maximum number of leases. Each owner gets a share. */
   readonly maxLeases: number;
 }
 

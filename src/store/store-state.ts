@@ -1,3 +1,4 @@
+import { isStranger, isWithinShare } from "../base/shares.ts";
 import { atLimit } from "../base/limit-reached.ts";
 import { assert } from "../base/codec/assert.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
@@ -252,7 +253,11 @@ export class StoreState extends ReplicatedState<StoreResult> {
     const command = withoutCaller(bytes);
     this.#fields.parse(command);
     const { revision, enabled } = this.users;
-    const result = applyUserRules(this.#tables, callerOf(bytes), command);
+    const caller = callerOf(bytes);
+    const { name } = this.#owner;
+    if (enabled && this.#fields.code === COMMANDS.grantLease.code && (name === "" || isStranger(name)))
+      this.#owner = { ...this.#owner, name: `user:${caller.user}` };
+    const result = applyUserRules(this.#tables, caller, command);
     if (this.users.revision !== revision || this.users.enabled !== enabled) this.#tables.archive.usersSlot = this.slot;
     return result ?? this.#applyParsed(command);
   }
@@ -317,7 +322,9 @@ export class StoreState extends ReplicatedState<StoreResult> {
     if (fields.retry === RETRY_SESSION) return this.earlierResult(fields, this.#body, this.#retryOwner);
     this.#idempotencyKey = byteStringOf(command, fields.idempotencyStart, fields.idempotencyEnd);
     const recorded = this.#tables.idempotencyKeys.find(this.#retryOwner.name, this.#idempotencyKey, this.logTimeMs);
-    return recorded === null ? null : answerRepetition(STORE_RESULTS, recorded, this.#body);
+    if (recorded !== null) return answerRepetition(STORE_RESULTS, recorded, this.#body);
+    const limit = this.#tables.idempotencyKeys.reachedLimit(this.#retryOwner, this.#idempotencyKey);
+    return limit === null ? null : atLimit(limit, refused("SYNOD_ERR_BUSY"));
   }
 
   /** A command from the etcd port uses the member's own session. */
@@ -330,7 +337,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     if (retry === RETRY_SESSION) this.remember(remembered(result));
     if (retry === RETRY_KEY && !isForgotten(STORE_RESULTS, result)) {
       const recorded = { low: this.#body.low, high: this.#body.high, result: remembered(result) };
-      this.#tables.idempotencyKeys.record(this.#retryOwner.name, this.#idempotencyKey, recorded, this.logTimeMs);
+      this.#tables.idempotencyKeys.record(this.#retryOwner, this.#idempotencyKey, recorded, this.logTimeMs);
     }
     return result;
   }
@@ -412,9 +419,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
   #grantNewLease(): StoreResult {
     const { lease: id, ttlMs, nonce } = this.#fields;
     const { leases } = this.#tables;
-    if (leases.size >= this.limits.maxLeases) return atLimit("leases", refused("SYNOD_ERR_TOO_MANY_LEASES"));
-    if (leases.has(id)) return refused("SYNOD_ERR_LEASE_EXISTS");
     const { name, maxLeases } = this.#owner;
+    if (!isWithinShare(leases.heldBy(name), this.limits.maxLeases - leases.size))
+      return atLimit("leases", refused("SYNOD_ERR_TOO_MANY_LEASES"));
+    if (leases.has(id)) return refused("SYNOD_ERR_LEASE_EXISTS");
     if (maxLeases !== null && leases.heldBy(name) >= maxLeases)
       return atLimit("ruleLeases", refused("SYNOD_ERR_QUOTA"));
     const lease = leases.grant(id, ttlMs, nonce, this.logTimeMs, name);

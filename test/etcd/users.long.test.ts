@@ -229,7 +229,7 @@ test("the queue of passwords is bounded, and skips calls that are over", async (
   const passwords = new Passwords();
   const job = new Job(new Lane("client"));
   const calls = new AbortController();
-  const queued = Array.from({ length: MAX_QUEUED_PASSWORDS + 2 }, () =>
+  const queued = Array.from({ length: Math.ceil(0.8 * MAX_QUEUED_PASSWORDS) + 2 }, () =>
     passwords.hash("x", { job, signal: AbortSignal.any([calls.signal]) }).catch((error: Error) => error.message),
   );
   calls.abort(new Error("over"));

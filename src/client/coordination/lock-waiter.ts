@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { automaticKey } from "../../store/retries/automatic-key.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyOf } from "../../api/bytes.ts";
 import { buildTransaction } from "../../api/transaction-request.ts";
@@ -51,7 +52,7 @@ export class Contender {
   readonly #options: ContenderOptions;
   readonly #queue: string;
   /** Shared by all attempts to create the key, so a delayed duplicate of the request has no effect after `leave`. */
-  readonly #idempotencyKey = randomUUID();
+  readonly #idempotencyKey = automaticKey(randomUUID());
   #revision = 0;
   #wasSent = false;
   /**

@@ -3,10 +3,12 @@ import { fromUtf8 } from "../../base/codec/utf8.ts";
 
 /** The identity behind a command. It owns the sessions that it opens. */
 export interface Sender {
-  /** Empty for a client without an identity, and for a member's own commands. */
+  /** An identity, or the address of a stranger. Empty for a member's own commands. */
   readonly name: string;
   /** Whether it may use only what it owns. */
   readonly confined: boolean;
+  /** The memory that its kept results may take in one table, if it has a limit of its own. */
+  readonly maxKeptBytes?: number | undefined;
 }
 
 export const ANYBODY: Sender = Object.freeze({ name: "", confined: false });

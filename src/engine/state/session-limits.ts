@@ -15,8 +15,8 @@ export interface SessionLimits {
    */
   readonly sessionWindow: number;
   /**
-   * The maximum number of results across all sessions. Beyond it, the least recently used sessions are evicted. Must be
-   * at least `sessionWindow`. A large result counts once for each of its parts.
+   * The maximum number of results across all sessions. Each owner gets a share. Must be at least `sessionWindow`. A
+   * large result counts once for each of its parts.
    */
   readonly maxSessionResults: number;
 }

@@ -1,5 +1,6 @@
+import { Shares } from "../../base/shares.ts";
 import type { Digest } from "../../base/codec/digest.ts";
-import { atLimit, limitReached } from "../../base/limit-reached.ts";
+import { atLimit } from "../../base/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
@@ -7,7 +8,6 @@ import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import type { Result, ResultRules } from "../state-machine.ts";
 import type { SessionToken } from "./commands.ts";
 import { numberMap, type OrderedMap } from "./ordered-map.ts";
-import { OwnerCounts } from "./owner-counts.ts";
 import { answerRepetition, partsOf, RESULT_PART_BYTES } from "./recorded-result.ts";
 import { isForgotten } from "./results.ts";
 import { mayUse, type Sender } from "./sender.ts";
@@ -23,8 +23,8 @@ const SESSION_BYTES = 512;
 
 /**
  * The open sessions of clients (rule 22, exactly once). A session ends when it is closed or has been idle for too long
- * in log time. When there are too many sessions or results, the owner that has most loses its least recently used
- * session. A session's results are dropped when it ends.
+ * in log time. When there are too many sessions, the owner that has most loses its least recently used session. A
+ * session's results are dropped when it ends. Beyond an owner's share of the results, its new writes are refused.
  *
  * `answer` ignores an idle session even if `expire` has not ended it yet.
  */
@@ -40,10 +40,9 @@ export class SessionTable<R extends Result> implements StateTable {
   #nextSession = 1;
   /** A counter that increments whenever any session is used. */
   #uses = 0;
-  /** The total number of result parts across all sessions. See `partsOf`. */
-  #parts = 0;
-  readonly #sessionsOf = new OwnerCounts();
-  readonly #partsOf = new OwnerCounts();
+  readonly #sessionsOf = new Shares();
+  /** See `partsOf`. */
+  readonly #partsOf = new Shares();
   /** The session and the sequence number of the command that `answer` last let pass. */
   #session: Session<R> | null = null;
   #sequence = 0;
@@ -63,7 +62,7 @@ export class SessionTable<R extends Result> implements StateTable {
 
   /** The table's approximate memory use, in bytes. */
   get bytes(): number {
-    return this.size * SESSION_BYTES + this.#parts * RESULT_PART_BYTES;
+    return this.size * SESSION_BYTES + this.#partsOf.total * RESULT_PART_BYTES;
   }
 
   /** Opens a session and returns its id. Ids are never reused. */
@@ -112,7 +111,13 @@ export class SessionTable<R extends Result> implements StateTable {
     if (recorded !== undefined) return answerRepetition(rules, recorded, body);
     this.#session = session;
     this.#sequence = sequence;
-    return this.#isBeyondWindow(session, sequence) ? atLimit("sessionWindow", rules.refusal("SYNOD_ERR_BUSY")) : null;
+    const limit = this.#isBeyondWindow(session, sequence) ? "sessionWindow" : this.#reachedLimit(session, sender);
+    return limit === null ? null : atLimit(limit, rules.refusal("SYNOD_ERR_BUSY"));
+  }
+
+  #reachedLimit({ owner }: Session<R>, { maxKeptBytes }: Sender): "keptBytes" | "sessionResults" | null {
+    if (maxKeptBytes !== undefined && this.#partsOf.of(owner) * RESULT_PART_BYTES >= maxKeptBytes) return "keptBytes";
+    return this.#partsOf.admits(owner, this.#limits.maxSessionResults) ? null : "sessionResults";
   }
 
   /**
@@ -146,13 +151,6 @@ export class SessionTable<R extends Result> implements StateTable {
     const recorded = { low, high, result };
     session.record(this.#sequence, recorded);
     this.#addParts(session, partsOf(this.#rules, recorded));
-    while (this.#parts > this.#limits.maxSessionResults) {
-      const loser = this.#oldestOf(this.#partsOf.largest);
-      // The window bounds what one session holds beyond the limit.
-      if (loser === session) return;
-      limitReached("sessionResults");
-      this.#end(loser);
-    }
   }
 
   expire(logTimeMs: number): void {
@@ -229,7 +227,6 @@ export class SessionTable<R extends Result> implements StateTable {
   }
 
   #addParts({ owner }: Session<R>, change: number): void {
-    this.#parts += change;
     this.#partsOf.add(owner, change);
   }
 

@@ -12,7 +12,7 @@ const MIN_RESULT_BYTES = 17;
 export class Session<R extends Result> {
   readonly #rules: ResultRules<R>;
   readonly id: number;
-  /** The name of the identity that opened it; empty if it had none. */
+  /** The name of the sender that opened it. */
   owner = "";
   /** The table's epoch in which this object was made. `SessionTable.freeze` begins a new epoch. */
   readonly epoch: number;

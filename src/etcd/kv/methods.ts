@@ -1,4 +1,4 @@
-import type Long from "long";
+import Long from "long";
 import { NO_RETRY } from "../../store/commands.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../store/limits.ts";
 import { NO_LEASE } from "../../store/records.ts";
@@ -64,7 +64,30 @@ async function run(context: CallContext, operation: Operation): Promise<object> 
     .catch(failAfter(outcome));
 }
 
-async function txn(request: TxnRequest, context: CallContext): Promise<object> {
+function txn(request: TxnRequest, context: CallContext): Promise<object> {
+  if (!replaceNegativeRevisions(request, context.member.host.compactRevision() > 0 ? 0 : -1))
+    return runTxn(request, context);
+  return runTxn(request, context).catch((error: unknown) => {
+    throw hasCode(error, "SYNOD_ERR_FUTURE_REVISION") ? etcdError("mvcc: required revision has been compacted") : error;
+  });
+}
+
+/**
+ * In the branch that runs, etcd refuses a negative revision as compacted. Only -1 passes, until the first compaction.
+ * The state has no negative revisions, so one that it never reaches stands in. Returns whether there was any.
+ */
+function replaceNegativeRevisions({ success, failure }: TxnRequest, lowest: number): boolean {
+  let found = false;
+  for (const { request_range: read, request_txn: nested } of [...success, ...failure]) {
+    if (nested !== null && replaceNegativeRevisions(nested, lowest)) found = true;
+    if (read === null || !read.revision.lessThan(lowest)) continue;
+    Object.assign(read, { revision: Long.MAX_VALUE });
+    found = true;
+  }
+  return found;
+}
+
+async function runTxn(request: TxnRequest, context: CallContext): Promise<object> {
   const transaction = toTransaction(request, context.member.host.limits.transaction.branchSteps);
   const parts = countOperations(transaction) + countCompares(transaction);
   if (parts > FREE_PARTS) context.reserve(parts * PART_BYTES, () => etcdError("too many requests"));

@@ -1,8 +1,9 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { rangeAfter } from "../../store/key-range.ts";
 import type { RangeItem } from "../../store/records.ts";
 import { holdsFor } from "../../store/transactions/compare.ts";
 import type { Compare, OperationResult, Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
-import { etcdError, hasCode } from "../errors.ts";
+import { hasCode } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
 import type { RangeOperation } from "./requests.ts";
 import { transact } from "./transact.ts";
@@ -46,7 +47,7 @@ async function runAt(context: CallContext, transaction: ReadOnly, revision: numb
   const results: OperationResult[] = [];
   const operations = succeeded ? transaction.success : transaction.failure;
   for (const operation of operations) {
-    if (operation.revision > revision) throw etcdError("mvcc: required revision is a future revision");
+    if (operation.revision > revision) throw new SynodError("SYNOD_ERR_FUTURE_REVISION");
     const query = { ...operation, revision: operation.revision || revision };
     const first = await context.read(query, "local");
     if (operations.length > 1) reserveItems(context, first.items);

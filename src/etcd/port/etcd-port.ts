@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Server as TlsServer, TLSSocket } from "node:tls";
+import { laneOf } from "../../net/scheduler/lane.ts";
 import type { Service } from "../../api/service.ts";
 import type { ListenAddress } from "../../net/listen.ts";
 import { Listener, peek, type Protocols, type Serve, TLS_START } from "../../net/listener/listener.ts";
@@ -15,6 +16,7 @@ import { GrpcServer } from "../../net/grpc/server.ts";
 import { socketBelow } from "../../net/node-internals.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
+import { etcdError } from "../errors.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
 import { handleCalls } from "../router.ts";
 import { commonNameOf, identifyByCertificate } from "./common-name.ts";
@@ -65,7 +67,10 @@ export class EtcdPort {
     this.#member = new EtcdMember(host);
     const { ledger } = options;
     this.#listener = new Listener({ ...options, silentMs: SILENT_MS, waitsForLogins: true });
-    const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
+    const handler = handleCalls(this.#member, (socket) => {
+      if (!this.#hasShare(socket)) throw etcdError("too many requests");
+      return options.serviceFor(socket);
+    });
     this.#grpc = new GrpcServer(handler, {
       maxMessageBytes: host.limits.messageBytes,
       ledger,
@@ -157,11 +162,17 @@ export class EtcdPort {
       const account = this.#options.ledger.of(socket);
       this.#listener.connections.began(socket);
       if (serves === "metrics") this.#listener.connections.servesPublic(socket);
+      else if (!this.#hasShare(socket)) return void socket.destroy();
       this.#grpc.accept(socket, {
         grpc: serves === "all" || serves === "grpc",
         http: (request, response) => this.#gateway.serve(request, response, account, listener),
       });
     });
+  }
+
+  /** A connection takes its slot before any login, so it counts by its address. */
+  #hasShare(socket: Socket): boolean {
+    return this.#listener.connections.admit(socket, laneOf(socket).origin);
   }
 
   #refuse(socket: Socket, reason: string): void {

@@ -7,7 +7,9 @@ import { EtcdError } from "../errors.ts";
 import { encode } from "../proto/schema.ts";
 import { checkJsonFields } from "../request-size.ts";
 
-const INTEGER = /^-?(?:0|[1-9]\d{0,19})$/;
+const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
+/** No integer of 64 bits has more digits. */
+const MAX_DIGITS = 20;
 
 /** The fields of each `oneof` in a request. The schema has them as plain fields. */
 const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
@@ -28,7 +30,7 @@ export function* fromJson(type: Type, received: string, maxFields?: number): Ste
     if (received.startsWith("\xef\xbb\xbf")) throw new Error("it begins with a byte order mark");
     const mayRepeat = (name: string): boolean => !knownNames(type).has(name);
     // The check above has limited the parts.
-    const json = yield* parseJsonInSteps(bytes.toString(), { mayRepeat, number: keepExact, maxParts: Infinity });
+    const json = yield* parseJsonInSteps(bytes.toString(), { mayRepeat, number: toInteger, maxParts: Infinity });
     yield;
     const message = toMessage(type, json);
     yield;
@@ -66,10 +68,15 @@ function knownNames(request: Type): ReadonlySet<string> {
   return names;
 }
 
-/** Keeps the text of a number that JavaScript would round. Clients send lease ids as JSON numbers. */
-function keepExact(source: string): unknown {
-  const value = Number(source);
-  return Number.isSafeInteger(value) && !/\.0*[1-9]\d*$/.test(source) ? value : source;
+/** The exact value of a JSON number in any notation, such as `3e1`. Returns NaN unless it is an integer. */
+function toInteger(text: string): bigint | number {
+  const [, sign, whole, fraction = "", exponent = "0"] = NUMBER.exec(text) ?? [];
+  if (whole === undefined) return NaN;
+  const digits = whole === "0" ? fraction : whole + fraction;
+  if (!/[1-9]/.test(digits)) return 0n;
+  const point = digits.length - fraction.length + Number(exponent);
+  if (point < 1 || point > MAX_DIGITS || /[1-9]/.test(digits.slice(point))) return NaN;
+  return BigInt(sign + digits.slice(0, point).padEnd(point, "0"));
 }
 
 /**
@@ -98,12 +105,14 @@ function toValue(field: Field, value: unknown): unknown {
   const { resolvedType, type } = field;
   if (resolvedType instanceof protobuf.Type) return toMessage(resolvedType, value);
   if (resolvedType instanceof protobuf.Enum) {
-    const number = typeof value === "string" ? resolvedType.values[value] : value;
-    if (typeof number === "number" && number === (number | 0)) return number;
+    if (typeof value === "string" && Object.hasOwn(resolvedType.values, value)) return resolvedType.values[value];
+    if (typeof value === "bigint" && BigInt.asIntN(32, value) === value) return Number(value);
   } else if (type === "bytes") {
     if (typeof value === "string" && isBase64(value)) return Buffer.from(value, "base64");
   } else if (field.long) {
-    if (typeof value !== "object" && fits(String(value), type)) return String(value);
+    const number = typeof value === "string" ? toInteger(value) : value;
+    const wrap = type === "uint64" ? BigInt.asUintN : BigInt.asIntN;
+    if (typeof number === "bigint" && wrap(64, number) === number) return String(number);
   } else if (type === "bool" ? typeof value === "boolean" : typeof value === "string" && value.isWellFormed())
     return value;
   throw invalid(field);
@@ -122,10 +131,6 @@ function isBase64(text: string): boolean {
   // Removing a million line breaks would take ten times as long.
   if (hasAny("\r\n")) for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) < 0x20) digits -= 1;
   return text.length % 4 === 0 ? digits % 4 === 0 : digits % 4 !== 1 && padding === -1;
-}
-
-function fits(text: string, type: string): boolean {
-  return INTEGER.test(text) && (type === "uint64" ? BigInt.asUintN : BigInt.asIntN)(64, BigInt(text)) === BigInt(text);
 }
 
 function invalid({ name, type, repeated }: Field): Error {

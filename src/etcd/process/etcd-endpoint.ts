@@ -1,5 +1,4 @@
 import type { Socket } from "node:net";
-import { TLSSocket } from "node:tls";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort } from "../../net/host-port.ts";
 import type { EtcdHost } from "../etcd-member.ts";
@@ -107,8 +106,7 @@ export class EtcdEndpoint {
     const { gate, logins } = this.#parts;
     const name = commonNameOf(socket);
     if (name === null && logins.rootPassword !== null) return gate.forEtcdUser().service;
-    return (name === null ? gate.forAnonymous({ encrypted: socket instanceof TLSSocket }) : gate.forCommonName(name))
-      .service;
+    return (name === null ? gate.forAnonymous(socket) : gate.forCommonName(name)).service;
   }
 
   #host(): EtcdHost {

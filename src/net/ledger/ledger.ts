@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { strangerAt } from "../../base/shares.ts";
 
 /** The limit for a server that admits nobody, such as one for probes. Its callers get a quarter of this. */
 export const SMALL_SERVER_BYTES = 64 * 1024 * 1024;
@@ -151,7 +152,7 @@ export class Account {
     this.ledger = ledger;
     this.number = ++ledger.opened;
     this.#socket = socket;
-    this.#client = ledger.unauthenticated.join(socket.remoteAddress ?? "", this);
+    this.#client = ledger.unauthenticated.join(strangerAt(socket.remoteAddress), this);
     socket.once("close", () => this.close());
     if (socket.destroyed) this.close();
     this.keep(CONNECTION_BYTES);

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { Shares } from "../../base/shares.ts";
 import type { Ledger } from "../ledger/ledger.ts";
 
 /**
@@ -16,6 +17,8 @@ interface Entry {
   phase: Phase;
   /** Unanswered requests. */
   requests: number;
+  /** The client in whose share it counts while it is busy. */
+  client: string | null;
   /** When the connection was made. */
   readonly sinceMs: number;
 }
@@ -23,14 +26,14 @@ interface Entry {
 /**
  * All connections to a listener, from clients, probes and peers. A new connection is always accepted: at the limit, it
  * evicts the one that has been silent the longest, or else the one that has been idle the longest. Clients with a
- * request or a WebSocket may use all slots except a reserve. So idle or hostile clients cannot lock out probes or
- * peers.
+ * request or a WebSocket share all slots except a reserve. So idle or hostile clients cannot lock out probes or peers.
  */
 export class Connections {
   readonly #ledger: Ledger;
   readonly #limit: number;
   readonly #onLimit: () => void;
   readonly #entries = new Map<Socket, Entry>();
+  readonly #shares = new Shares();
   /** Both sets are ordered by when the connections started waiting, oldest first. */
   readonly #waiting = { silent: new Set<Socket>(), idle: new Set<Socket>() };
   /** The underlying connection of each decrypted socket. */
@@ -45,7 +48,7 @@ export class Connections {
 
   /** Accepts a new connection, and closes another one if there are too many. */
   add(socket: Socket): void {
-    this.#entries.set(socket, { phase: "silent", requests: 0, sinceMs: performance.now() });
+    this.#entries.set(socket, { phase: "silent", requests: 0, client: null, sinceMs: performance.now() });
     this.#waiting.silent.add(socket);
     socket.once("close", () => this.#forget(socket));
     this.#ledger.of(socket);
@@ -108,12 +111,17 @@ export class Connections {
     return this.#entries.get(this.#connection(socket))?.phase === "silent";
   }
 
-  /** Whether a client's new request must be refused, because clients have reached their connection limit. */
-  refusesClients(): boolean {
-    const busy = this.#entries.size - this.#waiting.silent.size - this.#waiting.idle.size;
-    const full = busy > this.#limit - Math.min(RESERVED, Math.ceil(this.#limit / 2));
-    if (full) this.#onLimit();
-    return full;
+  /** Counts a busy connection in a client's share. Returns false if its request must be refused. */
+  admit(requestSocket: Socket, client: string): boolean {
+    const entry = this.#entries.get(this.#connection(requestSocket));
+    if (entry === undefined || entry.client !== null) return true;
+    if (!this.#shares.admits(client, this.#limit - Math.min(RESERVED, Math.ceil(this.#limit / 2)))) {
+      this.#onLimit();
+      return false;
+    }
+    entry.client = client;
+    this.#shares.add(client, 1);
+    return true;
   }
 
   closeAll(): void {
@@ -140,9 +148,17 @@ export class Connections {
     if (entry.phase !== "busy") this.#waiting[entry.phase].delete(socket);
     if (phase === "idle") this.#waiting.idle.add(socket);
     entry.phase = phase;
+    this.#leaveShare(entry);
+  }
+
+  #leaveShare(entry: Entry | undefined): void {
+    if (entry === undefined || entry.client === null) return;
+    this.#shares.add(entry.client, -1);
+    entry.client = null;
   }
 
   #forget(socket: Socket): void {
+    this.#leaveShare(this.#entries.get(socket));
     this.#entries.delete(socket);
     this.#waiting.silent.delete(socket);
     this.#waiting.idle.delete(socket);

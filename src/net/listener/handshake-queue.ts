@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { strangerAt } from "../../base/shares.ts";
 import { CHUNK_BYTES, type Ledger } from "../ledger/ledger.ts";
 
 /** Callers that do not wait may fill this share of the memory for unauthenticated ones. The queue needs the rest. */
@@ -35,7 +36,7 @@ export class HandshakeQueue {
 
   /** Calls `begin` in the socket's turn, with all its bytes unread. Never calls it if the client has gone. */
   add(socket: Socket, begin: () => void): void {
-    const address = socket.remoteAddress ?? "";
+    const address = strangerAt(socket.remoteAddress);
     const queue = this.#waiting.get(address) ?? new Set();
     const putBack = this.#readAhead(socket);
     const close = (): void => void socket.destroy();

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { strangerAt } from "../../base/shares.ts";
 import { type Flow, type Party, scheduler, UNAUTHENTICATED } from "./scheduler.ts";
 
 /** A request up to this size takes so little time to parse that it need not wait for a turn. */
@@ -9,13 +10,15 @@ const lanes = new WeakMap<Socket, Lane>();
 /** The lane of a client's connection. Its party is the client's address until `identify` names another. */
 export function laneOf(socket: Socket): Lane {
   let lane = lanes.get(socket);
-  if (lane === undefined) lanes.set(socket, (lane = new Lane(`address:${socket.remoteAddress}`, socket)));
+  if (lane === undefined) lanes.set(socket, (lane = new Lane(strangerAt(socket.remoteAddress), socket)));
   return lane;
 }
 
 /** The way into the scheduler for one connection, or for one kind of the member's own work. */
 export class Lane implements Flow {
   party: string;
+  /** Its first party. For a connection, that is the client's address. */
+  readonly origin: string;
   readonly tasks: (() => void)[] = [];
   usedMs = 0;
   queuedIn: Party | null = null;
@@ -25,6 +28,7 @@ export class Lane implements Flow {
 
   constructor(party: string, connection: { readonly destroyed: boolean } = { destroyed: false }) {
     this.party = party;
+    this.origin = party;
     this.#connection = connection;
   }
 

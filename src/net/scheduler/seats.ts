@@ -1,3 +1,4 @@
+import { Shares } from "../../base/shares.ts";
 import type { Lane } from "./lane.ts";
 import { UNAUTHENTICATED } from "./scheduler.ts";
 
@@ -20,9 +21,9 @@ export class Seats {
   readonly #taken = new Set<{ readonly lane: Lane; readonly party: string }>();
   /** Both maps are in the order of the next turns. */
   readonly #waiting = new Map<string, Map<Lane, Set<Seated>>>();
-  #waitingCount = 0;
+  readonly #shares = new Shares();
 
-  /** Once `maxWaiting` requests wait, only lanes that have none waiting may add one. */
+  /** Beyond a party's share of `maxWaiting`, only its lanes that have none waiting may add one. */
   constructor(size: number, maxWaiting: number) {
     this.#size = size;
     this.#maxWaiting = maxWaiting;
@@ -30,7 +31,7 @@ export class Seats {
 
   /** Takes a seat, or returns null if none is free for this lane. */
   take(lane: Lane): Leave | null {
-    return this.#admitsParty(lane.party) && this.#admitsLane(lane) ? this.#seat(lane, lane.party) : null;
+    return this.#admitsParty(lane.party) && this.#admitsLane(lane) ? this.#seat(lane) : null;
   }
 
   /**
@@ -38,25 +39,26 @@ export class Seats {
    * wait. Withdraw the request when its client has gone, because the ledger no longer counts what it holds.
    */
   request(lane: Lane, seated: Seated): Withdraw | null {
-    const { party } = lane;
+    // Strangers wait by their address, so that the logins of one do not hold up all others.
+    const party = lane.party === UNAUTHENTICATED ? lane.origin : lane.party;
     const lanes = this.#waiting.get(party) ?? new Map<Lane, Set<Seated>>();
     const queue = lanes.get(lane) ?? new Set();
-    if (this.#waitingCount >= this.#maxWaiting && queue.size > 0) return null;
+    if (!this.#shares.admits(party, this.#maxWaiting) && queue.size > 0) return null;
     queue.add(seated);
     this.#waiting.set(party, lanes.set(lane, queue));
-    this.#waitingCount += 1;
+    this.#shares.add(party, 1);
     this.#seatNext();
     return () => {
       if (!queue.delete(seated)) return false;
-      this.#waitingCount -= 1;
+      this.#shares.add(party, -1);
       if (queue.size === 0) lanes.delete(lane);
       if (lanes.size === 0) this.#waiting.delete(party);
       return true;
     };
   }
 
-  #seat(lane: Lane, party: string): Leave {
-    const seat = { lane, party };
+  #seat(lane: Lane): Leave {
+    const seat = { lane, party: lane.party };
     this.#taken.add(seat);
     return () => {
       this.#taken.delete(seat);
@@ -68,17 +70,17 @@ export class Seats {
   #seatNext(): boolean {
     if (this.#taken.size === this.#size) return false;
     for (const [party, lanes] of this.#waiting) {
-      if (!this.#admitsParty(party)) continue;
       for (const [lane, queue] of lanes) {
+        if (!this.#admitsParty(lane.party)) break;
         if (!this.#admitsLane(lane)) continue;
         const seated = queue.values().next().value as Seated;
         queue.delete(seated);
-        this.#waitingCount -= 1;
+        this.#shares.add(party, -1);
         lanes.delete(lane);
         if (queue.size > 0) lanes.set(lane, queue);
         this.#waiting.delete(party);
         if (lanes.size > 0) this.#waiting.set(party, lanes);
-        seated(this.#seat(lane, party));
+        seated(this.#seat(lane));
         return true;
       }
     }

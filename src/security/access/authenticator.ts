@@ -1,4 +1,5 @@
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey } from "jose";
+import { Shares, strangerAt } from "../../base/shares.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -12,9 +13,6 @@ const MAX_LIFETIME_S = 24 * 60 * 60;
 const CLOCK_TOLERANCE_S = 60;
 const ALGORITHMS = ["RS256", "ES256", "ES384", "ES512"];
 const MAX_CACHED = 4096;
-/** Limits on concurrent signature checks. The per-address limit keeps a flood from locking out other clients. */
-const MAX_CHECKS = LIMITS.tokenChecks.value;
-const MAX_CHECKS_PER_ADDRESS = LIMITS.addressTokenChecks.value;
 
 /** Turns tokens into principals, for one version of `access.json`. */
 export class Authenticator {
@@ -23,7 +21,8 @@ export class Authenticator {
   readonly #staticNames: ReadonlyMap<string, string>;
   /** Keyed by token hash. Only valid tokens are cached, so an attacker cannot evict entries. */
   readonly #verified = new Map<string, ServiceAccount>();
-  readonly #checks = new Map<string, { readonly address: string; readonly result: Promise<Principal> }>();
+  readonly #checks = new Map<string, Promise<Principal>>();
+  readonly #shares = new Shares();
   readonly #trust = new Map<string | undefined, string>();
   #keys: JWTVerifyGetKey | undefined;
 
@@ -42,7 +41,7 @@ export class Authenticator {
     const known = this.#verified.get(hash);
     if (known !== undefined) return this.#unlessExpired(known);
     if (this.#file.tokenKeys === undefined || !token.includes(".")) throw refused("this cluster does not know it");
-    return this.#checks.get(hash)?.result ?? this.#check(token, hash, address);
+    return this.#checks.get(hash) ?? this.#check(token, hash, strangerAt(address));
   }
 
   /** Whether this version of the file still accepts a principal's token, ignoring its expiry. */
@@ -62,17 +61,20 @@ export class Authenticator {
     return trust;
   }
 
-  #check(token: string, hash: string, address: string): Promise<Principal> {
-    const own = [...this.#checks.values()].filter((check) => check.address === address);
-    if (this.#checks.size >= MAX_CHECKS || own.length >= MAX_CHECKS_PER_ADDRESS)
+  #check(token: string, hash: string, client: string): Promise<Principal> {
+    if (!this.#shares.admits(client, LIMITS.tokenChecks.value))
       throw atLimit(
-        this.#checks.size >= MAX_CHECKS ? "tokenChecks" : "addressTokenChecks",
+        "tokenChecks",
         new SynodError("SYNOD_ERR_BUSY", "This member is checking too many tokens. Try again."),
       );
     const result = this.#verify(token)
       .then((account) => this.#remember(hash, account))
-      .finally(() => this.#checks.delete(hash));
-    this.#checks.set(hash, { address, result });
+      .finally(() => {
+        this.#checks.delete(hash);
+        this.#shares.add(client, -1);
+      });
+    this.#checks.set(hash, result);
+    this.#shares.add(client, 1);
     return result;
   }
 

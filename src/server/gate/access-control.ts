@@ -18,6 +18,8 @@ export interface Caller {
   readonly service: Service;
   /** Callers with the same identity share their turns and their memory. Null if the caller has none. */
   readonly identity: string | null;
+  /** Its identity, or else its address. Shares, load and watches count under this name. */
+  readonly client: string;
   /** Throws a `SynodError` unless the caller has this right. `action` names the request in the log. */
   require(need: Need, action: string): void;
   /** The requests of all clients to this member. Throws a `SynodError` unless the caller may read all keys. */
@@ -27,6 +29,11 @@ export interface Caller {
   ownRights(): CallerRights;
   /** Calls `end` once, when the caller's token expires or its rights change. Returns a function that cancels this. */
   onRevoked(end: () => void): () => void;
+}
+
+/** The controller and the members have the cluster key. They must get through, however many clients fill a pool. */
+export function needsNoShare({ identity }: Caller): boolean {
+  return identity === "clusterKey";
 }
 
 /** Decides who may use the API. `Gate` in src/security/access implements it. */
@@ -49,6 +56,7 @@ export function openGate(service: Service): AccessControl {
   const caller: Caller = {
     service,
     identity: null,
+    client: "anonymous",
     require: () => {},
     load: () => [],
     openWatches: () => ({ clients: [], more: false }),

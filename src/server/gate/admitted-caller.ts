@@ -1,3 +1,4 @@
+import { strangerAt } from "../../base/shares.ts";
 import type { Caller, Need } from "./access-control.ts";
 import type { Service } from "../../api/service.ts";
 import type { CallerRights, ClientLoad, OpenWatches } from "../../api/types.ts";
@@ -49,7 +50,7 @@ export class AdmittedCaller implements Caller, Authority {
     this.scope = "name" in principal ? nameOf(principal) : null;
     this.#host = host;
     this.#address = address;
-    this.client = this.identity ?? (address === undefined ? "anonymous" : `address:${address}`);
+    this.client = this.identity ?? strangerAt(address);
     this.#policy = host.policy;
     this.#rights = host.policy.rightsOf(principal);
     this.#reviewed = this.#rights;

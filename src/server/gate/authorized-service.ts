@@ -1,3 +1,4 @@
+import { isStranger } from "../../base/shares.ts";
 import type { ResetOptions } from "../../api/types.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import type { Fork } from "../../engine/state/commands.ts";
@@ -44,8 +45,6 @@ export interface Authority extends Omit<Caller, "service" | "identity"> {
   readonly revocations: number;
   /** The name under which this caller owns leases, sessions and idempotency keys. Null if it has none. */
   readonly scope: string | null;
-  /** Its name in the tables of load and of watches. */
-  readonly client: string;
   readonly watches: WatchTable;
   /** Where its requests are counted. */
   readonly counters: ReturnType<LoadTable["of"]>;
@@ -88,12 +87,13 @@ export class AuthorizedService implements Service {
 
   /** Puts the caller and its limits before a command, unless they cannot affect it. */
   #owned(command: Uint8Array): Uint8Array {
-    const { scope: name, rights } = this.#caller;
+    const { scope, client, rights } = this.#caller;
     const { write, maxLeases, quotas } = rights;
     const traits = traitsOf(command);
     const creates = traits === COMMANDS.grantLease || traits === COMMANDS.openSession || hasIdempotencyKey(command);
     // The leader lets the transactions of different owners take turns.
     const needsOwner = creates || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
+    const name = scope ?? (creates && isStranger(client) ? client : null);
     if (name === null || !needsOwner) return command;
     if (this.#owner?.rights !== rights)
       this.#owner = { rights, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };

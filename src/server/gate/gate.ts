@@ -107,16 +107,17 @@ export class Gate implements AccessControl {
     return this.#sharedCaller({ kind: "etcdUser" });
   }
 
-  forAnonymous({ encrypted }: { readonly encrypted: boolean }): Caller {
-    return this.#sharedCaller(this.#anonymous(encrypted, undefined));
+  forAnonymous(socket: Socket): Caller {
+    const address = socket.remoteAddress;
+    return this.#sharedCaller(this.#anonymous(socket instanceof TLSSocket, address), address);
   }
 
   /** Cached, because etcd's API asks for the caller of every request. */
-  #sharedCaller(principal: Principal): Caller {
-    const name = nameOf(principal);
+  #sharedCaller(principal: Principal, address?: string): Caller {
+    const name = address ?? nameOf(principal);
     const known = this.#shared.get(name);
     if (known !== undefined) return known;
-    const caller = this.#callerOf(principal, undefined);
+    const caller = this.#callerOf(principal, address);
     if (this.#shared.size >= MAX_SHARED) this.#shared.clear();
     this.#shared.set(name, caller);
     return caller;

@@ -1,5 +1,6 @@
 import { hash, randomUUID } from "node:crypto";
 import type { FastifyReply } from "fastify";
+import { automaticKey } from "../../store/retries/automatic-key.ts";
 import { guardTransaction, resultOfGuarded } from "../../api/conditional-write.ts";
 import { leaseToText } from "../../api/lease-text.ts";
 import { ttl } from "../../api/numbers.ts";
@@ -155,7 +156,7 @@ async function grantLease(
 
 /** The client's idempotency key, or a random one, with which this member can resend the write to the next leader. */
 function tokenOf(input: Given<typeof RETRY_HEADER>): KeyToken {
-  return input["Idempotency-Key"] ?? { kind: "key", key: randomUUID() };
+  return input["Idempotency-Key"] ?? { kind: "key", key: automaticKey(randomUUID()) };
 }
 
 function answerLeases(reply: FastifyReply, { revision, leases, more }: QueryResult & { type: "leases" }): void {

@@ -1,23 +1,14 @@
-import { atLimit } from "../../base/limit-reached.ts";
-import { LIMITS } from "../../base/limits.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { EventStream } from "./event-stream.ts";
 import { RESUME_HEADER } from "./parameters.ts";
 import { type Route, route } from "./routes.ts";
+import { StreamPool } from "./stream-pool.ts";
 
-const MAX_STREAMS = LIMITS.eventStreams.value;
-
-/** The open `GET /v1/events` streams. A single timer sends the heartbeats for all of them. */
+/** The open `GET /v1/events` streams. */
 export class EventRoutes {
-  readonly #streams = new Set<EventStream>();
-  readonly #heartbeat: NodeJS.Timeout;
+  readonly #streams: StreamPool<EventStream>;
 
   constructor(heartbeatMs: number) {
-    this.#heartbeat = setInterval(() => this.#beat(), heartbeatMs).unref();
-  }
-
-  get count(): number {
-    return this.#streams.size;
+    this.#streams = new StreamPool("eventStreams", heartbeatMs);
   }
 
   route(): Route {
@@ -30,16 +21,10 @@ export class EventRoutes {
       headers: RESUME_HEADER,
       responds: { 200: { description: "An endless stream of events.", content: { "text/event-stream": {} } } },
       handler: ({ "Last-Event-ID": afterId }, request, reply) => {
-        if (this.#streams.size >= MAX_STREAMS) {
-          throw atLimit(
-            "eventStreams",
-            new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} event streams.`),
-          );
-        }
-        reply.hijack();
-        const onEnd = (stream: EventStream): void => void this.#streams.delete(stream);
-        const stream = new EventStream(reply.raw, request.caller.service, afterId, onEnd);
-        this.#streams.add(stream);
+        const stream = this.#streams.open(request.caller, (onEnd) => {
+          reply.hijack();
+          return new EventStream(reply.raw, request.caller.service, afterId, onEnd);
+        });
         reply.raw.once(
           "close",
           request.caller.onRevoked(() => stream.end()),
@@ -50,11 +35,6 @@ export class EventRoutes {
 
   /** Ends every stream. */
   close(): void {
-    clearInterval(this.#heartbeat);
-    for (const stream of this.#streams) stream.end();
-  }
-
-  #beat(): void {
-    for (const stream of this.#streams) stream.heartbeat();
+    this.#streams.close((stream) => stream.end());
   }
 }

@@ -24,7 +24,7 @@ import { acceptTls, type RequiredTls, requireTls } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";
 import { WebSocketEndpoint } from "./websocket-endpoint.ts";
 import { EventRoutes } from "./event-routes.ts";
-import { type Caller, type AccessControl, openGate } from "../gate/access-control.ts";
+import { type Caller, type AccessControl, needsNoShare, openGate } from "../gate/access-control.ts";
 import { refuseSocket, refuseUnrouted, sendError, toSynodError } from "./http-errors.ts";
 import { COORDINATION_ROUTES } from "./coordination-routes.ts";
 import { refuseWithoutRoom } from "./http-memory.ts";
@@ -305,20 +305,19 @@ class ApiServer implements Api {
     if (lacksCertificate && url !== PROOF_PATH && !this.#gate.hasKey(socket)) return badRequest(NO_HTTPS);
     if (probe) return null;
     if (this.#options.allowsHost?.(headers.host) === false) return new SynodError("SYNOD_ERR_HOST_NAME");
-    if (this.#listener.connections.refusesClients()) return new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS);
     return null;
   }
 
   /** Refuses a request before its body is read. An unknown path needs an identity too. */
   #guard(request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void {
-    const { access = "client" } = request.routeOptions.config;
+    const { access = "client", probe = false } = request.routeOptions.config;
     if (access === "public") {
       this.#listener.connections.servesPublic(request.socket);
       if (!hasBody(request.raw)) return done();
       void reply.header("connection", "close");
       return done(badRequest("This request takes no body."));
     }
-    this.#admit(request.raw, (caller) => {
+    this.#admit(request.raw, probe, (caller) => {
       if (caller instanceof Error) {
         void reply.header("connection", "close");
         return done(caller);
@@ -334,12 +333,13 @@ class ApiServer implements Api {
   }
 
   /** Calls `next` at once, unless a signature has to be verified. */
-  #admit(request: IncomingMessage, next: (outcome: Caller | Error) => void): void {
+  #admit(request: IncomingMessage, probe: boolean, next: (outcome: Caller | Error) => void): void {
     const admitted = (caller: Caller): void => {
       // A stream that started now would miss the event that ends it.
       if (this.#closed !== null || request.socket.destroyed) return next(new SynodError("SYNOD_ERR_STOPPING"));
       if (caller.identity !== null) laneOf(request.socket).identify(caller.identity);
-      const hasRoom = this.#ledger.of(request.socket).admit(caller.identity);
+      const hasShare = probe || needsNoShare(caller) || this.#listener.connections.admit(request.socket, caller.client);
+      const hasRoom = hasShare && this.#ledger.of(request.socket).admit(caller.identity);
       next(hasRoom ? caller : new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS));
     };
     let caller;
@@ -376,7 +376,7 @@ class ApiServer implements Api {
       if (request.url !== path) return refuseSocket(socket, badRequest(`${path} takes no query parameters.`));
       const refusal = this.#refuseClient(request, {});
       if (refusal !== null) return refuseSocket(socket, refusal);
-      return this.#admit(request, (caller) => {
+      return this.#admit(request, false, (caller) => {
         if (caller instanceof Error) refuseSocket(socket, toSynodError(caller) ?? new SynodError("SYNOD_ERR_INTERNAL"));
         else this.#gateway.accept(request, socket, head, caller);
       });

@@ -1,6 +1,4 @@
 import type { FastifyRequest } from "fastify";
-import { atLimit } from "../../base/limit-reached.ts";
-import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, integerFrom } from "../../base/input/checks.ts";
 import { keysWithPrefix, type KeyRange, oneKey } from "../../store/key-range.ts";
@@ -9,9 +7,9 @@ import { marked, positionIn } from "./named-cluster.ts";
 import { changes } from "./openapi/key-responses.ts";
 import { decimal, flag, keyIn, utf8Bytes } from "./parameters.ts";
 import { type Given, type Route, route } from "./routes.ts";
+import { StreamPool } from "./stream-pool.ts";
 import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 
-const MAX_STREAMS = LIMITS.httpWatches.value;
 /** Shows a client that its idle stream is alive. It waits for nothing. */
 const HEARTBEAT_MS = 5000;
 
@@ -29,13 +27,12 @@ const STREAM = {
   content: { "application/x-ndjson": { schema: changes }, "text/event-stream": {} },
 };
 
-/** The open responses to `GET /v1/watch`. A single timer sends the heartbeats for all of them. */
+/** The open responses to `GET /v1/watch`. */
 export class WatchRoutes {
-  readonly #streams = new Set<WatchStream>();
-  readonly #heartbeat: NodeJS.Timeout;
+  readonly #streams: StreamPool<WatchStream>;
 
   constructor(heartbeatMs = HEARTBEAT_MS) {
-    this.#heartbeat = setInterval(() => this.#beat(), heartbeatMs).unref();
+    this.#streams = new StreamPool("httpWatches", heartbeatMs);
   }
 
   route(): Route {
@@ -50,15 +47,11 @@ export class WatchRoutes {
       responds: { 200: STREAM },
       handler: (input, request, reply) => {
         const options = optionsOf(request, input);
-        if (this.#streams.size >= MAX_STREAMS)
-          throw atLimit(
-            "httpWatches",
-            new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} watches over HTTP.`),
-          );
-        const stream = new WatchStream(reply.raw, request.account, request.caller.service, options, () =>
-          this.#streams.delete(stream),
+        const { account, caller } = request;
+        const stream = this.#streams.open(
+          caller,
+          (onEnd) => new WatchStream(reply.raw, account, caller.service, options, onEnd),
         );
-        this.#streams.add(stream);
         reply.hijack();
         stream.begin();
       },
@@ -67,12 +60,7 @@ export class WatchRoutes {
 
   /** Ends every stream. */
   close(): void {
-    clearInterval(this.#heartbeat);
-    for (const stream of this.#streams) stream.ended(new SynodError("SYNOD_ERR_STOPPING"));
-  }
-
-  #beat(): void {
-    for (const stream of this.#streams) stream.heartbeat();
+    this.#streams.close((stream) => stream.ended(new SynodError("SYNOD_ERR_STOPPING")));
   }
 }
 

@@ -1,3 +1,4 @@
+import { Shares } from "../../base/shares.ts";
 import { limitReached } from "../../base/limit-reached.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
@@ -14,7 +15,7 @@ export interface Token extends UserCaller {
   readonly expiresAtMs: number;
 }
 
-/** At this limit, a new login evicts the oldest token, whose client then logs in again. */
+/** At this limit, a new login evicts the oldest token of the user with most, whose client then logs in again. */
 export const MAX_TOKENS = LIMITS.logInTokens.value;
 
 /**
@@ -22,6 +23,8 @@ export const MAX_TOKENS = LIMITS.logInTokens.value;
  * and must raise no alert. It is etcd's default lifetime of a token.
  */
 const ROUTINE_AGE_MS = 300_000;
+/** If no user has more than this, the oldest token of all goes. Otherwise those of former users would stay forever. */
+const FEW_TOKENS = 100;
 const RECORD_KIND = 10;
 /** The approximate size of a token, in bytes. */
 const TOKEN_BYTES = 256;
@@ -31,6 +34,7 @@ export class TokenTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #byAge: OrderedMap<number, Token> = numberMap();
   readonly #byHash = new Map<string, Token>();
+  #shares = new Shares();
   #next = 0;
 
   get size(): number {
@@ -52,20 +56,26 @@ export class TokenTable implements StateTable {
     if (this.size === MAX_TOKENS) this.#makeRoomFor(token);
     this.#byAge.set(this.#next++, token);
     this.#byHash.set(token.hash, token);
+    this.#shares.add(token.user, 1);
   }
 
   #makeRoomFor(newest: Token): void {
-    const oldest = this.#byAge.minKey() as number;
-    const { hash, expiresAtMs } = this.#byAge.get(oldest) as Token;
-    // Both tokens got the same lifetime, so the difference is the age of the older one.
-    if (newest.expiresAtMs - expiresAtMs < ROUTINE_AGE_MS) limitReached("logInTokens");
-    this.#byHash.delete(hash);
-    this.#byAge.delete(oldest);
+    const { largest } = this.#shares;
+    const allHaveFew = this.#shares.of(largest) <= FEW_TOKENS;
+    for (const [age, { hash, user, expiresAtMs }] of this.#byAge.entries()) {
+      if (user !== largest && !allHaveFew) continue;
+      // Both tokens got the same lifetime, so the difference is the age of the older one.
+      if (newest.expiresAtMs - expiresAtMs < ROUTINE_AGE_MS) limitReached("logInTokens");
+      this.#byHash.delete(hash);
+      this.#byAge.delete(age);
+      return this.#shares.add(user, -1);
+    }
   }
 
   clear(): void {
     this.#byAge.clear();
     this.#byHash.clear();
+    this.#shares = new Shares();
   }
 
   freeze(): FrozenTable {

@@ -1,8 +1,8 @@
+import { Shares } from "../../base/shares.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
 import { bigintMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
-import { OwnerCounts } from "../../engine/state/owner-counts.ts";
 import { mayUse, readOwnerName } from "../../engine/state/sender.ts";
 import { type Owner } from "../owners/owner.ts";
 import type { LeaseStatus } from "../queries.ts";
@@ -18,7 +18,7 @@ export interface Lease {
   readonly endsAtMs: number;
   /** Identifies the grant request that created the lease. */
   readonly nonce: number;
-  /** The name of the identity that granted it; empty if it had none. */
+  /** The name of the client that granted it. */
   readonly owner: string;
   /** It comes from an earlier cluster, which may have released its locks later. Only etcd's API can renew it. */
   readonly inherited: boolean;
@@ -40,7 +40,7 @@ export class LeaseTable implements StateTable {
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
   /** One entry per lease. The entry of a revoked lease stays until its expiry time or the next `#tidy`. */
   #ends = new ExpiryQueue();
-  readonly #leasesOf = new OwnerCounts();
+  readonly #leasesOf = new Shares();
 
   get size(): number {
     return this.#leases.size;

@@ -1,3 +1,4 @@
+import { LIMITS } from "../../base/limits.ts";
 import { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import type { Sender } from "../../engine/state/sender.ts";
@@ -55,5 +56,8 @@ export function ownerOf(bytes: Uint8Array): Owner {
   const [name, confined, leases] = [reader.text(), reader.boolean(), reader.u53()];
   const quotas = reader.list(MIN_QUOTA_BYTES, () => ({ prefix: reader.bytes(), maxBytes: reader.u53() }));
   reader.end();
-  return { name, confined, maxLeases: leases === 0 ? null : leases - 1, quotas };
+  // Kept results take the same memory as keys, so they must not be a way around a quota.
+  const allowed = quotas.reduce((sum, { maxBytes }) => sum + maxBytes, 0);
+  const maxKeptBytes = quotas.length === 0 ? undefined : Math.max(allowed, LIMITS.keptBytes.value);
+  return { name, confined, maxLeases: leases === 0 ? null : leases - 1, quotas, maxKeptBytes };
 }

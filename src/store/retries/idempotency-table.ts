@@ -1,13 +1,13 @@
 import { limitReached } from "../../base/limit-reached.ts";
+import { isStranger, Shares } from "../../base/shares.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
-import { readOwnerName } from "../../engine/state/sender.ts";
+import { readOwnerName, type Sender } from "../../engine/state/sender.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import type { StateLimits } from "../limits.ts";
 import { numberMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
-import { OwnerCounts } from "../../engine/state/owner-counts.ts";
 import {
   partsOf,
   readRecordedResult,
@@ -17,12 +17,13 @@ import {
 } from "../../engine/state/recorded-result.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
 import { STORE_RESULTS, type StoreResult } from "../results.ts";
+import { isAutomatic } from "./automatic-key.ts";
 
 /** A request that had an idempotency key, and its result. Immutable, so snapshots can share it. */
 interface IdempotencyEntry {
   /** Increments with each entry, so it orders the entries by age. */
   readonly ordinal: number;
-  /** The name of the identity that sent the request; empty if it had none. */
+  /** The name of its sender. */
   readonly owner: string;
   /** The idempotency key, encoded as UTF-8. */
   readonly key: ByteString;
@@ -31,38 +32,37 @@ interface IdempotencyEntry {
   readonly recorded: RecordedResult<StoreResult>;
 }
 
-/** The entries of one owner. There is at least one. */
-interface OwnEntries {
-  /** The entries share this string, because each command brings a copy of its own. */
-  readonly owner: string;
-  readonly byKey: Map<ByteString, IdempotencyEntry>;
-  readonly byAge: OrderedMap<number, IdempotencyEntry>;
-}
-
 const RECORD_KIND = 3;
 /** The maximum number of entries removed per command, so that a jump in log time does not make one command slow. */
 const EXPIRED_PER_COMMAND = bound("expiredKeysPerCommand", 8);
 /** The approximate size of an entry without its key and its result, in bytes. */
 const ENTRY_BYTES = 224;
+/** Each part counts this much toward a sender's own limit. It includes an entry and a long key. */
+const CHARGED_BYTES = 512;
+/** Automatic keys get the room that chosen ones leave, and at least this much of the table. */
+const LEAST_AUTOMATIC_SHARE = 1 / 5;
 
 /**
  * The results of requests that had an idempotency key (rule 22, exactly once), for a bounded time and up to a bounded
  * number. An entry's age counts from the first request; retries do not extend its life. `find` ignores an expired entry
  * even if `expire` has not removed it yet.
  *
- * Each owner has keys of its own. When the table is full, the owner that has most loses its oldest key.
+ * Each identity has keys of its own. A key that a user has chosen is never dropped early, so new ones are refused
+ * beyond its share. That would limit the rate of locks, so automatic keys replace older automatic keys instead.
  */
 export class IdempotencyTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #limits: StateLimits;
-  readonly #byOwner = new Map<string, OwnEntries>();
+  readonly #byScope = new Map<string, Map<ByteString, IdempotencyEntry>>();
   readonly #byAge: OrderedMap<number, IdempotencyEntry>;
   #oldest: IdempotencyEntry | undefined;
   #nextOrdinal = 0;
-  /** The total number of parts in all results. See `partsOf`. */
-  #parts = 0;
-  readonly #partsOf = new OwnerCounts();
-  #keyBytes = 0;
+  /** Both count the parts of results. See `partsOf`. */
+  readonly #chosen = new Shares();
+  readonly #automatic = new Shares();
+  /** The automatic keys of each owner, by age. */
+  readonly #replaceable = new Map<string, OrderedMap<number, IdempotencyEntry>>();
+  #bytes = 0;
 
   constructor(limits: StateLimits) {
     this.#limits = limits;
@@ -75,30 +75,47 @@ export class IdempotencyTable implements StateTable {
 
   /** The table's approximate memory use, in bytes. */
   get bytes(): number {
-    return this.size * ENTRY_BYTES + this.#keyBytes + this.#parts * RESULT_PART_BYTES;
+    return this.#bytes;
   }
 
   find(owner: string, key: ByteString, logTimeMs: number): RecordedResult<StoreResult> | null {
-    const entry = this.#byOwner.get(owner)?.byKey.get(key);
+    const entry = this.#byScope.get(scopeOf(owner))?.get(key);
     return entry === undefined || this.#isExpired(entry, logTimeMs) ? null : entry.recorded;
   }
 
+  /** The limit that forbids this sender a new key, if any. */
+  reachedLimit({ name, maxKeptBytes = Infinity }: Sender, key: ByteString): "keptBytes" | "idempotencyKeys" | null {
+    if (isAutomatic(key)) return null;
+    if (this.#chosen.of(name) * CHARGED_BYTES >= maxKeptBytes) return "keptBytes";
+    return this.#chosen.admits(name, this.#limits.maxIdempotencyKeys) ? null : "idempotencyKeys";
+  }
+
   /** Records the result of a request whose key was not found. */
-  record(owner: string, key: ByteString, recorded: RecordedResult<StoreResult>, logTimeMs: number): void {
-    const expired = this.#byOwner.get(owner)?.byKey.get(key);
+  record(
+    { name: owner, maxKeptBytes = Infinity }: Sender,
+    key: ByteString,
+    recorded: RecordedResult<StoreResult>,
+    logTimeMs: number,
+  ): void {
+    const expired = this.#byScope.get(scopeOf(owner))?.get(key);
     if (expired !== undefined) this.#remove(expired);
     const ordinal = this.#nextOrdinal;
     this.#nextOrdinal += 1;
-    this.#add({ ordinal, owner: this.#entriesOf(owner).owner, key, timeMs: logTimeMs, recorded });
-    while (this.#parts > this.#limits.maxIdempotencyKeys) {
-      // The new entry must stay. If its owner has no other, those with more than an equal share make room.
-      const name = this.#partsOf.largestExcept(this.#entriesOf(owner).byKey.size === 1 ? owner : null);
-      if (this.#partsOf.of(name) * this.#byOwner.size <= this.#limits.maxIdempotencyKeys) return;
-      const loser = firstOf(this.#entriesOf(name).byAge);
-      if (loser === undefined || loser.ordinal === ordinal) return;
-      limitReached("idempotencyKeys");
-      this.#remove(loser);
-    }
+    this.#add({ ordinal, owner, key, timeMs: logTimeMs, recorded });
+    const { maxIdempotencyKeys: size } = this.#limits;
+    const room = Math.max(size * LEAST_AUTOMATIC_SHARE, size - this.#chosen.total);
+    while (this.#automatic.of(owner) * CHARGED_BYTES > maxKeptBytes && this.#dropOldest(owner, ordinal));
+    while (this.#automatic.total > room && this.#dropOldest(this.#automatic.largest, ordinal));
+  }
+
+  /** Drops an owner's oldest automatic key. Returns false if that is the new entry, which must stay. */
+  #dropOldest(owner: string, newOrdinal: number): boolean {
+    const entries = this.#replaceable.get(owner);
+    const oldest = entries && firstOf(entries);
+    if (oldest === undefined || oldest.ordinal === newOrdinal) return false;
+    limitReached("idempotencyKeys");
+    this.#remove(oldest);
+    return true;
   }
 
   expire(logTimeMs: number): void {
@@ -133,25 +150,29 @@ export class IdempotencyTable implements StateTable {
     const timeMs = reader.u53();
     const key = byteStringOf(reader.bytes());
     const recorded = readRecordedResult(STORE_RESULTS, reader);
-    this.#add({ ordinal, owner: this.#entriesOf(readOwnerName(reader)).owner, key, timeMs, recorded });
-  }
-
-  #entriesOf(owner: string): OwnEntries {
-    let entries = this.#byOwner.get(owner);
-    if (entries === undefined) this.#byOwner.set(owner, (entries = { owner, byKey: new Map(), byAge: numberMap() }));
-    return entries;
+    this.#add({ ordinal, owner: readOwnerName(reader), key, timeMs, recorded });
   }
 
   /** Entries must be added oldest first. */
   #add(entry: IdempotencyEntry): void {
-    const own = this.#entriesOf(entry.owner);
-    own.byKey.set(entry.key, entry);
-    own.byAge.set(entry.ordinal, entry);
+    const scope = scopeOf(entry.owner);
+    this.#byScope.set(scope, (this.#byScope.get(scope) ?? new Map()).set(entry.key, entry));
     this.#byAge.set(entry.ordinal, entry);
     this.#oldest ??= entry;
-    this.#parts += partsOf(STORE_RESULTS, entry.recorded);
-    this.#partsOf.add(entry.owner, partsOf(STORE_RESULTS, entry.recorded));
-    this.#keyBytes += entry.key.length;
+    this.#count(entry, 1);
+  }
+
+  #count(entry: IdempotencyEntry, sign: 1 | -1): void {
+    const { ordinal, owner, key, recorded } = entry;
+    const parts = partsOf(STORE_RESULTS, recorded);
+    this.#bytes += sign * (ENTRY_BYTES + owner.length + key.length + parts * RESULT_PART_BYTES);
+    if (!isAutomatic(key)) return this.#chosen.add(owner, sign * parts);
+    this.#automatic.add(owner, sign * parts);
+    const entries = this.#replaceable.get(owner) ?? numberMap();
+    if (sign === 1) entries.set(ordinal, entry);
+    else entries.delete(ordinal);
+    if (entries.size === 0) this.#replaceable.delete(owner);
+    else this.#replaceable.set(owner, entries);
   }
 
   #isExpired(entry: IdempotencyEntry, logTimeMs: number): boolean {
@@ -159,16 +180,18 @@ export class IdempotencyTable implements StateTable {
   }
 
   #remove(entry: IdempotencyEntry): void {
-    const own = this.#entriesOf(entry.owner);
-    own.byKey.delete(entry.key);
-    own.byAge.delete(entry.ordinal);
-    if (own.byKey.size === 0) this.#byOwner.delete(entry.owner);
+    const keys = this.#byScope.get(scopeOf(entry.owner));
+    keys?.delete(entry.key);
+    if (keys?.size === 0) this.#byScope.delete(scopeOf(entry.owner));
     this.#byAge.delete(entry.ordinal);
-    this.#parts -= partsOf(STORE_RESULTS, entry.recorded);
-    this.#partsOf.add(entry.owner, -partsOf(STORE_RESULTS, entry.recorded));
-    this.#keyBytes -= entry.key.length;
+    this.#count(entry, -1);
     if (entry === this.#oldest) this.#oldest = firstOf(this.#byAge);
   }
+}
+
+/** A stranger's retry can come from another address, so all strangers have the same keys. */
+function scopeOf(owner: string): string {
+  return isStranger(owner) ? "" : owner;
 }
 
 function firstOf(entries: OrderedMap<number, IdempotencyEntry>): IdempotencyEntry | undefined {

@@ -19,6 +19,30 @@ async function send(url: string): Promise<{ unexpected: string[]; stored: unknow
   return { unexpected, stored };
 }
 
+/** The answers to negative revisions in each place, before and after a compaction, and to numbers with exponents. */
+async function oddNumbers(url: string): Promise<unknown[]> {
+  const answers: unknown[] = [];
+  const ask = async (path: string, body: object): Promise<void> => {
+    const response = await fetch(`${url}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
+    const { message, kvs, ID, TTL } = (await response.json()) as Record<string, unknown>;
+    answers.push({ body, status: response.status, message, kvs, ID, TTL });
+  };
+  const [key, write] = ["YQ==", { request_put: { key: "YQ==" } }];
+  for (const compacted of [2, 3]) {
+    for (const revision of [-1, -7]) {
+      const read = { request_range: { key, revision } };
+      for (const steps of [[read], [write, read], [{ request_txn: { success: [read] } }]])
+        for (const branch of ["success", "failure"]) await ask("kv/txn", { [branch]: steps });
+      for (const bound of ["", "min_mod_", "max_mod_", "min_create_", "max_create_"])
+        await ask("kv/range", { key, [`${bound}revision`]: revision });
+      await ask("kv/compaction", { revision });
+    }
+    await ask("kv/compaction", { revision: compacted });
+  }
+  await ask("lease/grant", { TTL: "3e1", ID: "9.223372036854775807e18" });
+  return answers;
+}
+
 test.skipIf(findEtcd() === null)(
   "the gateway refuses the JSON that etcd refuses, and stores the same (needs etcd)",
   () =>
@@ -30,5 +54,6 @@ test.skipIf(findEtcd() === null)(
       const [theirs, ours] = await Promise.all([send(etcd.url), send(url)]);
       expect(theirs.unexpected).toEqual([]);
       expect(ours).toEqual(theirs);
+      expect(await oddNumbers(url)).toEqual(await oddNumbers(etcd.url));
     }),
 );

@@ -14,6 +14,15 @@ export const MALFORMED: readonly GatewayBody[] = [
   ...["smFsy", "a", "=", "YQ=", "YQ===", "YWI==", "-_+/", "Y Q==", "YQ==YQ==", "YQ==\n", "YQ\n\n"].map(put),
   { path: "kv/deleterange", body: '{"key":"AA==","range_end":"AAAAA"}' },
   ...['"01"', '"+1"', '""', "1.5", "1.0000000000000000001", "9223372036854775808"].map((n) => range(`"limit":${n}`)),
+  ...["1e-400", "1e19", '"35e-1"', "1.0000000000000000001e1", '"3e"', '" 3"', "true"].map((n) => range(`"limit":${n}`)),
+  ...[
+    '"range_end":1e18',
+    '"range_end":9223372036854775808',
+    '"sort_order":1e-400',
+    '"count_only":1',
+    '"count_only":"true"',
+  ].map(range),
+  { path: "auth/role/add", body: '{"name":3.5}' },
   range('"sort_order":4294967298'),
   range('"key":"Yg=="'),
   range('"range_end":"Yg==","rangeEnd":"Yw=="'),
@@ -31,6 +40,10 @@ export const MALFORMED: readonly GatewayBody[] = [
 export const WELL_FORMED: readonly GatewayBody[] = [
   ...["", "YQ", "YR==", "YWI", "-_-_", "-_8=", "YWJj\r\n", "YQ==\n\n\n\n"].map(put),
   ...["1e1", "1.0", '"-0"', "null", "9223372036854775807"].map((n) => range(`"limit":${n}`)),
+  ...["3e1", "3E+1", "30.0", "300e-1", "0.3e2", "-0.0", "0e99999", "1e18"]
+    .flatMap((n) => [n, `"${n}"`])
+    .map((n) => range(`"limit":${n}`)),
+  range('"sort_order":10e-1'),
   range('"unheardOf":{"a":[1]}'),
   range('"value":1,"value":2'),
   step('"request_put":{"key":"YQ=="},"request_delete_range":null'),

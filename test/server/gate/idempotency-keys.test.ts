@@ -10,7 +10,12 @@ const KEY = Buffer.from("a");
 
 function writerOf(machine: Machine, scope: string | null, rights: Rights): (command: Uint8Array) => unknown {
   const member: Pick<Service, "write"> = { write: (command, done) => done(machine.apply(command)) };
-  const caller = { scope, rights, counters: { writes: 0, writtenBytes: 0 } } as Authority;
+  const caller = {
+    scope,
+    client: scope ?? "address:10.0.0.1",
+    rights,
+    counters: { writes: 0, writtenBytes: 0 },
+  } as Authority;
   const service = new AuthorizedService(member as Service, caller);
   return (command) => {
     let outcome: WriteOutcome | undefined;
@@ -32,7 +37,9 @@ describe.each([
     const [anna, ben] = [writerOf(machine, "token:anna", rights), writerOf(machine, scope, theirs)];
     const first = anna(put("a", "", withKey("0")));
     for (let key = 0; key < 10; key++)
-      expect(ben(put("a", "b", withKey(String(key))))).toMatchObject({ type: "written" });
+      expect(ben(put("a", "b", withKey(String(key))))).toMatchObject(
+        key < 3 ? { type: "written" } : { code: "SYNOD_ERR_BUSY" },
+      );
     expect(anna(put("a", "", withKey("0")))).toEqual(first);
   });
 });

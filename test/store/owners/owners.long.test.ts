@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { automaticKey } from "../../../src/store/retries/automatic-key.ts";
 import { COMMANDS, isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/store/command-table.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../../src/store/commands.ts";
 import { growsState } from "../../../src/store/growth.ts";
@@ -82,7 +83,7 @@ describe("a session", () => {
         machine.apply(as(BEN, put("b", "", inSession(session, 1))));
         if (session === 10) restart(machine);
       }
-      expect(machine.state.counts.sessions).toBe(4);
+      expect(machine.state.counts.sessions).toBe(limits.maxSessions ?? 19);
       expect(machine.apply(write)).toEqual(first);
     },
   );
@@ -108,19 +109,11 @@ describe("an idempotency key", () => {
     expect(writes.map((each) => machine.apply(each))).toEqual(results);
   });
 
-  it("makes room for the only key of another owner, also if that key is the largest", () => {
-    const machine = new Machine({ maxIdempotencyKeys: 8 });
-    for (const owner of [ANNA, BEN])
-      for (const key of ["1", "2", "3", "4"]) machine.apply(as(owner, put("a", "", withKey(key))));
-    const then = Array.from({ length: 7 }, () => ({ delete: "b" }));
-    machine.apply(as(ADMIN, transaction({ then }, withKey("1"))));
-    expect(machine.state.counts.idempotencyKeys).toBe(5);
-  });
-
-  it("is forgotten early only if its owner has more than an equal share, whenever a member restarts", () => {
+  it("survives the floods of others, whenever a member restarts", () => {
     const anyWrite = fc.record({
       owner: fc.constantFrom(NOBODY, BEN, ADMIN),
       steps: fc.nat(7),
+      automatic: fc.boolean(),
       restarts: fc.boolean(),
     });
     fc.assert(
@@ -129,9 +122,9 @@ describe("an idempotency key", () => {
         const apply = (command: Uint8Array): unknown => [running, restarted].map((machine) => machine.apply(command));
         const writes = ["1", "2"].map((key) => as(ANNA, put("a", "", withKey(key))));
         const results = writes.map(apply);
-        flood.forEach(({ owner, steps, restarts }, index) => {
+        flood.forEach(({ owner, steps, automatic, restarts }, index) => {
           const then = Array.from({ length: steps }, () => ({ delete: "b" }));
-          apply(as(owner, transaction({ then }, withKey(String(index)))));
+          apply(as(owner, transaction({ then }, withKey((automatic ? automaticKey : String)(`${index}`)))));
           if (restarts) restart(restarted);
           expect(running.state.counts.idempotencyKeys).toBeLessThanOrEqual(8);
         });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { automaticKey } from "../../../src/store/retries/automatic-key.ts";
 import { bytesOfSnapshot, del, inSession, Machine, put, restore, withKey } from "../helpers.ts";
 
 const MINUTE = 60_000;
@@ -52,13 +53,13 @@ describe("an idempotency key", () => {
     expect(machine.apply(command)).toEqual({ type: "written", revision: 3 });
   });
 
-  test("is removed, oldest first, when there are too many", () => {
+  test("is removed, oldest first, when there are too many automatic ones", () => {
     const machine = new Machine({ maxIdempotencyKeys: 3 });
-    for (const key of ["k1", "k2", "k3", "k4"]) machine.apply(put(key, "1", withKey(key)));
+    for (const key of ["k1", "k2", "k3", "k4"]) machine.apply(put(key, "1", withKey(automaticKey(key))));
     expect(machine.state.counts.idempotencyKeys).toBe(3);
-    expect(machine.apply(put("k2", "1", withKey("k2")))).toEqual({ type: "written", revision: 3 });
-    expect(machine.apply(put("k1", "1", withKey("k1")))).toEqual({ type: "written", revision: 6 });
-    expect(machine.apply(put("k2", "1", withKey("k2")))).toEqual({ type: "written", revision: 7 });
+    expect(machine.apply(put("k2", "1", withKey(automaticKey("k2"))))).toEqual({ type: "written", revision: 3 });
+    expect(machine.apply(put("k1", "1", withKey(automaticKey("k1"))))).toEqual({ type: "written", revision: 6 });
+    expect(machine.apply(put("k2", "1", withKey(automaticKey("k2"))))).toEqual({ type: "written", revision: 7 });
   });
 
   test("is ignored once it has expired, even before it is removed", () => {
@@ -231,12 +232,13 @@ describe("a session", () => {
     expect(machine.state.counts.sessions).toBe(1);
   });
 
-  test("ends when all sessions together have too many results, the least recently used one first", () => {
+  test("refuses writes beyond its share of the results, until some are acknowledged", () => {
     const machine = new Machine({ sessionWindow: 4, maxSessionResults: 6 });
     const [one, two] = [machine.openSession(), machine.openSession()];
     for (const sequence of [1, 2, 3, 4]) machine.apply(put("a", "1", inSession(one, sequence)));
-    for (const sequence of [1, 2, 3]) machine.apply(put("a", "1", inSession(two, sequence)));
-    expect(machine.apply(put("a", "1", inSession(one, 4)))).toEqual(EXPIRED);
-    expect(machine.apply(put("a", "1", inSession(two, 3)))).toEqual({ type: "written", revision: 8 });
+    machine.apply(put("a", "1", inSession(two, 1)));
+    expect(machine.apply(put("a", "1", inSession(two, 2)))).toMatchObject({ code: "SYNOD_ERR_BUSY" });
+    expect(machine.apply(put("a", "1", inSession(one, 4)))).toEqual({ type: "written", revision: 5 });
+    expect(machine.apply(put("a", "1", inSession(two, 2, 1)))).toEqual({ type: "written", revision: 7 });
   });
 });

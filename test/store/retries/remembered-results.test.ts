@@ -52,9 +52,7 @@ describe("the remembered results of transactions", () => {
     const [one, two] = [machine.openSession(), machine.openSession()];
     machine.apply(command(transactionOf([RANGE, RANGE, RANGE]), retryOf(one, 1)));
     machine.apply(command(transactionOf([RANGE, RANGE, RANGE]), retryOf(two, 1)));
-    expect(machine.state.counts.sessions).toBe(2);
-    machine.apply(command(transactionOf([]), retryOf(two, 2)));
-    expect(machine.state.counts.sessions).toBe(1);
+    expect(machine.apply(command(transactionOf([]), retryOf(two, 2)))).toMatchObject({ code: "SYNOD_ERR_BUSY" });
   });
 
   test("of idempotency keys count by their steps, too", () => {

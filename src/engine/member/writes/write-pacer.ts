@@ -1,4 +1,4 @@
-import { OwnerCounts } from "../../state/owner-counts.ts";
+import { Shares } from "../../../base/shares.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../state/weight.ts";
 
 /** A lane takes writes until it holds this much weight. The last one may overshoot, so a lane never blocks for good. */
@@ -18,10 +18,10 @@ export interface PacedWrite {
 /** The weight of the writes in a lane: of all of them, and by party. */
 interface Lane {
   weight: number;
-  readonly parties: OwnerCounts;
+  readonly parties: Shares;
 }
 
-const emptyLane = (): Lane => ({ weight: 0, parties: new OwnerCounts() });
+const emptyLane = (): Lane => ({ weight: 0, parties: new Shares() });
 
 const bytesInWindow = ({ command: { length } }: PacedWrite): number => (weightOfSize(length) === 0 ? length : 0);
 

@@ -1,3 +1,4 @@
+import { isWithinShare, Shares } from "../../../base/shares.ts";
 import { atLimit } from "../../../base/limit-reached.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
@@ -78,6 +79,8 @@ export class WriteRouter {
   #nextOrder = 1;
   #held = 0;
   #heldBytes = 0;
+  /** The bytes of the writes that arrived while the queue was half full. Others are not counted, to keep them cheap. */
+  readonly #shares = new Shares();
   /** The last batch that only advanced log time. */
   #timeBatch = 0;
   /** How long the last batch took from leaving the queue until its outcome. */
@@ -145,7 +148,13 @@ export class WriteRouter {
   /** Queues a write. The next turn calls `route`. */
   submit(command: Uint8Array, done: WriteDone, source: WriteSource | null = null): void {
     const { maxWrites, maxBytes } = this.#limits;
-    const isFull = this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes;
+    // A small write counts with this size, so that one number stands for both limits.
+    const leastBytes = Math.ceil(maxBytes / maxWrites);
+    const freeBytes = Math.min((maxWrites - this.#held) * leastBytes, maxBytes - this.#heldBytes);
+    const party = freeBytes < maxBytes / 2 ? partyOf(command, this.#context.commands.senderBytes(command)) : null;
+    const isFull =
+      this.#heldBytes + command.length > maxBytes ||
+      (party !== null && !isWithinShare(this.#shares.of(party), freeBytes));
     const goesFirst = (isFull || this.#exceedsWindow) && this.#context.commands.isUrgent(command);
     if (isFull && !(goesFirst && this.#held < maxWrites + URGENT_RESERVE.value))
       return done(atLimit("pendingWrites", new SynodError("SYNOD_ERR_BUSY")));
@@ -155,7 +164,7 @@ export class WriteRouter {
     this.#waiting.push({
       order: goesFirst ? 0 : this.#nextOrder,
       command,
-      done,
+      done: party === null ? done : this.#countUntil(done, party, Math.max(command.length, leastBytes)),
       acceptedAtMs: this.#context.clock.nowMs(),
       source,
       weight: 0,
@@ -164,6 +173,14 @@ export class WriteRouter {
       answered: false,
     });
     this.#nextOrder += 1;
+  }
+
+  #countUntil(done: WriteDone, party: string, bytes: number): WriteDone {
+    this.#shares.add(party, bytes);
+    return (outcome) => {
+      this.#shares.add(party, -bytes);
+      done(outcome);
+    };
   }
 
   /**

@@ -1,0 +1,40 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { atLimit } from "../../base/limit-reached.ts";
+import { LIMITS } from "../../base/limits.ts";
+import { Shares } from "../../base/shares.ts";
+import { type Caller, needsNoShare } from "../gate/access-control.ts";
+
+const REFUSAL = "This client has used up its share of this member's streams. Close some, or ask another member.";
+
+/** The open streams of one route. A single timer sends the heartbeats for all of them. */
+export class StreamPool<Stream extends { heartbeat(): void }> {
+  readonly #limit: "eventStreams" | "httpWatches";
+  readonly #streams = new Set<Stream>();
+  readonly #shares = new Shares();
+  readonly #heartbeat: NodeJS.Timeout;
+
+  constructor(limit: "eventStreams" | "httpWatches", heartbeatMs: number) {
+    this.#limit = limit;
+    this.#heartbeat = setInterval(() => this.#streams.forEach((stream) => stream.heartbeat()), heartbeatMs).unref();
+  }
+
+  /** Throws `SYNOD_ERR_BUSY` beyond the caller's share. */
+  open(caller: Caller, create: (onEnd: () => void) => Stream): Stream {
+    const { client } = caller;
+    if (!needsNoShare(caller) && !this.#shares.admits(client, LIMITS[this.#limit].value))
+      throw atLimit(this.#limit, new SynodError("SYNOD_ERR_BUSY", REFUSAL));
+    // A stream can end while it is created.
+    let onEnd: (() => void) | null = () => (onEnd = null);
+    const stream = create(() => onEnd?.());
+    if (onEnd === null) return stream;
+    onEnd = () => this.#streams.delete(stream) && this.#shares.add(client, -1);
+    this.#streams.add(stream);
+    this.#shares.add(client, 1);
+    return stream;
+  }
+
+  close(end: (stream: Stream) => void): void {
+    clearInterval(this.#heartbeat);
+    for (const stream of this.#streams) end(stream);
+  }
+}

@@ -1,0 +1,209 @@
+import { once } from "node:events";
+import { connect } from "node:net";
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { Service } from "../../../src/api/service.ts";
+import { LIMITS, MIN_MEMORY_MIB } from "../../../src/base/limits.ts";
+import { strangerAt } from "../../../src/base/shares.ts";
+import { planMemory } from "../../../src/engine/member/memory/memory-plan.ts";
+import { Lane } from "../../../src/net/scheduler/lane.ts";
+import { Seats } from "../../../src/net/scheduler/seats.ts";
+import type { AccessFile } from "../../../src/security/access/access-file.ts";
+import { Authenticator } from "../../../src/security/access/authenticator.ts";
+import { Rights } from "../../../src/security/access/rights.ts";
+import { type AccessControl, type Caller, openGate } from "../../../src/server/gate/access-control.ts";
+import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
+import { encodeCommand, NO_RETRY, type RetryToken } from "../../../src/store/commands.ts";
+import { MAX_TOKENS, TokenTable } from "../../../src/store/etcd-users/token-table.ts";
+import { encodeOwner, NOBODY } from "../../../src/store/owners/owner.ts";
+import type { Result } from "../../../src/store/results.ts";
+import { automaticKey } from "../../../src/store/retries/automatic-key.ts";
+import { WriteWorld } from "../../engine/member/writes/write-world.ts";
+import { bytesOfSnapshot, inSession, Machine, put, restore, withKey } from "../../store/helpers.ts";
+import { FakeService } from "../http/fake-service.ts";
+import { startApi } from "../http/fixture.ts";
+
+const [GREEDY, NEIGHBOUR] = ["10.0.0.1", "10.0.0.2"];
+
+/** Takes one more unit of a pool for the client at this address. Returns false if that is refused. */
+type Take = (address: string, number: number) => boolean | Promise<boolean>;
+type Write = (command: Uint8Array) => Result;
+
+function writerAt(machine: Machine, address: string, rights = Rights.ALL_KEYS, scope: string | null = null): Write {
+  let result: Result;
+  const member: Pick<Service, "write"> = { write: (command) => void (result = machine.apply(command)) };
+  const caller = { scope, client: strangerAt(address), rights, counters: {} } as Authority;
+  return (command) => {
+    new AuthorizedService(member as Service, caller).write(command, () => {});
+    return result;
+  };
+}
+
+function openSession(write: Write): number {
+  return (write(encodeCommand({ type: "openSession" })) as { session: number }).session;
+}
+
+/** Before each command, the member restarts, and the first command must still get its result. */
+function inState(code: string, commandOf: (number: number, write: Write) => Uint8Array): Take {
+  const limits = { maxLeases: 20, maxIdempotencyKeys: 20, maxSessionResults: 20, sessionWindow: 4 };
+  const machine = new Machine(limits);
+  let first: { command: Uint8Array; result: Result } | undefined;
+  return (address, number) => {
+    machine.state = restore(bytesOfSnapshot(machine.state.snapshot()), 1_000, limits);
+    const write = writerAt(machine, address);
+    if (first?.result.type === "written") expect(write(first.command)).toEqual(first.result);
+    const command = commandOf(number, write);
+    const result = write(command);
+    first ??= { command, result };
+    if (result.type === "refused") expect(result.code).toBe(code);
+    return result.type !== "refused";
+  };
+}
+
+/** A header names the client, because not every system has several loopback addresses. */
+async function overHttp(path: string, maxConnections = 10_000): Promise<Take> {
+  const service = new FakeService();
+  const open = openGate(service);
+  const admit: AccessControl["admit"] = (request) => {
+    const client = request.headers.from as string;
+    return { ...(open.admit(request) as Caller), identity: client, client };
+  };
+  const { port } = await startApi({ gate: { ...open, admit }, maxConnections }, service);
+  return async (client) => {
+    const socket = connect(port, "127.0.0.1");
+    onTestFinished(() => void socket.destroy());
+    socket.write(`GET ${path} HTTP/1.1\r\nHost: x\r\nFrom: ${client}\r\n\r\n`);
+    const answer = String(await once(socket, "data"));
+    expect(answer).toMatch(/^HTTP\/1.1 (200|503)/);
+    return answer.startsWith("HTTP/1.1 200");
+  };
+}
+
+function laneAt(address: string): Lane {
+  const lane = new Lane(strangerAt(address));
+  lane.markAsUnauthenticated();
+  return lane;
+}
+
+function waitingForSeats(): Take {
+  const [seats, greedy, neighbour] = [new Seats(1, 20), laneAt(GREEDY), laneAt(NEIGHBOUR)];
+  seats.take(greedy);
+  return (address) => seats.request(address === GREEDY ? greedy : neighbour, () => {}) !== null;
+}
+
+function waitingWrites(): Take {
+  const world = new WriteWorld({ maxWrites: 40, maxBytes: 40_000 });
+  for (let count = 0; count <= 20; count++) world.submit(put("a", ""));
+  return (name) => world.submit(Buffer.concat([encodeOwner({ ...NOBODY, name }), put("a", "")])).length === 0;
+}
+
+function tokenChecks(): Take {
+  const authenticator = new Authenticator({ tokenKeys: { keys: [] } } as unknown as AccessFile, Date.now);
+  return (address, number) => {
+    try {
+      Promise.resolve(authenticator.authenticate(`a.${number}`, address)).catch(() => {});
+      return true;
+    } catch (error) {
+      expect(error).toMatchObject({ code: "SYNOD_ERR_BUSY" });
+      return false;
+    }
+  };
+}
+
+const grant = (id: number): Uint8Array =>
+  encodeCommand({ type: "grantLease", id: BigInt(id), ttlMs: 5_000, nonce: 1, retry: NO_RETRY });
+
+it.each<[string, number, () => Take | Promise<Take>]>([
+  [
+    "results of sessions",
+    20,
+    () => inState("SYNOD_ERR_BUSY", (_, write) => put("a", "", inSession(openSession(write), 1))),
+  ],
+  ["idempotency keys", 20, () => inState("SYNOD_ERR_BUSY", (number) => put("a", "", withKey(`${number}`)))],
+  ["leases", 20, () => inState("SYNOD_ERR_TOO_MANY_LEASES", grant)],
+  ["streams of events", LIMITS.eventStreams.value, () => overHttp("/v1/events")],
+  ["watches over HTTP", LIMITS.httpWatches.value, () => overHttp("/v1/watch")],
+  ["connections", 20, () => overHttp("/v1/watch", 40)],
+  ["waiting logins and reads", 20, waitingForSeats],
+  ["waiting writes", 19, waitingWrites],
+  ["checks of tokens", LIMITS.tokenChecks.value, tokenChecks],
+])("a client gets four fifths of the %s, and its neighbour four fifths of the rest", async (_, size, create) => {
+  const take = await create();
+  let [free, number] = [size, 0];
+  for (const address of [GREEDY, NEIGHBOUR]) {
+    let held = 0;
+    while (held <= size && (await take(address, ++number))) held += 1;
+    expect(held).toBe(Math.ceil((4 * free) / 5));
+    free -= held;
+  }
+});
+
+it.each([
+  ["streams", 10_000],
+  ["connections", 40],
+])("the controller gets through when clients hold all %s", async (_, maxConnections) => {
+  const take = await overHttp("/v1/events", maxConnections);
+  for (let client = 0; await take(`${client}`, 0); client++);
+  expect(await take("clusterKey", 0)).toBe(true);
+});
+
+it("the results of a client with maxBytes take less than half of the smallest member's quota", () => {
+  const machine = new Machine();
+  const write = writerAt(machine, GREEDY, new Rights([{ prefix: "a", may: "write", maxBytes: 2e6 }]), "token:greedy");
+  const empty = { type: "transaction", compares: [], success: [], failure: [] } as const;
+  const nested = { ...empty, success: Array.from({ length: 100 }, () => empty) };
+  const transaction = { ...empty, success: Array.from({ length: 10 }, () => nested) };
+  for (let number = 0; number < 120; number++)
+    for (const { retry } of [
+      inSession(openSession(write), 1),
+      withKey(`${number}`),
+      withKey(automaticKey(`${number}`)),
+    ])
+      write(encodeCommand({ type: "transaction", transaction, retry: retry as RetryToken }));
+  expect(machine.state.bytes.heap).toBeGreaterThan(LIMITS.keptBytes.value);
+  expect(2 * machine.state.bytes.heap).toBeLessThan(planMemory(MIN_MEMORY_MIB * 2 ** 20, Infinity).quotaBytes / 2);
+});
+
+describe("a flood replaces only its own", () => {
+  it.each<[string, (number: number, write: Write) => ReturnType<typeof withKey>]>([
+    ["sessions", (_, write) => inSession(openSession(write), 1)],
+    ["automatic keys", (number) => withKey(automaticKey(`${number}`))],
+  ])("%s", (_, tokenOf) => {
+    const machine = new Machine({ maxSessions: 4, maxIdempotencyKeys: 4 });
+    const [greedy, neighbour] = [writerAt(machine, GREEDY), writerAt(machine, NEIGHBOUR)];
+    const command = put("a", "", tokenOf(0, neighbour));
+    const first = neighbour(command);
+    for (let number = 1; number < 20; number++)
+      expect(greedy(put("a", "", tokenOf(number, greedy))).type).toBe("written");
+    expect(neighbour(command)).toEqual(first);
+    expect(machine.state.counts.sessions + machine.state.counts.idempotencyKeys).toBe(4);
+  });
+
+  it("login tokens", () => {
+    const tokens = new TokenTable();
+    for (let number = 0; number <= MAX_TOKENS; number++)
+      tokens.add({ hash: `${number}`, user: number === 0 ? "neighbour" : "greedy", revision: 1, expiresAtMs: 1 });
+    expect([tokens.get("0")?.user, tokens.get("1")]).toEqual(["neighbour", undefined]);
+  });
+});
+
+it("a login does not wait behind all connections of another address", () => {
+  const [seats, order] = [new Seats(1, 20), [] as string[]];
+  const leaveFirst = seats.take(laneAt(GREEDY));
+  for (const address of [GREEDY, GREEDY, GREEDY, NEIGHBOUR])
+    seats.request(laneAt(address), (leave) => {
+      order.push(address);
+      leave();
+    });
+  leaveFirst?.();
+  expect(order).toEqual([GREEDY, NEIGHBOUR, GREEDY, GREEDY]);
+});
+
+it.each([
+  ["10.0.0.1", "::ffff:10.0.0.1", true],
+  ["2001:db8::1", "2001:db8:0:0:1::", true],
+  ["2001:db8::1", "2001:db8:0:1::1", false],
+  ["2001::1:2:3:4:5", "2001:0:0:1::", true],
+  ["fd00::1", "fd00::2", false],
+])("%s and %s are one stranger: %s", (one, other, same) => {
+  expect(strangerAt(one) === strangerAt(other)).toBe(same);
+});
