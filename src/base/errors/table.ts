@@ -82,7 +82,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_TOO_MANY_LEASES: temporary(
     503,
-    "The cluster has reached its lease limit. Nothing was changed. Put several keys on one lease, or revoke some.",
+    "This client has reached its lease limit. Nothing was changed. Put several keys on one lease, or revoke some.",
   ),
   SYNOD_ERR_TTL: final(400, "The TTL of a lease must be from 1 second to 30 days."),
   SYNOD_ERR_LOCK_LOST: final(

@@ -101,18 +101,23 @@ export class IdempotencyTable implements StateTable {
     if (expired !== undefined) this.#remove(expired);
     const ordinal = this.#nextOrdinal;
     this.#nextOrdinal += 1;
+    this.#makeRoom(owner, maxKeptBytes, isAutomatic(key) ? partsOf(STORE_RESULTS, recorded) : 0);
     this.#add({ ordinal, owner, key, timeMs: logTimeMs, recorded });
-    const { maxIdempotencyKeys: size } = this.#limits;
-    const room = Math.max(size * LEAST_AUTOMATIC_SHARE, size - this.#chosen.total);
-    while (this.#automatic.of(owner) * CHARGED_BYTES > maxKeptBytes && this.#dropOldest(owner, ordinal));
-    while (this.#automatic.total > room && this.#dropOldest(this.#automatic.largest, ordinal));
   }
 
-  /** Drops an owner's oldest automatic key. Returns false if that is the new entry, which must stay. */
-  #dropOldest(owner: string, newOrdinal: number): boolean {
+  /** Drops automatic keys until another one with this many parts fits. */
+  #makeRoom(owner: string, maxKeptBytes: number, parts: number): void {
+    const { maxIdempotencyKeys: size } = this.#limits;
+    const room = Math.max(size * LEAST_AUTOMATIC_SHARE, size - this.#chosen.total);
+    while ((this.#automatic.of(owner) + parts) * CHARGED_BYTES > maxKeptBytes && this.#dropOldest(owner));
+    while (this.#automatic.total + parts > room && this.#dropOldest(this.#automatic.largest));
+  }
+
+  /** Drops an owner's oldest automatic key. Returns false if it has none. */
+  #dropOldest(owner: string): boolean {
     const entries = this.#replaceable.get(owner);
     const oldest = entries && firstOf(entries);
-    if (oldest === undefined || oldest.ordinal === newOrdinal) return false;
+    if (oldest === undefined) return false;
     limitReached("idempotencyKeys");
     this.#remove(oldest);
     return true;

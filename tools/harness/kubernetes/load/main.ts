@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { createServer } from "node:http";
 import { SynodClient } from "synod";
+import { automaticKey } from "../../../../src/store/retries/automatic-key.ts";
 import { Audit } from "../../../../src/chaos/audit.ts";
 import { checkAll, type Checks } from "../../../../src/chaos/checks.ts";
 import { Load } from "../../../../src/chaos/load.ts";
@@ -29,7 +30,7 @@ function connect(number: number, options: { timeoutMs?: number } = {}): SynodCli
 /** A worker keeps its client through all faults. Every second one has idempotency keys instead of a session. */
 function worker(number: number): Send {
   const client = connect(number, { timeoutMs: WORKER_TIMEOUT_MS }).namespace(prefix);
-  return (request) => overClient(client, number % 2 === 1 ? { idempotencyKey: randomUUID() } : {})(request);
+  return (request) => overClient(client, number % 2 === 1 ? { idempotencyKey: automaticKey(randomUUID()) } : {})(request);
 }
 
 const load = new Load({ ...settings, random: new SeededRandom(settings.seed) });
