@@ -75,8 +75,8 @@ export const CLIENTS: readonly Plant[] = [
     patches: [
       {
         file: "store/store-state.ts",
-        replace: "return recorded === null ? null : answerRepetition(STORE_RESULTS, recorded, this.#body);",
-        by: "return recorded?.low !== this.#body.low ? null : answerRepetition(STORE_RESULTS, recorded, this.#body);",
+        replace: "if (recorded !== null) return answerRepetition(STORE_RESULTS, recorded, this.#body);",
+        by: "if (recorded?.low === this.#body.low) return answerRepetition(STORE_RESULTS, recorded, this.#body);",
       },
     ],
   },

@@ -123,7 +123,9 @@ it("a token is verified once, also during a flood from another address, and stil
   let nowMs = Date.now();
   const trust = { audience: AUDIENCE, issuer: ISSUER, tokenKeys: { keys: [issuer.jwk] } };
   const authenticator = new Authenticator({ clients: "Require", rules: [], ...trust }, () => nowMs);
-  const flood = Promise.allSettled(Array.from({ length: 820 }, (_, n) => authenticator.authenticate(`a.b.${n}`, "foe")));
+  const flood = Promise.allSettled(
+    Array.from({ length: 820 }, (_, n) => authenticator.authenticate(`a.b.${n}`, "foe")),
+  );
   expect(() => authenticator.authenticate("a.b.c", "foe")).toThrow("too many tokens");
   const principal = await authenticator.authenticate(token, "friend");
   expect(authenticator.authenticate(token, "friend")).toBe(principal);

@@ -131,7 +131,11 @@ it.each<[string, number, () => Take | Promise<Take>]>([
   let [free, number] = [size, 0];
   for (const address of [GREEDY, NEIGHBOUR]) {
     let held = 0;
-    while (held <= size && (await take(address, ++number))) held += 1;
+    for (; held <= size; held++) {
+      const taken = take(address, ++number);
+      // A needless wait would let checks of tokens end.
+      if (!(taken instanceof Promise ? await taken : taken)) break;
+    }
     expect(held).toBe(Math.ceil((4 * free) / 5));
     free -= held;
   }

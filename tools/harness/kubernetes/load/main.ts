@@ -30,7 +30,8 @@ function connect(number: number, options: { timeoutMs?: number } = {}): SynodCli
 /** A worker keeps its client through all faults. Every second one has idempotency keys instead of a session. */
 function worker(number: number): Send {
   const client = connect(number, { timeoutMs: WORKER_TIMEOUT_MS }).namespace(prefix);
-  return (request) => overClient(client, number % 2 === 1 ? { idempotencyKey: automaticKey(randomUUID()) } : {})(request);
+  return (request) =>
+    overClient(client, number % 2 === 1 ? { idempotencyKey: automaticKey(randomUUID()) } : {})(request);
 }
 
 const load = new Load({ ...settings, random: new SeededRandom(settings.seed) });
