@@ -4,16 +4,17 @@ import { LIMITS } from "../../base/limits.ts";
 import { Shares } from "../../base/shares.ts";
 import { type Caller, needsNoShare } from "../gate/access-control.ts";
 
+const SIZES = { eventStreams: LIMITS.eventStreams.value, httpWatches: LIMITS.httpWatches.value };
 const REFUSAL = "This client has used up its share of this member's streams. Close some, or ask another member.";
 
 /** The open streams of one route. A single timer sends the heartbeats for all of them. */
 export class StreamPool<Stream extends { heartbeat(): void }> {
-  readonly #limit: "eventStreams" | "httpWatches";
+  readonly #limit: keyof typeof SIZES;
   readonly #streams = new Set<Stream>();
   readonly #shares = new Shares();
   readonly #heartbeat: NodeJS.Timeout;
 
-  constructor(limit: "eventStreams" | "httpWatches", heartbeatMs: number) {
+  constructor(limit: keyof typeof SIZES, heartbeatMs: number) {
     this.#limit = limit;
     this.#heartbeat = setInterval(() => this.#streams.forEach((stream) => stream.heartbeat()), heartbeatMs).unref();
   }
@@ -21,7 +22,7 @@ export class StreamPool<Stream extends { heartbeat(): void }> {
   /** Throws `SYNOD_ERR_BUSY` beyond the caller's share. */
   open(caller: Caller, create: (onEnd: () => void) => Stream): Stream {
     const { client } = caller;
-    if (!needsNoShare(caller) && !this.#shares.admits(client, LIMITS[this.#limit].value))
+    if (!needsNoShare(caller) && !this.#shares.admits(client, SIZES[this.#limit]))
       throw atLimit(this.#limit, new SynodError("SYNOD_ERR_BUSY", REFUSAL));
     // A stream can end while it is created.
     let onEnd: (() => void) | null = () => (onEnd = null);
