@@ -8,6 +8,7 @@ export const OTHER_LIMITS = {
     "clients have reached their memory limit with connections, watches, unfinished requests or unread responses; the client that holds the most is refused or closed",
   files:
     "too many open files; the log waits until one is closed. Raise the limit of open files, or close client connections",
+  flood: "a client sends faster than this member reads; its bytes wait for their turn",
   pendingReads: "too many linearizable reads wait on this member; further ones are refused",
   ruleBytes: "a client has reached the maxBytes of its access rule; writes that add more are refused",
   ruleLeases: "a client has reached the maxLeases of its access rule; further leases are refused",
@@ -18,18 +19,21 @@ export const OTHER_LIMITS = {
 
 export type LimitName = keyof typeof LIMITS | keyof typeof OTHER_LIMITS;
 
+/** `fields` go into the log line. */
+type Listener = (limit: LimitName, fields?: object) => void;
+
 // The code that enforces a limit needs no path to a log or to metrics. `LimitReports` finds the member that it works for.
-const listeners = new Set<(limit: LimitName) => void>();
+const listeners = new Set<Listener>();
 
 /** Returns the function that ends the subscription. */
-export function onLimitReached(listener: (limit: LimitName) => void): () => void {
+export function onLimitReached(listener: Listener): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
 }
 
 /** Reports that a limit has refused, closed or evicted something. */
-export function limitReached(limit: LimitName): void {
-  for (const listener of listeners) listener(limit);
+export function limitReached(limit: LimitName, fields?: object): void {
+  for (const listener of listeners) listener(limit, fields);
 }
 
 /** The same within an expression. It returns `outcome`, such as the error for the client. */

@@ -59,7 +59,6 @@ const REQUEST = {
   listedWatches: count(256, "Watches in one list of open watches", "The answer says that there is more."),
   listedLeases: count(10_000, "Leases, or keys of a lease, in one answer", "The answer says that there is more."),
   pipelinedRequests: count(64, "Unanswered requests on one HTTP connection", "The connection is closed."),
-  smallChunks: count(1_024, "Chunks of a body, plus one for every 64 bytes", "The connection is closed."),
   messageFragments: count(64, "Fragments of a WebSocket message", "The connection is closed."),
   rangeLimit: count(10_000, "The limit of a page, except on the etcd port", "SYNOD_ERR_BAD_REQUEST"),
   headers: count(256, "Headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),

@@ -10,7 +10,7 @@ import { type StateName, STATES } from "./states.ts";
 import { StressRun } from "./stress-run.ts";
 
 const USAGE = `npm run stress -- [options]
-  --minutes M           duration (default 2)
+  --minutes M           duration of the rounds (default 2); each flood then takes M seconds
   --seed S              seed of the requests (default: from the time)
   --ttl-ms T            TTL of the neighbour's lock (default 5000); its writes may take twice as long
   --replay JSON         send one attack that an earlier run has printed
@@ -20,6 +20,7 @@ const USAGE = `npm run stress -- [options]
 Exit code: 0 nothing was harmed, 1 something was, 2 the run could not start.`;
 
 const LONGEST_ROUND_MS = 60_000;
+const FLOOD_MS_PER_MINUTE = 1_000;
 const FOLDER = join(HISTORY_FOLDER, `stress-${process.pid}`);
 
 const print = (...lines: string[]): void => void process.stdout.write(`${lines.join("\n")}\n`);
@@ -45,8 +46,10 @@ async function main(): Promise<number> {
     ? startCluster(FOLDER)
     : findCluster(splitEndpoints(values.endpoints), splitEndpoints(values.etcd ?? ""), values.restart));
   const run = new StressRun(cluster, ttlMs);
+  const floods = replay === null && values.endpoints === undefined;
   const harm = await (replay === null ? attackEachState(run, seed, minutes) : run.replay(replay))
     .then(() => run.tidy())
+    .then(() => (floods ? run.floodWithEachUnit(minutes * FLOOD_MS_PER_MINUTE) : undefined))
     .catch((error: Error) => error);
   print("Answers:", ...[...run.outcomes].map(([name, count]) => `  ${name}: ${count}`).sort(), ...(await run.close()));
   await cluster.close();

@@ -1,12 +1,15 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { SynodClient } from "../../src/client/client.ts";
 import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import { type Attack, burstOf, type Effect, launch, probeOf } from "./attack.ts";
 import { type Cluster, PATIENCE_MS, patiently, scrape } from "./cluster.ts";
 import type { Member } from "./door.ts";
 import { Examiner } from "./examiner.ts";
+import { flood } from "./flood.ts";
 import { destroys, type Request } from "./grammar.ts";
 import { Neighbour } from "./neighbour.ts";
 import { Search } from "./search.ts";
+import { SMALL_UNITS } from "./small-units.ts";
 import { clear, fill, type Revisions, type StateName } from "./states.ts";
 
 /** A request that destroys the state costs the time to fill it again, so most of them are skipped. */
@@ -56,6 +59,22 @@ export class StressRun {
     }
     await this.#restart(random.pick(this.#members).name);
     return [`${state}: ${probes} requests, ${bursts} bursts`, ...search.describe().map((line) => `  ${line}`)];
+  }
+
+  /** Floods the leader of a local cluster for `ms` with each unit. The neighbour must write before a flood ends. */
+  async floodWithEachUnit(ms: number): Promise<void> {
+    await this.#examine();
+    const leader = this.#members[0] as Member;
+    for (const [name, units] of Object.entries(SMALL_UNITS)) {
+      try {
+        await flood(leader, units, () => pause(ms).then(() => this.#neighbour.written()));
+        await this.#examine();
+      } catch (error) {
+        throw new Error(`in a flood of ${name}, ${(error as Error).message}`, { cause: error });
+      }
+    }
+    if (!this.#cluster.logOf(leader.name).includes('"limit":"flood","address":"127.0.0.1"'))
+      throw new Error(`the log of ${leader.name} does not name the sender of the floods`);
   }
 
   /** Sends one attack, and restarts each member in turn. */

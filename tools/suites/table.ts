@@ -46,6 +46,7 @@ export const CI_SUITES: readonly Suite[] = [
     "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership,resources}", "replica/tutorial"),
+  long("floods", "stress/small-units"),
   long("node", "package/{oldest-node,job-queue}"),
   long("age", "age/restart"),
   long("archive", "backup/{lifetime,archive/random-histories,revert/revert}"),
@@ -73,7 +74,7 @@ const ON_REAL_PROCESSES = files(
   "test/**/*.process{,.long}.test.ts",
   "test/{process,replica,examples}/*.test.ts",
   "test/package/{engine,installed}.long.test.ts",
-  "test/{net/node-internals,engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
+  "test/{net/node-internals,net/scheduler/intake,engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
 );
 
 /** Tests start the bundle with the Node.js that runs them. */

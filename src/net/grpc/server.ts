@@ -5,6 +5,7 @@ import { Connection, type ConnectionHost } from "./http2/connection.ts";
 import type { Stream, StreamListener } from "./http2/stream.ts";
 import { Inflater } from "./inflater.ts";
 import type { Ledger } from "../ledger/ledger.ts";
+import { intakeOf } from "../scheduler/intake.ts";
 import type { HttpHandler } from "./http-messages.ts";
 import type { RequestHead } from "./http2/header-fields.ts";
 import { MAX_STREAMS } from "./http2/settings.ts";
@@ -90,6 +91,7 @@ export class GrpcServer {
       socket.destroy();
       return;
     }
+    intakeOf(socket, this.#ledger);
     const host = { ...this.#host, serve: (stream: Stream) => this.#serve(stream, routes) };
     this.#connections.add(new Connection(host, socket, account));
     this.#cancelTick ??= this.#timers.schedule(TICK_MS, () => this.#tick());

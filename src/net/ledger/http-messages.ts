@@ -1,9 +1,5 @@
 import { IncomingMessage, ServerResponse } from "node:http";
-import { LIMITS } from "../../base/limits.ts";
 import { type Account, CHUNK_BYTES } from "./ledger.ts";
-
-/** A chunk costs far more than its bytes, so a body may have only one more chunk for this many bytes. */
-const MIN_CHUNK_BYTES = 64;
 
 /** A request whose body counts until its response has ended. */
 export class CountedRequest extends IncomingMessage {
@@ -12,16 +8,10 @@ export class CountedRequest extends IncomingMessage {
   /** Set while the response is open. */
   account: Account | null = null;
   #countedBytes = 0;
-  #chunks = 0;
-
-  get hasTooManyChunks(): boolean {
-    return this.#chunks > LIMITS.smallChunks.value + this.receivedBytes / MIN_CHUNK_BYTES;
-  }
 
   override push(chunk: Buffer | null, encoding?: BufferEncoding): boolean {
     if (chunk !== null) {
       this.receivedBytes += chunk.length;
-      this.#chunks += 1;
       this.#countedBytes += chunk.length + CHUNK_BYTES;
       this.account?.charge(chunk.length + CHUNK_BYTES);
     }
@@ -32,7 +22,6 @@ export class CountedRequest extends IncomingMessage {
   countOnly(bytes: number): void {
     this.account?.charge(bytes - this.#countedBytes);
     this.#countedBytes = bytes;
-    this.#chunks = 0;
   }
 }
 

@@ -4,6 +4,7 @@ import type { Server as TlsServer, TLSSocket } from "node:tls";
 import { socketBelow, takeListener } from "../node-internals.ts";
 import type { Ledger } from "../ledger/ledger.ts";
 import { type ListenAddress, listenOn } from "../listen.ts";
+import { intakeOf } from "../scheduler/intake.ts";
 import { Connections } from "./connections.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
 
@@ -39,6 +40,7 @@ export interface ListenerLimits {
 /** Accepts connections on any number of addresses, which share their limits, and makes their TLS handshakes. */
 export class Listener {
   readonly connections: Connections;
+  readonly #ledger: Ledger;
   readonly #onLimit: () => void;
   readonly #queue: HandshakeQueue;
   readonly #sweep: NodeJS.Timeout;
@@ -48,6 +50,7 @@ export class Listener {
 
   constructor({ ledger, maxConnections, silentMs, waitsForLogins = false, onLimit }: ListenerLimits) {
     this.connections = new Connections(ledger, maxConnections, onLimit);
+    this.#ledger = ledger;
     this.#onLimit = onLimit;
     this.#queue = new HandshakeQueue(ledger, waitsForLogins);
     this.#sweep = setInterval(() => {
@@ -88,6 +91,7 @@ export class Listener {
     socket.on("error", () => {});
     this.connections.add(socket);
     if (socket.destroyed) return;
+    const intake = intakeOf(socket, this.#ledger);
     if (tls === undefined) return plain(socket);
     // TLS uses memory, so set it up only after the client has sent something.
     peek(socket, 1, ([first]) => {
@@ -95,7 +99,7 @@ export class Listener {
       this.#queue.add(socket, () => {
         this.#handshakes.set(socket, tls);
         this.connections.beginsTls(socket);
-        if (!socket.destroyed) this.#follow(tls.server()).emit("connection", socket);
+        if (!socket.destroyed) intake.beginTls(this.#follow(tls.server()));
       });
     });
   }

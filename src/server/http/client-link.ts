@@ -17,7 +17,7 @@ import {
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Account, CHUNK_BYTES } from "../../net/ledger/ledger.ts";
 import { Job } from "../../net/scheduler/job.ts";
-import { type Lane, SMALL_REQUEST_BYTES } from "../../net/scheduler/lane.ts";
+import type { Lane } from "../../net/scheduler/lane.ts";
 import { isClientCommand } from "../../store/command-table.ts";
 import { validateCommand } from "../../store/commands.ts";
 import { checkRange } from "../../store/transactions/check.ts";
@@ -174,8 +174,8 @@ export class ClientLink {
     const isFirst = this.#unread.push({ data, reader: new ByteReader(data), heldBytes, refusals: 0 }) === 1;
     this.#incoming = rest;
     this.#account.charge(CHUNK_BYTES);
-    // A small message starts at once, so a lease renewal on a quiet connection is not behind anybody.
-    if (isFirst && (data.length > SMALL_REQUEST_BYTES || this.#readNext())) this.#lane.repeat(() => this.#readNext());
+    // The intake has given these bytes their turn. But a message can have far more requests than its last piece.
+    if (isFirst && this.#readNext()) this.#lane.repeat(() => this.#readNext());
     if (this.#unread.length > 0) this.#socket.pause();
   }
 

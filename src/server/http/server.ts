@@ -19,6 +19,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, text } from "../../base/input/checks.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
 import { CHUNK_BYTES, Ledger } from "../../net/ledger/ledger.ts";
+import { intakeOf } from "../../net/scheduler/intake.ts";
 import { laneOf } from "../../net/scheduler/lane.ts";
 import { acceptTls, type RequiredTls, requireTls } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";
@@ -390,6 +391,7 @@ class ApiServer implements Api {
       return peers.accept(request, socket.prependListener("data", count), head, () => {
         socket.off("data", count);
         account.close();
+        intakeOf(request.socket, this.#ledger).exempt();
       });
     }
     refuseSocket(socket, new SynodError("SYNOD_ERR_NO_ROUTE"));

@@ -44,8 +44,8 @@ export class LimitReports {
 
   /** Reports the limits that this member's work reaches from now on. */
   start(): void {
-    this.#unsubscribe = onLimitReached((limit) => {
-      if (!this.#sharesThread || owner.getStore() === this) this.report(limit);
+    this.#unsubscribe = onLimitReached((limit, fields) => {
+      if (!this.#sharesThread || owner.getStore() === this) this.report(limit, fields);
     });
   }
 
@@ -63,11 +63,11 @@ export class LimitReports {
     if (this.#sharesThread) socket.emit = this.within(() => AsyncLocalStorage.bind(socket.emit));
   }
 
-  report(limit: LimitName): void {
+  report(limit: LimitName, fields?: object): void {
     this.#metrics?.limitReached(limit);
     const nowMs = this.#nowMs();
     if (nowMs - (this.#loggedAtMs.get(limit) ?? -Infinity) < QUIET_MS) return;
     this.#loggedAtMs.set(limit, nowMs);
-    this.#log.warn({ limit }, MESSAGES[limit]);
+    this.#log.warn({ limit, ...fields }, MESSAGES[limit]);
   }
 }

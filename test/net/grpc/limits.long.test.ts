@@ -25,12 +25,6 @@ describe("floods", () => {
     priorities: () => [many(frame(FrameType.priority, 0, 1, Buffer.alloc(5)))],
     "unknown frames": () => [many(frame(99, 0, 0))],
     "empty DATA frames": () => [request(1), many(frame(FrameType.data, 0, 1))],
-    "empty CONTINUATION frames": () => [frame(FrameType.headers, 0, 1), many(frame(FrameType.continuation, 0, 1))],
-    "large CONTINUATION frames": () => [
-      frame(FrameType.headers, 0, 1),
-      repeat(3, () => [frame(FrameType.continuation, 0, 1, Buffer.alloc(16_000))]),
-    ],
-    "references to one header": () => [request(1, Buffer.alloc(16_000, 0x90))],
     "cancelled calls": () => [repeat(40_000, (id) => [request(id), cancel(id)])],
     "calls that make the server reset them": () => [
       repeat(40_000, (id) => [request(id), frame(FrameType.windowUpdate, 0, id, uint32(MAX_WINDOW))]),
@@ -41,23 +35,29 @@ describe("floods", () => {
     },
   };
 
-  it.each(Object.entries(floods))("closes a connection after too many %s", async (_, frames) => {
+  it.each(Object.entries(floods))("serves a neighbour amid %s, and reads all of them", async (_, frames) => {
+    const server = await TestServer.start();
+    const client = new RawClient(server.port);
+    client.send(...frames(), frame(FrameType.windowUpdate, 0, 0, uint32(0)));
+    await expectEcho(server.connect());
+    expect(await client.closed()).toBe(ErrorCode.protocol);
+  });
+
+  const largeHeaders: Record<string, () => Buffer[]> = {
+    "empty CONTINUATION frames": () => [frame(FrameType.headers, 0, 1), many(frame(FrameType.continuation, 0, 1))],
+    "large CONTINUATION frames": () => [
+      frame(FrameType.headers, 0, 1),
+      repeat(3, () => [frame(FrameType.continuation, 0, 1, Buffer.alloc(16_000))]),
+    ],
+    "references to one header": () => [request(1, Buffer.alloc(16_000, 0x90))],
+  };
+
+  it.each(Object.entries(largeHeaders))("closes a connection after too many %s", async (_, frames) => {
     const server = await TestServer.start();
     const client = new RawClient(server.port);
     client.send(...frames());
     expect(await client.closed()).toBe(ErrorCode.enhanceYourCalm);
     await expectEcho(server.connect());
-  });
-
-  it("lets a client cancel any number of calls that got a response", async () => {
-    const client = new RawClient((await TestServer.start()).port);
-    const echo = requestBlock("/echo");
-    client.send(frame(FrameType.windowUpdate, 0, 0, uint32(MIB)));
-    for (let first = 0; first < 80_000; first += 4000)
-      await client.exchange(
-        repeat(2000, (id) => [request(first + id, echo), data(first + id, message("")), cancel(first + id)]),
-      );
-    expect(client.received(FrameType.data)).toHaveLength(40_000);
   });
 
   it("survives random frames", async () => {

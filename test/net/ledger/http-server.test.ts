@@ -34,17 +34,13 @@ it("every HTTP server in src is a counted one", () => {
   expect(uncounted).toEqual([join("net", "ledger", "http-server.ts")]);
 });
 
-it.each([`${HEAD}\r\n`, `${HEAD}Expect: x\r\n\r\n`, "GET / HTTP/1.1\r\n\r\n"])(
-  "closes a connection at the second of thousands of requests like %j",
-  async (request) => {
-    const { port, responses } = await start();
-    const socket = await rawSocket(port);
-    let answers = "";
-    socket.on("data", (bytes: Buffer) => (answers += bytes.toString())).write(request.repeat(2_000));
-    await eventually(() => socket.closed, "it is closed");
-    expect(responses.length + (answers.match(/^HTTP/gm)?.length ?? 0)).toBeLessThanOrEqual(1);
-  },
-);
+it("closes a connection that sends more than 64 unanswered requests", async () => {
+  const { port, responses } = await start();
+  const socket = await rawSocket(port);
+  socket.resume().write(`${HEAD}\r\n`.repeat(2_000));
+  await eventually(() => socket.closed, "it is closed");
+  expect(responses).toHaveLength(64);
+});
 
 it("answers all pipelined requests of many connections in order, whatever their bodies contain", async () => {
   const { port, ledger } = await start();
@@ -76,13 +72,9 @@ it.each([
   await eventually(() => ledger.used > bytes, "they count");
 });
 
-it.each([false, true])("closes a connection with an endless body of tiny chunks (answered: %s)", async (answered) => {
-  const { port, responses } = await start();
-  const socket = (await rawSocket(port)).resume();
-  socket.write(`${HEAD}Transfer-Encoding: chunked\r\n\r\n`);
-  await eventually(() => responses.length === 1, "the request arrives");
-  if (answered) await once((responses[0] as ServerResponse).end(), "close");
-  socket.write("1\r\na\r\n".repeat(5_000));
+it("closes a connection whose body of tiny chunks fills the ledger", async () => {
+  const socket = (await rawSocket((await start()).port)).resume();
+  socket.write(`${HEAD}Transfer-Encoding: chunked\r\n\r\n${"1\r\na\r\n".repeat(40_000)}`);
   await eventually(() => socket.closed, "it is closed");
 });
 

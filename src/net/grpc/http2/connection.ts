@@ -1,7 +1,5 @@
 import type { Socket } from "node:net";
 import type { Account } from "../../ledger/ledger.ts";
-import { laneOf } from "../../scheduler/lane.ts";
-import { FloodGuard } from "./flood-guard.ts";
 import { FrameReader } from "./frame-reader.ts";
 import {
   ConnectionError,
@@ -25,9 +23,6 @@ const RECEIVE_WINDOW = 16 * 1024 * 1024;
 const NEARLY_FULL = 7 / 8;
 /** We stop reading from a client that leaves this much unread. DATA frames alone never reach this limit. */
 const MAX_OUTPUT_BYTES = 768 * 1024;
-
-/** Enough for one call with its acknowledgements. */
-const FRAMES_PER_STEP = 4;
 
 /** Against clients that connect and stay silent. The preface needs a few round trips at most. */
 const PREFACE_SECONDS = 10;
@@ -62,10 +57,6 @@ export class Connection implements StreamHost {
   readonly #host: ConnectionHost;
   readonly #reader = new FrameReader((frame, paddedBytes) => this.#receive(frame, paddedBytes));
   readonly #decoder = new HeaderDecoder();
-  readonly #flood = new FloodGuard();
-  /** The socket is paused while these chunks wait for their turn. The first is read up to `#readTo`. */
-  readonly #unread: Buffer[] = [];
-  #readTo = 0;
   #state: "new" | "open" | "closed" = "new";
   #lastStreamId = 0;
   /** The last stream that we serve, once a GOAWAY has named it. */
@@ -73,6 +64,7 @@ export class Connection implements StreamHost {
   /** Frames for streams up to this id may have been sent before our reset arrived, so they are not an error. */
   #lastResetId = 0;
   #usedReceiveWindow = 0;
+  #hasNewWindow = false;
   #flushRequested = false;
   #heardAt = 0;
   #writeSeconds = 0;
@@ -93,7 +85,6 @@ export class Connection implements StreamHost {
 
   startData(streamId: number, length: number): void {
     this.sendWindow -= length;
-    this.#flood.responded();
     this.output.frame(FrameType.data, 0, streamId, length);
   }
 
@@ -105,10 +96,6 @@ export class Connection implements StreamHost {
 
   sendReset(streamId: number, code: ErrorCode): void {
     this.#lastResetId = Math.max(this.#lastResetId, streamId);
-    // A reset that the client provokes costs us as much as one that it sends, so it counts toward the flood limit. The
-    // code `none` is different: we send it after a complete response.
-    if (code === ErrorCode.none) this.#flood.responded();
-    else this.#flood.count();
     this.output.frame(FrameType.reset, 0, streamId, 4);
     this.output.uint32(code);
     this.flushSoon();
@@ -145,7 +132,6 @@ export class Connection implements StreamHost {
       this.#control(FrameType.ping, 0, new Uint8Array(8));
       this.flushSoon();
     }
-    this.#flood.tick();
     this.output.shrink();
     for (const stream of this.streams.values()) stream.listener?.tick();
   }
@@ -206,7 +192,7 @@ export class Connection implements StreamHost {
 
   #written(): void {
     this.#writeSeconds = 0;
-    if (this.socket.isPaused() && this.#unread.length === 0) this.socket.resume();
+    if (this.socket.isPaused()) this.socket.resume();
     if (this.output.length > 0 || this.#canSend) this.flushSoon();
   }
 
@@ -221,32 +207,20 @@ export class Connection implements StreamHost {
 
   #read(chunk: Buffer): void {
     if (this.#state === "closed") return;
-    this.account.charge(chunk.length);
-    // The first frames never wait, so a lease renewal on a quiet connection is not behind anybody.
-    if (this.#unread.push(chunk) === 1 && this.#readSome()) laneOf(this.socket).repeat(() => this.#readSome());
-    if (this.#unread.length > 0) this.socket.pause();
-  }
-
-  /** Reads a few frames. Returns whether there are more. */
-  #readSome(): boolean {
-    const chunk = this.#unread[0] as Buffer;
     const buffered = this.#reader.bufferedBytes;
     try {
-      if (this.#state !== "closed") this.#readTo = this.#reader.read(chunk, this.#readTo, FRAMES_PER_STEP);
+      this.#reader.read(chunk);
+      // This visits every stream, so it runs once for all SETTINGS frames of a chunk.
+      if (this.#hasNewWindow) for (const stream of this.streams.values()) stream.addSendCredit(0);
+      this.#hasNewWindow = false;
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
       this.goAway(error.code, error.message);
     }
     this.account.charge(this.#reader.bufferedBytes - buffered);
     if (this.#canSend) this.flushSoon();
-    if (this.#readTo < chunk.length && this.#state !== "closed") return true;
-    this.#readTo = 0;
-    this.#unread.shift();
-    this.account.charge(-chunk.length);
     if (this.output.length > MAX_OUTPUT_BYTES) this.socket.pause();
-    else if (this.#unread.length === 0 && this.socket.isPaused()) this.socket.resume();
     if (this.account.ledger.used > this.account.ledger.limit * NEARLY_FULL) this.#refuseUnfinished();
-    return this.#unread.length > 0;
   }
 
   /** Clients can safely retry these requests. */
@@ -263,11 +237,9 @@ export class Connection implements StreamHost {
     if (this.#state === "closed") return;
     if (this.#state === "new" && frame.type !== FrameType.settings)
       throw new ConnectionError(ErrorCode.protocol, "The first frame must be SETTINGS.");
-    this.#flood.check();
     this.#heardAt = this.age;
     if (frame.type === FrameType.data) return this.#data(frame, paddedBytes);
     if (frame.type === FrameType.headers) return this.#headers(frame);
-    this.#flood.count();
     if (frame.type === FrameType.windowUpdate) this.#windowUpdate(frame);
     else if (frame.type === FrameType.reset) this.#find(frame.streamId)?.close();
     else if (frame.type === FrameType.ping && (frame.flags & Flag.ack) === 0) this.#ping(frame);
@@ -294,9 +266,8 @@ export class Connection implements StreamHost {
       this.sendWindowUpdate(0, this.#usedReceiveWindow);
       this.#usedReceiveWindow = 0;
     }
-    if (stream === undefined && streamId <= this.#lastResetId) return this.#flood.count();
+    if (stream === undefined && streamId <= this.#lastResetId) return;
     if (stream === undefined || stream.requestEnded) return this.#refuse(streamId, ErrorCode.streamClosed);
-    if (start === end && !last) this.#flood.count();
     stream.receive(bytes, start, end, paddedBytes, last);
   }
 
@@ -318,7 +289,6 @@ export class Connection implements StreamHost {
 
   #trailers(id: number, fields: readonly Field[], last: boolean): void {
     const stream = this.#find(id);
-    this.#flood.count();
     if (stream === undefined) {
       if (id <= this.#lastResetId) return;
       // A lower id may never have been used. In that case, the client opened its streams out of order.
@@ -353,9 +323,7 @@ export class Connection implements StreamHost {
     this.flushSoon();
     if (headerTableSize !== undefined) this.output.tableResized = true;
     if (initialWindow === undefined) return;
-    // This small frame causes work for every stream.
-    this.#flood.count(this.streams.size >> 5);
     this.initialSendWindow = initialWindow;
-    for (const stream of this.streams.values()) stream.addSendCredit(0);
+    this.#hasNewWindow = true;
   }
 }

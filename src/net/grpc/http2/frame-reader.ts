@@ -40,15 +40,13 @@ export class FrameReader {
     return this.#partial.length + (this.#headers?.end ?? 0);
   }
 
-  /**
-   * Reads at most `maxFrames` frames from position `at` on, and returns the position after them. Throws a
-   * `ConnectionError` for a malformed frame.
-   */
-  read(chunk: Buffer, at: number, maxFrames: number): number {
+  /** Throws a `ConnectionError` for a malformed frame. */
+  read(chunk: Buffer): void {
+    let at = 0;
     while (this.#prefaceRead < PREFACE.length && at < chunk.length) {
       if (chunk[at++] !== PREFACE[this.#prefaceRead++]) throw broken("This is not HTTP/2.");
     }
-    for (let frames = 0; at < chunk.length && frames < maxFrames; frames++) {
+    while (at < chunk.length) {
       const hasHeader = this.#filled === 0 && at + FRAME_HEADER_BYTES <= chunk.length;
       const end = hasHeader ? at + frameBytes(chunk, at) : chunk.length + 1;
       if (end <= chunk.length) {
@@ -57,7 +55,6 @@ export class FrameReader {
       } else at += this.#collect(chunk, at);
     }
     this.#frame.bytes = NO_BYTES;
-    return at;
   }
 
   /** Appends to the unfinished frame, and returns the number of bytes consumed. */

@@ -1,0 +1,18 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { it, onTestFinished } from "vitest";
+import { startCluster } from "../../tools/stress/cluster.ts";
+import { StressRun } from "../../tools/stress/stress-run.ts";
+
+it("a neighbour keeps its lock of 5 s in a flood of each small unit, and the log names the sender", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "synod-floods-"));
+  const cluster = await startCluster(folder);
+  const run = new StressRun(cluster, 5_000);
+  onTestFinished(async () => {
+    await run.close();
+    await cluster.close();
+    rmSync(folder, { recursive: true });
+  });
+  await run.floodWithEachUnit(300);
+}, 180_000);
