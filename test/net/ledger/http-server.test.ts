@@ -59,10 +59,10 @@ it("answers all pipelined requests of many connections in order, whatever their 
 });
 
 it.each([
-  ["unfinished headers", `${HEAD}${"a:\r\n".repeat(1_900)}`, 50 * KIB],
+  ["unfinished headers", `${HEAD}${"abcde:\r\n".repeat(950)}`, 50 * KIB],
   [
     "unfinished trailers",
-    `${HEAD}Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n${"a:\r\n".repeat(1_900)}`,
+    `${HEAD}Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n${"abcde:\r\n".repeat(950)}`,
     50 * KIB,
   ],
   ["a body in tiny chunks", `${HEAD}Transfer-Encoding: chunked\r\n\r\n${"1\r\na\r\n".repeat(1_000)}`, 500 * KIB],

@@ -78,7 +78,7 @@ describe.each([false, true])("with TLS: %s", (tls) => {
     await once(socket, "data");
     intakeOf(socket, ledger).exempt();
     client.end(randomBytes(512 * KIB));
-    await once(socket.resume(), "end");
+    await once(socket.on("data", () => {}).resume(), "end");
     expect(turns()).toBe(0);
   });
 });
