@@ -24,7 +24,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "net/scheduler": "base/errors",
   "base/system": "base/errors base/time",
   net: `base/errors ${TIME}`,
-  "net/ledger": "base/errors net",
+  "net/ledger": "base/errors net net/scheduler",
   "net/listener": "net net/ledger",
   paxos: "base/codec",
   "paxos-made-simple": "",

@@ -1,6 +1,7 @@
 // All that synod takes from Node.js beyond its documented, stable API. Any release may change these, so each has a test
 // in node-internals.test.ts or intake.test.ts. The functions load Node's modules on demand, because short commands
 // import this file too.
+/* oxlint-disable no-underscore-dangle */
 import type { Server, Socket } from "node:net";
 import type { DatabaseSync } from "node:sqlite";
 import type { SecureContext, Server as TlsServer, TLSSocket } from "node:tls";

@@ -74,7 +74,7 @@ const ON_REAL_PROCESSES = files(
   "test/**/*.process{,.long}.test.ts",
   "test/{process,replica,examples}/*.test.ts",
   "test/package/{engine,installed}.long.test.ts",
-  "test/{net/node-internals,net/scheduler/intake,engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
+  "test/{net/node-internals,net/ledger/intake,engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
 );
 
 /** Tests start the bundle with the Node.js that runs them. */

@@ -5,7 +5,7 @@ import { Connection, type ConnectionHost } from "./http2/connection.ts";
 import type { Stream, StreamListener } from "./http2/stream.ts";
 import { Inflater } from "./inflater.ts";
 import type { Ledger } from "../ledger/ledger.ts";
-import { intakeOf } from "../scheduler/intake.ts";
+import { intakeOf } from "../ledger/intake.ts";
 import type { HttpHandler } from "./http-messages.ts";
 import type { RequestHead } from "./http2/header-fields.ts";
 import { MAX_STREAMS } from "./http2/settings.ts";

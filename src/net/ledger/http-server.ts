@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { takeListener, takeParser } from "../node-internals.ts";
-import { intakeOf } from "../scheduler/intake.ts";
+import { intakeOf } from "./intake.ts";
 import { CountedRequest, CountedResponse } from "./http-messages.ts";
 import type { Account, Ledger } from "./ledger.ts";
 
@@ -122,8 +122,7 @@ class Feeder {
 
   /** Returns whether the next request may begin. If not, the socket is paused or destroyed. */
   #admitPipelined(): boolean {
-    if (this.#openResponses >= MAX_PIPELINED)
-      atLimit("pipelinedRequests", this.#socket.destroy());
+    if (this.#openResponses >= MAX_PIPELINED) atLimit("pipelinedRequests", this.#socket.destroy());
     else if (this.#account.admits(REQUEST_BYTES)) return true;
     this.#waits = true;
     this.#socket.pause();

@@ -4,7 +4,7 @@ import type { Server as TlsServer, TLSSocket } from "node:tls";
 import { socketBelow, takeListener } from "../node-internals.ts";
 import type { Ledger } from "../ledger/ledger.ts";
 import { type ListenAddress, listenOn } from "../listen.ts";
-import { intakeOf } from "../scheduler/intake.ts";
+import { intakeOf } from "../ledger/intake.ts";
 import { Connections } from "./connections.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
 

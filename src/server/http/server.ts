@@ -19,7 +19,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, text } from "../../base/input/checks.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
 import { CHUNK_BYTES, Ledger } from "../../net/ledger/ledger.ts";
-import { intakeOf } from "../../net/scheduler/intake.ts";
+import { intakeOf } from "../../net/ledger/intake.ts";
 import { laneOf } from "../../net/scheduler/lane.ts";
 import { acceptTls, type RequiredTls, requireTls } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";

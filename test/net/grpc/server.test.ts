@@ -39,7 +39,7 @@ it("reads frames however the network splits them", () => {
   for (let size = 1; size <= bytes.length; size++) {
     const payloads: string[] = [];
     const reader = new FrameReader((each) => payloads.push(each.bytes.toString("latin1", each.start, each.end)));
-    for (let at = 0; at < bytes.length; at += size) reader.read(bytes.subarray(at, at + size), 0, Infinity);
+    for (let at = 0; at < bytes.length; at += size) reader.read(bytes.subarray(at, at + size));
     expect(payloads).toEqual(["", "abc", "def"]);
   }
 });

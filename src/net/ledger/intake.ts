@@ -1,10 +1,10 @@
 import type { Socket } from "node:net";
 import type { Server as TlsServer } from "node:tls";
 import { limitReached } from "../../base/limit-reached.ts";
-import { type Account, CHUNK_BYTES, type Ledger } from "../ledger/ledger.ts";
+import { type Account, CHUNK_BYTES, type Ledger } from "./ledger.ts";
 import { type Reads, takeReads, takeRecords } from "../node-internals.ts";
-import { laneOf } from "./lane.ts";
-import { scheduler } from "./scheduler.ts";
+import { laneOf } from "../scheduler/lane.ts";
+import { scheduler } from "../scheduler/scheduler.ts";
 
 /** A connection is quiet if no more than this has arrived. It is enough for a probe or a few renewals. */
 const QUIET_BYTES = 1024;
@@ -81,14 +81,21 @@ class Intake {
 
   /** Null is the end. Returns whether the kernel may deliver more. */
   #arrived(queue: Buffer[], chunk: Buffer | null): boolean {
+    const bytes = chunk?.length ?? 0;
+    const isQuiet = !this.#isExempt && bytes <= QUIET_BYTES;
+    const hasTurn = this.#state === "empty" && (isQuiet ? scheduler.admitsQuiet(bytes) : this.#hasTime());
+    const isPlain = queue === this.#plain;
+    // Most reads are one piece, which needs no queue.
+    if (hasTurn && isPlain && (isQuiet || this.#isExempt) && this.#mayPass) {
+      this.#reads.pass(chunk);
+      return true;
+    }
     if (chunk === null) this.#endWaits = true;
     else queue.push(chunk);
     // TLS delivers what it has just decrypted. That is no reason to stop reading.
-    if (this.#state !== "empty") return queue === this.#plain && this.#socket !== this.#accepted;
+    if (this.#state !== "empty") return isPlain && this.#socket !== this.#accepted;
     this.#state = "due";
-    const bytes = chunk?.length ?? 0;
-    const isQuiet = !this.#isExempt && bytes <= QUIET_BYTES;
-    if (isQuiet ? scheduler.admitsQuiet(bytes) : this.#hasTime()) this.#passSome(PIECE_BYTES.direct);
+    if (hasTurn) this.#passSome(PIECE_BYTES.direct);
     return this.#settle();
   }
 

@@ -5,7 +5,7 @@ import { buffer } from "node:stream/consumers";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
-import { intakeOf } from "../../../src/net/scheduler/intake.ts";
+import { intakeOf } from "../../../src/net/ledger/intake.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
 import { type Seal, shakeHands } from "../../../tools/stress/tls-records.ts";
 import { eventually } from "../../server/http/fixture.ts";
