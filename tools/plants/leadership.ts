@@ -290,8 +290,8 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/leadership-transfer.ts",
-        replace: "    if (this.#leader.hasAcknowledgedAll(this.target)) {",
-        by: "    if (!this.#sent) {",
+        replace: 'if (!this.#leader.hasAcknowledgedAll(this.target)) return "waiting";',
+        by: "",
       },
     ],
   },
