@@ -75,9 +75,15 @@ export function takeReads(socket: Socket, reader: Reader): Reads {
   return { pass, start, stop: () => stopReading(socket) };
 }
 
+export interface Records {
+  readonly secure: TLSSocket;
+  decrypt(bytes: Buffer): void;
+  /** From now on, TLS reads for itself. */
+  giveBack(): void;
+}
+
 /**
- * Gives a connection to a TLS server, but its incoming bytes to `arrived`. Reading stops if that returns false. Returns
- * the TLS socket, and the function that passes bytes on to it.
+ * Gives a connection to a TLS server, but its incoming bytes to `arrived`. Reading stops if that returns false.
  *
  * Node's TLS reads in native code, where records without data could keep it busy unseen. Only the HTTP parser can take
  * those reads and leave the writes alone. It takes them for the body of a response that never ends.
@@ -86,7 +92,7 @@ export function takeRecords(
   server: TlsServer,
   socket: Socket,
   arrived: (chunk: Buffer) => boolean,
-): [secure: TLSSocket, decrypt: (bytes: Buffer) => void] {
+): Records {
   const secure = wrapInTls(server, socket);
   const { HTTPParser } = quietly(() => process.getBuiltinModule("node:_http_common")) as { HTTPParser: ParserClass };
   const tap = new HTTPParser();
@@ -96,7 +102,7 @@ export function takeRecords(
   tap.consume(handleOf(socket));
   // The parser must not be freed within its own callback.
   secure.once("close", () => setImmediate(() => tap.close()));
-  return [secure, (bytes) => handleOf(secure)?.receive(bytes)];
+  return { secure, decrypt: (bytes) => handleOf(secure)?.receive(bytes), giveBack: () => tap.unconsume() };
 }
 
 interface ParserClass {
@@ -107,6 +113,7 @@ interface ParserClass {
     initialize(type: number, resource: object): void;
     execute(bytes: Buffer): void;
     consume(handle: Handle | null): void;
+    unconsume(): void;
     close(): void;
   };
 }

@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import type { Server as TlsServer } from "node:tls";
 import { limitReached } from "../../base/limit-reached.ts";
 import { type Account, CHUNK_BYTES, type Ledger } from "./ledger.ts";
-import { type Reads, takeReads, takeRecords } from "../node-internals.ts";
+import { type Reads, type Records, takeReads, takeRecords } from "../node-internals.ts";
 import { laneOf } from "../scheduler/lane.ts";
 import { scheduler } from "../scheduler/scheduler.ts";
 
@@ -13,6 +13,8 @@ const QUIET_BYTES = 1024;
  * while others wait. The pieces double while time is left.
  */
 const PIECE_BYTES = { queued: 256, direct: 4 * 1024, most: 16 * 1024 };
+/** This many quiet pieces hold a TLS handshake and one whole record. All openings together may prolong a turn. */
+const OPENING = { pieces: 24, overtimeMs: 50 };
 
 /** A sender floods if its waiting bytes take this much time within one period. Both only decide about a report. */
 const FLOOD_MS = 200;
@@ -38,7 +40,7 @@ class Intake {
   /** The socket that the parsers read. TLS replaces it. */
   #socket: Socket;
   #reads: Reads;
-  #decrypt: (bytes: Buffer) => void = () => {};
+  #records: Records | undefined;
   readonly #encrypted: Buffer[] = [];
   readonly #plain: Buffer[] = [];
   /** `due`: it has its turn, or waits for one. `blocked`: it waits for a parser that has paused. */
@@ -46,6 +48,7 @@ class Intake {
   #endWaits = false;
   #isExempt = false;
   #chargedBytes = 0;
+  #openingPieces = OPENING.pieces;
 
   constructor(socket: Socket, account: Account) {
     this.#account = account;
@@ -63,7 +66,8 @@ class Intake {
     const buffered = this.#socket.read(this.#socket.readableLength) ?? Buffer.alloc(0);
     const unread = Buffer.concat([buffered, ...this.#plain.splice(0)]);
     const arrived = (chunk: Buffer): boolean => this.#arrived(this.#encrypted, chunk);
-    [this.#socket, this.#decrypt] = takeRecords(server, this.#socket, arrived);
+    this.#records = takeRecords(server, this.#socket, arrived);
+    this.#socket = this.#records.secure;
     this.#reads = this.#takeReads();
     if (!arrived(unread)) this.#reads.stop();
   }
@@ -96,7 +100,22 @@ class Intake {
     if (this.#state !== "empty") return isPlain && this.#socket !== this.#accepted;
     this.#state = "due";
     if (hasTurn) this.#passSome(PIECE_BYTES.direct);
+    this.#passOpening();
     return this.#settle();
+  }
+
+  /**
+   * Strangers share little memory, so the ledger would close a crowd whose credentials wait here in front of large
+   * bodies. Once half of that memory is in use, the first bytes of each stranger overtake the queue.
+   */
+  #passOpening(): void {
+    const { unauthenticated, unauthenticatedLimit } = this.#account.ledger;
+    if (unauthenticated.used < unauthenticatedLimit / 2) return;
+    while (this.#hasBytes && this.#mayPass && this.#account.isUnauthenticated && this.#openingPieces > 0) {
+      if (!scheduler.admitsQuiet(QUIET_BYTES, OPENING.overtimeMs)) return;
+      this.#openingPieces -= 1;
+      this.#passSome(QUIET_BYTES);
+    }
   }
 
   get #hasBytes(): boolean {
@@ -115,7 +134,7 @@ class Intake {
   #passSome(firstBytes: number): void {
     for (let bytes = firstBytes; this.#mayPass; bytes = Math.min(2 * bytes, PIECE_BYTES.most)) {
       let left = this.#isExempt ? Infinity : bytes;
-      if (this.#plain.length === 0 && this.#encrypted.length > 0) this.#decrypt(takePiece(this.#encrypted, left));
+      if (this.#plain.length === 0 && this.#encrypted.length > 0) this.#records?.decrypt(takePiece(this.#encrypted, left));
       while (left > 0 && this.#plain.length > 0 && this.#mayPass) {
         const piece = takePiece(this.#plain, left);
         left -= piece.length;
@@ -130,6 +149,8 @@ class Intake {
     if (!this.#hasBytes) {
       this.#state = "empty";
       this.#charge(0);
+      // No record waits here, so none can be overtaken.
+      if (this.#isExempt && !this.#socket.destroyed) this.#records?.giveBack();
       if (this.#endWaits) this.#reads.pass(null);
       return true;
     }

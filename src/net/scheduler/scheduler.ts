@@ -77,9 +77,9 @@ export class Scheduler {
    * Whether a few bytes may overtake the queue. All quiet connections share the direct time of a turn, so a crowd of
    * them cannot make it long. Most turns of a calm member need neither the clock nor a slice.
    */
-  admitsQuiet(bytes: number): boolean {
+  admitsQuiet(bytes: number, overtimeMs = 0): boolean {
     this.#untimedBytes += bytes + READ_BYTES;
-    return this.#untimedBytes <= UNTIMED_BYTES || this.#nowMs() < (this.#untilMs ?? this.#beginTurn());
+    return this.#untimedBytes <= UNTIMED_BYTES || this.#nowMs() - overtimeMs < (this.#untilMs ?? this.#beginTurn());
   }
 
   /** For a moment, all work of the flow waits for its turns, and rests if the member is short of CPU. */

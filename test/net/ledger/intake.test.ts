@@ -2,10 +2,11 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
-import { connect as connectTls, createServer as createTlsServer } from "node:tls";
+import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { intakeOf } from "../../../src/net/ledger/intake.ts";
+import { socketBelow } from "../../../src/net/node-internals.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
 import { type Seal, shakeHands } from "../../../tools/stress/tls-records.ts";
 import { eventually } from "../../server/http/fixture.ts";
@@ -81,6 +82,32 @@ describe.each([false, true])("with TLS: %s", (tls) => {
     await once(socket.on("data", () => {}).resume(), "end");
     expect(turns()).toBe(0);
   });
+
+  it("reads the credentials of a stranger before its large body would close it", async () => {
+    const { client, socket, ledger } = await pair();
+    const account = ledger.of(tls ? socketBelow(socket as TLSSocket) : socket);
+    account.charge(ledger.unauthenticatedLimit - ledger.used - KIB);
+    const turns = beBusy();
+    vi.spyOn(performance, "now").mockReturnValue(0);
+    socket.once("data", () => account.admit("alice"));
+    client.end(randomBytes(30 * KIB));
+    await Promise.race([once(socket, "end"), once(socket, "close")]);
+    expect(socket.readableEnded).toBe(true);
+    expect(turns()).toBeGreaterThan(50);
+  });
+});
+
+it("TLS reads a proven peer for itself, after the records that waited", async () => {
+  const { ledger, raw, accepted } = await open(true);
+  const client = connectTls({ socket: raw, rejectUnauthorized: false }).on("error", () => {});
+  const [socket, sent] = [await accepted, randomBytes(2 * KIB * KIB)];
+  beBusy();
+  client.end(sent);
+  await once(socket, "readable");
+  const receive = vi.spyOn(Reflect.get(socket, "_handle"), "receive");
+  intakeOf(socket, ledger).exempt();
+  expect((await buffer(socket)).equals(sent)).toBe(true);
+  expect(receive.mock.calls.length).toBeLessThanOrEqual(1);
 });
 
 it("TLS records without data wait for their turns", async () => {
