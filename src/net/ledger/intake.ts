@@ -14,7 +14,7 @@ const QUIET_BYTES = 1024;
  */
 const PIECE_BYTES = { queued: 256, direct: 4 * 1024, most: 16 * 1024 };
 /** This many quiet pieces hold a TLS handshake and one whole record. All openings together may prolong a turn. */
-const OPENING = { pieces: 24, overtimeMs: 50 };
+const OPENING = { pieces: 24, overtimeMs: 50, fromShare: 1 / 8 };
 
 /** A sender floods if its waiting bytes take this much time within one period. Both only decide about a report. */
 const FLOOD_MS = 200;
@@ -106,11 +106,11 @@ class Intake {
 
   /**
    * Strangers share little memory, so the ledger would close a crowd whose credentials wait here in front of large
-   * bodies. Once half of that memory is in use, the first bytes of each stranger overtake the queue.
+   * bodies. Once that memory begins to fill, the first bytes of each stranger overtake the queue.
    */
   #passOpening(): void {
     const { unauthenticated, unauthenticatedLimit } = this.#account.ledger;
-    if (unauthenticated.used < unauthenticatedLimit / 2) return;
+    if (unauthenticated.used < unauthenticatedLimit * OPENING.fromShare) return;
     while (this.#hasBytes && this.#mayPass && this.#account.isUnauthenticated && this.#openingPieces > 0) {
       if (!scheduler.admitsQuiet(QUIET_BYTES, OPENING.overtimeMs)) return;
       this.#openingPieces -= 1;
