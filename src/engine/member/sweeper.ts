@@ -36,17 +36,17 @@ export class Sweeper {
     return Math.max(this.#sweptAtMs + SWEEP_MS, isBusy ? 0 : this.#reportedAtMs + REPORT_MS);
   }
 
-  #sweepsAt(nowMs: number): boolean {
+  sweepsAt(nowMs: number): boolean {
     return nowMs - this.#sweptAtMs >= SWEEP_MS;
   }
 
   /** Stands in for a tick that was skipped before `dueMs`. */
   passTick(nowMs: number): void {
-    if (this.#sweepsAt(nowMs)) this.#sweptAtMs = nowMs;
+    if (this.sweepsAt(nowMs)) this.#sweptAtMs = nowMs;
   }
 
   tick(nowMs: number): void {
-    if (!this.#sweepsAt(nowMs)) return;
+    if (!this.sweepsAt(nowMs)) return;
     const { writes, reads, membership, snapshots } = this.#components;
     this.#sweptAtMs = nowMs;
     writes.expire();
