@@ -1,6 +1,6 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { COMMANDS } from "../store/command-table.ts";
-import { type Command, encodeCommand, type RetryToken } from "../store/commands.ts";
+import { type Command, decodeCommand, encodeCommand, type RetryToken } from "../store/commands.ts";
 import type { Result } from "../store/results.ts";
 import { countOperations } from "../store/transactions/check.ts";
 import type { ClientConnection } from "./connection.ts";
@@ -116,6 +116,11 @@ export class Operation {
     if (work.op === "status") return connection.status(ended);
     if (work.op === "read") return connection.read(work.query, work.consistency, ended);
     if (this.#command === null) this.#encode({ kind: "none" });
+    else if (this.#session !== null && this.#lastError?.code === "SYNOD_ERR_BUSY") {
+      // Acknowledging frees this client's share. The body comes from the first attempt: the caller's bytes can change.
+      const retry = this.#session.tokenOf(this.#sequence);
+      this.#command = encodeCommand({ ...decodeCommand(this.#command), retry } as Command);
+    }
     connection.write(this.#command as Uint8Array, ended);
   }
 

@@ -4,8 +4,8 @@ import type { RetryToken } from "../store/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
 
 /**
- * The cluster refuses writes once a session's results and their steps reach `MAX_SESSION_WINDOW`. A retry acknowledges
- * nothing new, so it would be refused until it times out. This bound leaves room for the largest transaction.
+ * The cluster refuses writes once a session's results and their steps reach `MAX_SESSION_WINDOW`. A refused write keeps
+ * later ones unacknowledged, so it could time out. This bound leaves room for the largest transaction.
  */
 const MAX_STEPS = MAX_SESSION_WINDOW - DEFAULT_STATE_LIMITS.sessionWindow - LIMITS.totalSteps.value;
 
@@ -34,8 +34,12 @@ export class Session {
   /** The retry token of a new write. Call `finish` when the write has its result or is abandoned. */
   take(steps = 0): RetryToken & { readonly kind: "session" } {
     this.#writes.push({ steps, isFinished: false });
-    const sequence = this.#acknowledged + this.#writes.length;
     this.#allSteps += steps;
+    return this.tokenOf(this.#acknowledged + this.#writes.length);
+  }
+
+  /** The retry token of an unfinished write. It acknowledges all that it can by now. */
+  tokenOf(sequence: number): RetryToken & { readonly kind: "session" } {
     return { kind: "session", session: this.id, sequence, acknowledged: this.#acknowledged };
   }
 

@@ -20,6 +20,10 @@ const RECORD_KIND = 4;
 const ENDED_PER_COMMAND = bound("endedSessionsPerCommand", 8);
 /** The approximate size of a session without its results, in bytes. */
 const SESSION_BYTES = 512;
+/** synod's client replaces a session that has rested for half of this time, so it does not miss one that ends. */
+const ABANDONED_MS = 120_000;
+
+type Limit = "keptBytes" | "sessionResults";
 
 /**
  * The open sessions of clients (rule 22, exactly once). A session ends when it is closed or has been idle for too long
@@ -111,11 +115,31 @@ export class SessionTable<R extends Result> implements StateTable {
     if (recorded !== undefined) return answerRepetition(rules, recorded, body);
     this.#session = session;
     this.#sequence = sequence;
-    const limit = this.#isBeyondWindow(session, sequence) ? "sessionWindow" : this.#reachedLimit(session, sender);
+    const limit = this.#isBeyondWindow(session, sequence) ? "sessionWindow" : this.#makeRoom(session, sender);
     return limit === null ? null : atLimit(limit, rules.refusal("SYNOD_ERR_BUSY"));
   }
 
-  #reachedLimit({ owner }: Session<R>, { maxKeptBytes }: Sender): "keptBytes" | "sessionResults" | null {
+  /**
+   * Nobody acknowledges the last results of a process that crashes or rests. So at a limit, abandoned sessions end: the
+   * owner's, and in a full pool also those of owners that hold more. Returns the limit that is still reached, if any.
+   */
+  #makeRoom(session: Session<R>, sender: Sender): Limit | null {
+    let limit = this.#reachedLimit(session, sender);
+    let next = this.#order.oldest;
+    for (let ended = 0; limit !== null && next !== null && ended < ENDED_PER_COMMAND.value;) {
+      const old = next;
+      if (session.lastUseMs - old.lastUseMs <= ABANDONED_MS) break;
+      next = old.newer;
+      const holdsMore = limit === "sessionResults" && this.#partsOf.of(old.owner) > this.#partsOf.of(session.owner);
+      if (old.parts === 0 || (old.owner !== session.owner && !holdsMore)) continue;
+      this.#end(old);
+      ended += 1;
+      limit = this.#reachedLimit(session, sender);
+    }
+    return limit;
+  }
+
+  #reachedLimit({ owner }: Session<R>, { maxKeptBytes }: Sender): Limit | null {
     if (maxKeptBytes !== undefined && this.#partsOf.of(owner) * RESULT_PART_BYTES >= maxKeptBytes) return "keptBytes";
     return this.#partsOf.admits(owner, this.#limits.maxSessionResults) ? null : "sessionResults";
   }

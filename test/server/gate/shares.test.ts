@@ -17,6 +17,7 @@ import { MAX_TOKENS, TokenTable } from "../../../src/store/etcd-users/token-tabl
 import { encodeOwner, NOBODY } from "../../../src/store/owners/owner.ts";
 import type { Result } from "../../../src/store/results.ts";
 import { automaticKey } from "../../../src/store/retries/automatic-key.ts";
+import { start } from "../../client/start.ts";
 import { WriteWorld } from "../../engine/member/writes/write-world.ts";
 import { bytesOfSnapshot, inSession, Machine, put, restore, withKey } from "../../store/helpers.ts";
 import { FakeService } from "../http/fake-service.ts";
@@ -165,6 +166,43 @@ it("the results of a client with maxBytes take less than half of the smallest me
       write(encodeCommand({ type: "transaction", transaction, retry: retry as RetryToken }));
   expect(machine.state.bytes.heap).toBeGreaterThan(LIMITS.keptBytes.value);
   expect(2 * machine.state.bytes.heap).toBeLessThan(planMemory(MIN_MEMORY_MIB * 2 ** 20, Infinity).quotaBytes / 2);
+});
+
+describe("the results that crashed processes leave", () => {
+  const empty = { type: "transaction", compares: [], success: [], failure: [] } as const;
+  const transaction = { ...empty, success: Array.from({ length: 100 }, () => empty) };
+  const quota = new Rights([{ prefix: "a", may: "write", maxBytes: 2e6 }]);
+  const runOnce = (write: Write): Result =>
+    write(
+      encodeCommand({ type: "transaction", transaction, retry: inSession(openSession(write), 1).retry as RetryToken }),
+    );
+
+  it.each<[string, number, boolean, (machine: Machine, run: number) => Write]>([
+    ["a client with maxBytes", 250_000, true, (machine) => writerAt(machine, GREEDY, quota, "token:app")],
+    ["one address", 2_000, true, (machine) => writerAt(machine, GREEDY)],
+    ["ever new addresses", 2_000, false, (machine, run) => writerAt(machine, `10.1.0.${run}`)],
+  ])("stop %s for only two minutes", (_, maxSessionResults, sparesNeighbour, writerOf) => {
+    const machine = new Machine({ maxSessionResults });
+    const neighbour = writerAt(machine, NEIGHBOUR);
+    const command = put("a", "", inSession(openSession(neighbour), 1));
+    const first = neighbour(command);
+    let run = 0;
+    while (runOnce(writerOf(machine, run)).type !== "refused") run++;
+    machine.advanceTo(120_000);
+    expect(runOnce(writerOf(machine, run))).toMatchObject({ code: "SYNOD_ERR_BUSY" });
+    machine.advanceTo(120_001);
+    machine.state = restore(bytesOfSnapshot(machine.state.snapshot()), 1_000, { maxSessionResults });
+    expect(runOnce(writerOf(machine, run)).type).toBe("transaction");
+    expect(neighbour(command)).toMatchObject(sparesNeighbour ? first : { code: "SYNOD_ERR_SESSION_EXPIRED" });
+  });
+});
+
+it("a burst that exceeds its client's share gets through, because retries acknowledge results", async () => {
+  const { service, client } = await start();
+  const machine = new Machine({ maxSessionResults: 1_024 });
+  service.write = (command, done) => done(machine.apply(command));
+  await Promise.all(Array.from({ length: 900 }, () => client.put("a", "")));
+  expect(machine.state.revision).toBe(901);
 });
 
 describe("a flood replaces only its own", () => {
