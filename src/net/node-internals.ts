@@ -88,11 +88,7 @@ export interface Records {
  * Node's TLS reads in native code, where records without data could keep it busy unseen. Only the HTTP parser can take
  * those reads and leave the writes alone. It takes them for the body of a response that never ends.
  */
-export function takeRecords(
-  server: TlsServer,
-  socket: Socket,
-  arrived: (chunk: Buffer) => boolean,
-): Records {
+export function takeRecords(server: TlsServer, socket: Socket, arrived: (chunk: Buffer) => boolean): Records {
   const secure = wrapInTls(server, socket);
   const { HTTPParser } = quietly(() => process.getBuiltinModule("node:_http_common")) as { HTTPParser: ParserClass };
   const tap = new HTTPParser();

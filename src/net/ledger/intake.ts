@@ -134,7 +134,8 @@ class Intake {
   #passSome(firstBytes: number): void {
     for (let bytes = firstBytes; this.#mayPass; bytes = Math.min(2 * bytes, PIECE_BYTES.most)) {
       let left = this.#isExempt ? Infinity : bytes;
-      if (this.#plain.length === 0 && this.#encrypted.length > 0) this.#records?.decrypt(takePiece(this.#encrypted, left));
+      if (this.#plain.length === 0 && this.#encrypted.length > 0)
+        this.#records?.decrypt(takePiece(this.#encrypted, left));
       while (left > 0 && this.#plain.length > 0 && this.#mayPass) {
         const piece = takePiece(this.#plain, left);
         left -= piece.length;
