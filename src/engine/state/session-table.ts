@@ -131,7 +131,7 @@ export class SessionTable<R extends Result> implements StateTable {
       if (session.lastUseMs - old.lastUseMs <= ABANDONED_MS) break;
       next = old.newer;
       const holdsMore = limit === "sessionResults" && this.#partsOf.of(old.owner) > this.#partsOf.of(session.owner);
-      if (old.parts === 0 || (old.owner !== session.owner && !holdsMore)) continue;
+      if (old.owner !== session.owner && !holdsMore) continue;
       this.#end(old);
       ended += 1;
       limit = this.#reachedLimit(session, sender);
