@@ -16,7 +16,8 @@ describe("a simulated cluster", () => {
     expect(again.report).toEqual(first.report);
   });
 
-  it.each([11, 107, 108, 109, 110, 111, 112])(
+  // None of these seeds has `ownTimers`, with which a member skips its ticks itself.
+  it.each([11, 107, 108, 109, 112, 113, 114])(
     "gives the same run in fewer events if it skips ticks without effect (%i)",
     async (seed) => {
       const [all, fewer] = [await trace(seed, false), await trace(seed)];
