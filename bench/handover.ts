@@ -69,7 +69,8 @@ async function measurePublishing({ cluster, controller }: Release): Promise<void
   report(`From an election to the leader ConfigMap, median of ${times.map(Math.round).join(", ")}`, median(times), 200);
   const active = await controller.active();
   const { publishMs } = await changeLeader(cluster, (leader) => Promise.all([active, leader].map(kill)));
-  report("The same, when the active controller dies too", publishMs, 6_000);
+  // The standby waits 15 s for the Lease.
+  report("The same, when the active controller dies too", publishMs, 17_000);
 }
 
 await prepareCluster();

@@ -5,7 +5,7 @@ import type { GapSeries, Round, Series, TrialSeries } from "./report/results.ts"
 import { roundsOf, WARM_UP_SHARE } from "./rounds.ts";
 import type { System } from "./systems/system.ts";
 import { RUN_TRIAL } from "./trials.ts";
-import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, type Workload } from "./workloads.ts";
+import { LARGE_STORE_TRIALS, LEADER_FAILURES, PUT_100, TRIALS, type Workload } from "./workloads.ts";
 
 /** Alternates between the systems after each round, so that other work on the machine affects all of them. */
 export async function measureThroughput(
@@ -14,6 +14,9 @@ export async function measureThroughput(
   { rounds, only, scale }: BenchOptions,
 ): Promise<Series[]> {
   const all: Series[] = [];
+  // In a process that has just started, a short round would also measure the compiler.
+  if (workloads.some(({ id }) => only.has(id)))
+    for (const system of systems) await system.measure(PUT_100, Math.ceil(PUT_100.ops * scale));
   for (const workload of workloads.filter(({ id }) => only.has(id))) {
     const measured = [];
     for (const system of systems)
