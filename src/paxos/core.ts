@@ -853,7 +853,7 @@ export class PaxosCore {
     this.#noteLeader(from, message.ballot, message.chosenThrough);
     this.#election.noteResignation();
     const { successor } = message;
-    // Without its successor, the leader is as good as crashed.
+    // If the successor is gone too, this member acts as if the leader had crashed.
     if (this.#linksDown.has(successor)) this.#election.linkClosed(from);
     else if (successor !== this.#context.self) this.#receivePrepare(successor, expectedPrepare(message));
     else if (this.#mayTakeOver) this.#campaign();

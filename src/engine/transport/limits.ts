@@ -34,7 +34,7 @@ export interface TransportLimits {
   readonly challengeMs: number;
   /** How long a peer that may be gone has to send any byte. Writes that were forwarded to it wait this long. */
   readonly probeMs: number;
-  /** How often a link is pinged. */
+  /** How often a quiet link is pinged. */
   readonly pingIntervalMs: number;
   /** A link is considered dead after this many consecutive ping intervals without receiving a byte. */
   readonly silentIntervals: number;
