@@ -9,6 +9,12 @@ const UNREPORTED = {
   "ends what nobody uses": ["idempotencyWindowMs", "sessionIdleMs"],
   "bounds an option": ["highestRequestBytes", "highestTxnOps", "bcryptCost"],
   "is the syntax of a parameter": ["idempotencyKeyBytes", "rangeLimit"],
+  "is reported through a variable, which shares.test.ts checks": [
+    "eventStreams",
+    "httpWatches",
+    "keptBytes",
+    "sessionResults",
+  ],
   "throws in the program that runs the member": [
     "dataBytes",
     "dataDepth",

@@ -15,6 +15,9 @@ interface Load {
   readonly work: Work;
 }
 
+/** The default names the host and the process, so its length varies. */
+const HOLDER = { value: "holder" };
+
 const keyOf = (index: number): string => `k${String(index).padStart(7, "0")}`;
 const put = (client: SynodClient, index = 0, bytes = 256) => client.put(keyOf(index), "v".repeat(bytes));
 const read = (client: SynodClient) => client.get(keyOf(0));
@@ -45,7 +48,7 @@ export const LOADS: readonly Load[] = [
   },
   ...throughBoth("read", 100, read),
   ...throughBoth("100 reads at once", 10, (client) => hundred(() => read(client))),
-  ...throughBoth("lock and release", 20, (client) => client.withLock("name", () => {})),
+  ...throughBoth("lock and release", 20, (client) => client.withLock("name", () => {}, HOLDER)),
   { name: "idle minute", work: minute },
   {
     name: "idle minute, a lease of an hour",
@@ -55,7 +58,8 @@ export const LOADS: readonly Load[] = [
   },
   {
     name: "idle minute, a held lock",
-    prepare: (client) => new Promise((held) => void client.withLock("name", (lock) => new Promise(() => held(lock)))),
+    prepare: (client) =>
+      new Promise((held) => void client.withLock("name", (lock) => new Promise(() => held(lock)), HOLDER)),
     work: minute,
   },
   {

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Service } from "../../../src/api/service.ts";
+import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import { LIMITS, MIN_MEMORY_MIB } from "../../../src/base/limits.ts";
 import { strangerAt } from "../../../src/base/shares.ts";
 import { planMemory } from "../../../src/engine/member/memory/memory-plan.ts";
@@ -110,24 +111,32 @@ function tokenChecks(): Take {
   };
 }
 
+function reportedLimits(): string[] {
+  const limits: string[] = [];
+  onTestFinished(onLimitReached((limit) => limits.push(limit)));
+  return limits;
+}
+
 const grant = (id: number): Uint8Array =>
   encodeCommand({ type: "grantLease", id: BigInt(id), ttlMs: 5_000, nonce: 1, retry: NO_RETRY });
 
-it.each<[string, number, () => Take | Promise<Take>]>([
+it.each<[string, number, () => Take | Promise<Take>, string?]>([
   [
     "results of sessions",
     20,
     () => inState("SYNOD_ERR_BUSY", (_, write) => put("a", "", inSession(openSession(write), 1))),
+    "sessionResults",
   ],
   ["idempotency keys", 20, () => inState("SYNOD_ERR_BUSY", (number) => put("a", "", withKey(`${number}`)))],
   ["leases", 20, () => inState("SYNOD_ERR_TOO_MANY_LEASES", grant)],
-  ["streams of events", LIMITS.eventStreams.value, () => overHttp("/v1/events")],
-  ["watches over HTTP", LIMITS.httpWatches.value, () => overHttp("/v1/watch")],
+  ["streams of events", LIMITS.eventStreams.value, () => overHttp("/v1/events"), "eventStreams"],
+  ["watches over HTTP", LIMITS.httpWatches.value, () => overHttp("/v1/watch"), "httpWatches"],
   ["connections", 20, () => overHttp("/v1/watch", 40)],
   ["waiting logins and reads", 20, waitingForSeats],
   ["waiting writes", 19, waitingWrites],
   ["checks of tokens", LIMITS.tokenChecks.value, tokenChecks],
-])("a client gets four fifths of the %s, and its neighbour four fifths of the rest", async (_, size, create) => {
+])("a client gets four fifths of the %s, and its neighbour four fifths of the rest", async (_, size, create, limit) => {
+  const reported = reportedLimits();
   const take = await create();
   let [free, number] = [size, 0];
   for (const address of [GREEDY, NEIGHBOUR]) {
@@ -140,6 +149,7 @@ it.each<[string, number, () => Take | Promise<Take>]>([
     expect(held).toBe(Math.ceil((4 * free) / 5));
     free -= held;
   }
+  if (limit !== undefined) expect(reported).toEqual([limit, limit]);
 });
 
 it.each([
@@ -152,6 +162,7 @@ it.each([
 });
 
 it("the results of a client with maxBytes take less than half of the smallest member's quota", () => {
+  const reported = reportedLimits();
   const machine = new Machine();
   const write = writerAt(machine, GREEDY, new Rights([{ prefix: "a", may: "write", maxBytes: 2e6 }]), "token:greedy");
   const empty = { type: "transaction", compares: [], success: [], failure: [] } as const;
@@ -164,6 +175,7 @@ it("the results of a client with maxBytes take less than half of the smallest me
       withKey(automaticKey(`${number}`)),
     ])
       write(encodeCommand({ type: "transaction", transaction, retry: retry as RetryToken }));
+  expect(reported).toContain("keptBytes");
   expect(machine.state.bytes.heap).toBeGreaterThan(LIMITS.keptBytes.value);
   expect(2 * machine.state.bytes.heap).toBeLessThan(planMemory(MIN_MEMORY_MIB * 2 ** 20, Infinity).quotaBytes / 2);
 });
