@@ -2,118 +2,36 @@ import { globSync } from "node:fs";
 import { posix } from "node:path";
 import { defineConfig, type OxlintOverride } from "oxlint";
 
-const BASICS = "base/codec base/errors";
-const TIME = "base/time base/system";
-const FAIRNESS = "net/ledger net/scheduler";
-const KEYS = "security/cluster-key security/credentials";
-const API = "api api/cluster";
-const RULES = "security/access security/certificates";
-
-/**
- * Which folders of `src` a folder may import from. A row covers its subfolders, unless they have their own. It may name
- * only rows above it, so there is no cycle. docs/explanation/architecture.md draws the same arrows.
- */
+/** What each folder of `src` may import. A row may name only rows above it, so there is no cycle. */
 const MAY_IMPORT: Readonly<Record<string, string>> = {
-  "base/codec": "",
-  "base/errors": "",
-  // Every folder may import the defaults and limits, which lie directly in `base`.
-  base: "base/errors",
-  "base/time": "",
-  "base/text": "",
-  "base/input": "base/errors",
-  "net/scheduler": "base/errors",
-  "base/system": "base/errors base/time",
-  net: `base/errors ${TIME}`,
-  "net/ledger": "base/errors net net/scheduler",
-  "net/listener": "net net/ledger",
-  paxos: "base/codec",
+  base: "",
+  net: "base",
+  security: "base net",
   "paxos-made-simple": "",
-  // The seam: state-machine.ts, and the state that every machine extends.
-  engine: BASICS,
-  store: `${BASICS} engine`,
-  "engine/storage": `${BASICS} ${TIME} base/input net paxos engine`,
-  "api/cluster": "base/errors paxos engine/storage",
-  "security/certificates": "base/errors net",
-  "security/cluster-key": "base/errors",
-  "security/credentials": "base/errors net security/cluster-key",
-  "security/access": `${BASICS} base/input net/scheduler store api/cluster security/certificates
-    security/cluster-key`,
-  api: `${BASICS} base/input net/scheduler paxos engine store engine/storage api/cluster`,
-  "api/calls": `base/errors base/time paxos engine/storage ${KEYS} api/cluster`,
-  "engine/member": `${BASICS} base/time paxos engine engine/storage api/cluster`,
-  "store/member": `${BASICS} paxos engine engine/member store api`,
-  "engine/transport": `${BASICS} ${TIME} net/ledger paxos security/cluster-key net`,
-  "server/metrics": `${BASICS} net/ledger paxos store/member store engine/storage api/cluster engine/member
-    engine/transport`,
-  "net/grpc": `base/errors ${TIME} ${FAIRNESS}`,
-  "server/gate": `${BASICS} net/scheduler paxos engine store engine/storage ${RULES} security/cluster-key ${API}`,
-  "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos store engine/storage security/certificates
-    security/cluster-key ${API} server/gate net net/listener`,
-  "engine/founding": "base/errors base/input net paxos engine/storage api/cluster",
-  "engine/membership": "base/errors paxos engine/storage api/cluster api/calls engine/member",
-  "server/service": `base/errors ${FAIRNESS} paxos engine store/member store engine/storage security/access security/cluster-key
-    ${API} api/calls engine/member server/metrics engine/transport server/http engine/membership`,
-  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos engine store/member store engine/storage ${KEYS} ${RULES} ${API} api/calls engine/member
-    engine/transport server/gate server/http server/metrics engine/founding engine/membership
-    server/service net`,
-  "backup/files": `${BASICS} base/input base/time paxos engine store engine/storage security/access api`,
-  "backup/archive": `${BASICS} base/text paxos engine store engine/storage api backup/files`,
-  "backup/restore": `${BASICS} base/input base/system paxos engine store/member store engine/storage backup/files backup/archive ${API} api/calls engine/member
-    engine/founding server/process base/text security/access security/credentials`,
-  // etcd comes after the server, which therefore cannot import it.
-  "etcd/snapshot": `${BASICS} store`,
-  etcd: `${BASICS} ${FAIRNESS} base/input base/system engine store security/certificates ${API} net/grpc
-    paxos server/metrics server/http api/calls engine/founding etcd/snapshot net net/listener`,
-  "etcd/peer-port": "base/errors security/certificates security/credentials net",
-  "etcd/process": `base/text base/errors base/input ${TIME} engine/storage engine/member engine/founding ${KEYS} ${RULES}
-    ${API} api/calls server/gate server/http server/metrics server/service server/process etcd etcd/peer-port net`,
-  node: "base/codec store engine/storage engine/member server/service server/process etcd/process",
-  client: `${BASICS} ${TIME} base/input paxos engine store ${KEYS} ${API} api/calls net`,
-  "backup/archiver": `base/errors base/time base/text store backup/files backup/archive ${KEYS} api api/calls server/process
-    backup/restore client`,
-  "backup/export": `base/input base/text backup/files backup/archive ${API} server/http client`,
-  "backup/revert": `${BASICS} base/input base/text engine/storage store backup/files backup/archive ${API} backup/restore client backup/export`,
-  "etcd/import": `${BASICS} base/input base/system base/text store engine/storage backup/files backup/archive net/grpc etcd
-    etcd/snapshot backup/restore`,
-  "backup/jobs": `base/errors base/system base/text store engine/storage engine/member api backup/files backup/archive
-    backup/restore backup/revert etcd/import net/ledger`,
-  local: `base/errors base/time paxos base/system engine/storage ${KEYS} ${RULES} ${API} api/calls server/process client`,
-  controller: `base/errors base/input ${TIME} net/ledger paxos engine/storage ${KEYS} ${RULES} ${API} api/calls client net backup/jobs`,
-  "simulation/linearizability": "base/codec",
-  "simulation/scenario": "base/codec paxos",
-  "simulation/simulator": `${BASICS} base/time paxos engine store/member store engine/storage backup/files backup/archive ${API} engine/member engine/transport
-    engine/founding engine/membership backup/restore server/service simulation/scenario simulation/linearizability`,
-  page: "base/codec paxos paxos-made-simple simulation/scenario",
-  console: "",
-  "console/server": `base/errors paxos base/time base/input store ${API} api/calls server/http client console`,
-  dev: `base/errors paxos base/time net/ledger security/credentials ${API} api/calls server/http client local page console
-    console/server`,
-  pods: `base/errors base/input base/text ${TIME} security/credentials backup/restore backup/revert backup/jobs local
-    controller`,
-  "pods/recovery": `base/errors base/input base/text ${TIME} paxos ${API} backup/jobs controller pods`,
-  chaos: `base/errors paxos ${TIME} base/input base/text ${API} api/calls client local controller simulation/linearizability
-    dev pods`,
-  "child-command": "base/time net net/ledger security/credentials client",
-  "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
-    api/calls net/grpc server/process backup/restore etcd/import etcd/process node api/cluster net`,
-  embedded: `base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client
-    etcd/process`,
-  "replica/state": `${BASICS} base/input`,
-  replica: `${BASICS} ${TIME} base/input engine engine/member server/service server/process embedded replica/state`,
-  "replica/simulate": `${BASICS} base/input base/time engine engine/member replica replica/state simulation/scenario
-    simulation/simulator`,
-  testing: `base/errors base/input base/system paxos engine/storage ${API} api/calls server/process client
-    local`,
-  cli: `base/codec base/errors ${TIME} base/input net/ledger paxos store engine/storage backup/files backup/archive ${KEYS} security/access ${API} api/calls
-    server/http etcd/snapshot engine/founding server/process backup/restore client controller replica
-    engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
-    pods/recovery backup/export backup/revert backup/archiver backup/jobs node etcd/process net etcd`,
+  paxos: "base",
+  engine: "base net security paxos",
+  store: "base paxos engine",
+  api: "base net paxos engine store",
+  server: "base net security paxos engine store api",
+  client: "base net security paxos engine store api",
+  backup: "base net security paxos engine store api server client",
+  etcd: "base net security paxos engine store api server backup",
+  simulation: "base paxos engine store api server backup",
+  replica: "base security engine server client etcd simulation",
+  page: "paxos-made-simple paxos simulation",
+  console: "base paxos engine store api server client",
+  local: "base net security paxos engine api server client page console",
+  controller: "base net security paxos engine store api client backup etcd local",
+  chaos: "base paxos engine api client simulation local controller",
+  cli: "base net security paxos engine store api server client backup etcd replica console local controller chaos",
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */
 const IMPURE = `process setTimeout setInterval setImmediate queueMicrotask performance crypto Date fetch require
   globalThis global`.split(/\s+/);
 const ANY_PACKAGE = "^[^.]";
+/** Our own code that touches the real clock, a socket or a disk. */
+const THE_WORLD = "/(system|net|transport|calls)/|/storage/(disk/|open)|/(random-ids|cluster-id)\\.ts";
 
 /** Imports and globals that a folder must not use. `imports` is a regular expression, which cannot look ahead. */
 interface Ban {
@@ -125,7 +43,7 @@ interface Ban {
 
 const PURE: Ban = {
   message: "This folder knows no clock, chance, timer or Node (rule 27, pure core).",
-  imports: ANY_PACKAGE,
+  imports: `${ANY_PACKAGE}|${THE_WORLD}`,
   globals: [...IMPURE, "Buffer"],
 };
 const PLAN: Ban = {
@@ -142,11 +60,11 @@ const BANS: Readonly<Record<string, Ban>> = {
   paxos: PURE,
   store: PURE,
   // All packages but sorted-btree, by its first letters.
-  "engine/state": { ...PURE, imports: "^([^.s]|s[^o])" },
+  "engine/state": { ...PURE, imports: `^([^.s]|s[^o])|${THE_WORLD}` },
   "store/member": { ...PURE, globals: IMPURE },
   "engine/member": {
     message: "A member is deterministic: its clock, randomness, disk and links come from `MemberParts`.",
-    imports: `${ANY_PACKAGE}|/storage/(disk/|open)|/api/(random-ids|cluster/cluster-id)`,
+    imports: `${ANY_PACKAGE}|${THE_WORLD}`,
     globals: IMPURE,
   },
   "engine/founding": {
@@ -200,30 +118,16 @@ function rowOf(folder: string, table: object): string {
   return folder in table || folder === "." ? folder : rowOf(posix.dirname(folder), table);
 }
 
-function allowedFor(row: string): string[] {
-  return MAY_IMPORT[row]?.match(/\S+/g) ?? [];
-}
-
-/** The engine serves any state machine. So no chain of rows may lead from it to the store, not even for a type. */
-function requireNoStore(row: string, chain: readonly string[] = []): void {
-  const path = [...chain, row];
-  if (/^store\b/.test(row)) throw new Error(`The engine must not reach the store: ${path.join(" imports ")}.`);
-  for (const next of allowedFor(row)) if (!path.includes(next)) requireNoStore(next, path);
-}
-for (const row of Object.keys(MAY_IMPORT)) if (/^engine\b/.test(row)) requireNoStore(row);
-
 function forbiddenFolders(folder: string): { regex: string; message: string } {
   const rows = Object.keys(MAY_IMPORT);
   const row = rowOf(folder, MAY_IMPORT);
   if (row === ".") throw new Error(`src/${folder} has no row in MAY_IMPORT of oxlint.config.ts.`);
-  const allowed = allowedFor(row);
+  const allowed: string[] = MAY_IMPORT[row]?.match(/\S+/g) ?? [];
   const wrong = allowed.find((other) => !rows.slice(0, rows.indexOf(row)).includes(other));
   if (wrong !== undefined) throw new Error(`The row ${row} of MAY_IMPORT names ${wrong}, which is not a row above it.`);
-  const paths = [".", ...FOLDERS]
-    .filter((other) => ![row, "base", ...allowed].includes(rowOf(other, MAY_IMPORT)))
-    .map((other) => posix.relative(folder, other).replaceAll(".", "\\."));
+  const forbidden = rows.filter((other) => !allowed.includes(other));
   return {
-    regex: `^(\\./)?(${paths.join("|")})/[^/]+$`,
+    regex: `^(\\.\\./){${folder.split("/").length}}((${forbidden.join("|")})/|index\\.ts)`,
     message: `src/${row} may import only: ${allowed.join(", ") || "nothing"}. See oxlint.config.ts.`,
   };
 }

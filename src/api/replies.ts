@@ -7,7 +7,7 @@ import type { QueryResult } from "../store/queries.ts";
 import { readQueryResult, writeQueryResult } from "./query-codec.ts";
 import type { Status } from "./types.ts";
 import { readChanges, readPosition, writePosition } from "./watch-messages.ts";
-import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
+import type { ChangeBatch, HistoryPosition } from "../store/watch-types.ts";
 
 /*
  *     reply     kind u8, id u32, then by kind:

@@ -11,14 +11,14 @@ import type {
   UnreachablePeer,
   ResetOptions,
 } from "./types.ts";
-import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts";
+import type { Watch, WatchReader, WatchRequest } from "../store/watch-types.ts";
 import type { SynodError } from "../base/errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
 import type { Job } from "../net/scheduler/job.ts";
 import type { FrozenKeyspace } from "../store/keyspace.ts";
 import type { Result } from "../store/results.ts";
 import type { BootstrapRecord } from "../engine/storage/interface.ts";
-import type { Membership } from "./cluster/membership.ts";
+import type { Membership } from "../engine/cluster/membership.ts";
 import type { Archiving } from "./archiving.ts";
 
 export type {
@@ -69,14 +69,6 @@ export interface LeaderInfo {
   readonly ballot: NamedBallot;
 }
 
-/** Receives the events of one watch. Its methods must not throw. */
-export interface WatchReader {
-  /** Returns false without accepting the batch while the send buffer is full. Call `Watch.resume` later. */
-  take(batch: ChangeBatch): boolean;
-  /** The member ended the watch. No further events follow. */
-  ended(error: SynodError): void;
-}
-
 /** See src/api/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
 export interface Backup {
   readonly bytes: Iterable<Uint8Array>;
@@ -89,19 +81,6 @@ export interface Backup {
   readonly checkMemory: () => void;
   readonly release: () => void;
 }
-
-export interface Watch {
-  /** Every change from this position on is passed to the reader. */
-  readonly from: HistoryPosition;
-  /** The reader has taken all changes before this position. Do not call it from within the reader. */
-  position(): HistoryPosition;
-  /** Resumes the watch once the reader can take more. */
-  resume(): void;
-  close(): void;
-}
-
-/** Without `from`, a watch begins with the next change that the member applies. */
-export type WatchRequest = Omit<WatchQuery, "from"> & { readonly from: HistoryPosition | null };
 
 /**
  * The member as the API sees it. Each callback is called exactly once, within a bounded time, and possibly before the

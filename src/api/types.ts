@@ -22,7 +22,7 @@ export type {
   Role,
   Status,
   UnreachablePeer,
-} from "./cluster/types.ts";
+} from "../engine/cluster/types.ts";
 
 type WithToken = Extract<Command, { readonly retry: RetryToken }>;
 

@@ -2,7 +2,7 @@ import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import { readRecord, writeRecord } from "../store/record-codec.ts";
 import type { Change } from "../store/records.ts";
-import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts";
+import type { ChangeBatch, HistoryPosition, WatchQuery } from "../store/watch-types.ts";
 
 /*
  * The messages for watches. One connection can have many. The client begins a watch with a request, whose id

@@ -4,7 +4,7 @@ import { systemClock } from "../base/system/system-clock.ts";
 import { pause } from "../base/time/clock.ts";
 import type { LocalNode } from "../local/local-node.ts";
 import { readClusterFile } from "../local/cluster-file.ts";
-import { callManager } from "../dev/manager-client.ts";
+import { callManager } from "../local/dev/manager-client.ts";
 import type { Target } from "./target.ts";
 
 /** How long a member stays down. That is about what Kubernetes takes to replace a pod. */

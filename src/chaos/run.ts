@@ -1,10 +1,10 @@
-import { fetchStatus } from "../api/calls/member-client.ts";
+import { fetchStatus } from "../engine/calls/member-client.ts";
 import type { Members, Status } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import { pause, toMs } from "../base/time/clock.ts";
 import { longestGap } from "../simulation/linearizability/write-gap.ts";
-import type { Screen } from "../dev/screen.ts";
+import type { Screen } from "../local/dev/screen.ts";
 import { printable } from "../base/text/printable.ts";
 import type { Audit } from "./audit.ts";
 import { checkAll, GUARDED_KEY } from "./checks.ts";

@@ -1,4 +1,4 @@
-import { MemberClient } from "../api/calls/member-client.ts";
+import { MemberClient } from "../engine/calls/member-client.ts";
 import type { Members, Status } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../base/errors/table.ts";

@@ -84,7 +84,9 @@ export function backupCommand(): Command {
     .description("do the task of a job on Kubernetes")
     .argument("<task>", "the task, as JSON")
     .argument("<file>", "file for the outcome")
-    .action(async (task, file) => (await import("../backup/jobs/tasks.ts")).runInPod(JSON.parse(task), file, narrator));
+    .action(async (task, file) =>
+      (await import("../controller/backup-jobs/tasks.ts")).runInPod(JSON.parse(task), file, narrator),
+    );
   return backup;
 }
 

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { toMs } from "../base/time/clock.ts";
-import { retry } from "../api/calls/http-retry.ts";
-import { MemberClient } from "../api/calls/member-client.ts";
+import { retry } from "../engine/calls/http-retry.ts";
+import { MemberClient } from "../engine/calls/member-client.ts";
 import { Archiver, reportable } from "../backup/archiver/archiver.ts";
 import { checkInChild } from "../backup/archiver/check-in-child.ts";
 import { MAX_ARCHIVE_NAME_CHARS } from "../api/archiving.ts";

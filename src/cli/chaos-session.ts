@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { appendFile, rm, writeFile } from "node:fs/promises";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { badRequest } from "../base/input/checks.ts";
-import { Screen } from "../dev/screen.ts";
+import { Screen } from "../local/dev/screen.ts";
 import { agrees } from "./question.ts";
 import { Audit, KEYS_TTL_MS } from "../chaos/audit.ts";
 import { CLAIMS, type Checks } from "../chaos/checks.ts";
@@ -56,7 +56,7 @@ export async function runSession(flags: ChaosFlags): Promise<number> {
 
 async function openTarget({ kubernetes, ...flags }: ChaosFlags): Promise<Target> {
   if (kubernetes === undefined) return localTarget();
-  const { connectToPods } = await import("../pods/connect-to-pods.ts");
+  const { connectToPods } = await import("../controller/pods/connect-to-pods.ts");
   const { KubernetesTarget } = await import("../chaos/kubernetes-target.ts");
   return new KubernetesTarget(await connectToPods({ ...flags, kubernetes }));
 }

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { defaultCredentials, endpointsIn, setDefaultCredentials } from "../security/credentials/credentials.ts";
 import { callKeys, isSecureLocalCluster } from "./endpoint.ts";
 import type { EndpointFlags, KeyFlags } from "./shared-options.ts";
-import { addVariable } from "../child-command/environment.ts";
+import { addVariable } from "./child-command/environment.ts";
 import { parseEndpoints } from "./value-parsers.ts";
 
 /** Chooses the credentials for all connections of a command: a credentials folder, or else the cluster key. */

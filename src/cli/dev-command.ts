@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError } from "commander";
-import { programName } from "../dev/dev-view.ts";
+import { programName } from "../local/dev/dev-view.ts";
 import { shellLine } from "../console/commands.ts";
 import { DEFAULT_NODES, DEFAULT_DEV_FOLDER, ETCD_PORT, MEMBER_PORT } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
@@ -7,7 +7,7 @@ import { MAX_MEMBERS } from "../base/limits.ts";
 import type { Leader, LocalNode } from "../local/local-node.ts";
 import { logLevelOption } from "./shared-options.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
-import { ACTIONS_BY_STATE, callManager, NODE_ACTIONS, type NodeAction } from "../dev/manager-client.ts";
+import { ACTIONS_BY_STATE, callManager, NODE_ACTIONS, type NodeAction } from "../local/dev/manager-client.ts";
 import { agrees } from "./question.ts";
 import { formatTable } from "./table.ts";
 import { parseFirstPort, parseNodeCount } from "./value-parsers.ts";
@@ -108,7 +108,7 @@ async function up(flags: UpFlags): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => stop.abort());
   // Also stop when the terminal or pipe is closed.
   process.stdout.on("error", () => stop.abort());
-  const { runDevSession } = await import("../dev/dev-session.ts");
+  const { runDevSession } = await import("../local/dev/dev-session.ts");
   const options = {
     nodes: flags.nodes,
     folder: flags.data,

@@ -8,10 +8,10 @@ import type { Work } from "../client/coordination/term.ts";
 import { EitherSignal, untilAborted } from "../base/time/abort-signals.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { type Contest, COMMAND_EXIT_HELP, refuseOwnLock, runContest } from "./holding-commands.ts";
-import { healthCheck } from "../child-command/health-check.ts";
-import { type Outcome, runWhileHeld } from "../child-command/run-while-held.ts";
+import { healthCheck } from "./child-command/health-check.ts";
+import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";
 import { requireSeparator } from "./separator.ts";
-import { serveStatus } from "../child-command/status-server.ts";
+import { serveStatus } from "./child-command/status-server.ts";
 import { toMs } from "../base/time/clock.ts";
 import { parseAddress, parsePageUrl, parsePeriod } from "./value-parsers.ts";
 

@@ -4,8 +4,8 @@ import { reportOnce } from "./connect.ts";
 import { badRequest } from "../base/input/checks.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { reportFailure } from "./exit-codes.ts";
-import { addVariable } from "../child-command/environment.ts";
-import { exitCodeOf, onStopSignal, type StopSignal } from "../child-command/signals.ts";
+import { addVariable } from "./child-command/environment.ts";
+import { exitCodeOf, onStopSignal, type StopSignal } from "./child-command/signals.ts";
 
 /** Exit codes of `synod lock` and `synod elect` themselves. Shells and common tools do not use the first three. */
 export const EXIT = {

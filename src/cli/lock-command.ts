@@ -7,7 +7,7 @@ import type { Lock } from "../client/coordination/lock.ts";
 import type { HeldScope } from "../client/coordination/term.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest } from "./holding-commands.ts";
-import { type Outcome, runWhileHeld } from "../child-command/run-while-held.ts";
+import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";
 import { printable } from "../base/text/printable.ts";
 import { toMs } from "../base/time/clock.ts";
 import { requireSeparator } from "./separator.ts";

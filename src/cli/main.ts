@@ -1,6 +1,6 @@
 // A member starts Node.js a second time, so this file imports only what it needs to decide that.
 import { hasReadableArguments } from "./process-input.ts";
-import { endOnSignalsAsProcess1, ignoreUserSignals } from "../child-command/signals.ts";
+import { endOnSignalsAsProcess1, ignoreUserSignals } from "./child-command/signals.ts";
 
 async function main(): Promise<void> {
   // Programs ask this before they start each member, so it does not wait for the whole command line to load.

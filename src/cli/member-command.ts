@@ -3,7 +3,7 @@ import { toMs } from "../base/time/clock.ts";
 import { moveMembers } from "../client/admin/move-members.ts";
 import { AdminClient, type CatchUpOptions } from "../client/admin/admin.ts";
 import { defaultFetch } from "../security/credentials/fetch-with.ts";
-import { membersNamed } from "../api/cluster/members-named.ts";
+import { membersNamed } from "../engine/cluster/members-named.ts";
 import type { MemberEntry, Members, ResetOptions } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";

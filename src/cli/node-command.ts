@@ -16,7 +16,7 @@ import {
   parsePositive,
   parseSeconds,
 } from "./value-parsers.ts";
-import type { NodeOptions } from "../node/start.ts";
+import type { NodeOptions } from "../etcd/process/start-node.ts";
 
 const NEEDS_KEY = `--peers needs the cluster's key, or anybody who reaches a member could take over the cluster. Make one:
   mkdir key && openssl rand -hex 32 > key/current && chmod 600 key/current
@@ -155,13 +155,13 @@ function checkUsage(command: Command): void {
 
 async function runNode({ stopWithParent, heartbeatMs, electionTimeoutMs, ...options }: NodeFlags): Promise<void> {
   requireDurableFolders();
-  const { startNode } = await import("../node/start.ts");
+  const { startNode } = await import("../etcd/process/start-node.ts");
   const timings = {
     ...(heartbeatMs === undefined ? {} : { heartbeatMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
   };
   const hook = process.env["SYNOD_TEST_HOOK"];
-  const forTest = hook ? await (await import("../node/test-hook.ts")).runTestHook(hook, options) : {};
+  const forTest = hook ? await (await import("./test-hook.ts")).runTestHook(hook, options) : {};
   await runNodeProcess((signal) => startNode({ ...options, timings, ...forTest, signal }), {
     name: options.name,
     stopWithParent: stopWithParent === true,

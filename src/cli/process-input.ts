@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { changeOwnVariable } from "../child-command/environment.ts";
+import { changeOwnVariable } from "./child-command/environment.ts";
 
 /** Node.js substitutes this character for bytes that are not UTF-8. */
 const REPLACEMENT = "\uFFFD";

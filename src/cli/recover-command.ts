@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { drawClusterId } from "../api/cluster/cluster-id.ts";
+import { drawClusterId } from "../engine/cluster/cluster-id.ts";
 import { type RecoveryPlan, recoverFolder } from "../backup/restore/recover.ts";
 import { readBackup } from "../backup/archive/backup-location.ts";
 import { inSocketFolder } from "../etcd/process/socket-folder.ts";

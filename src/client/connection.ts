@@ -25,7 +25,7 @@ import {
 import { type Reply, readReply } from "../api/replies.ts";
 import type { Consistency, Query, QueryResult, Status } from "../api/types.ts";
 import type { WatchOptions } from "../api/watch-messages.ts";
-import type { ChangeBatch, HistoryPosition } from "../api/watch-types.ts";
+import type { ChangeBatch, HistoryPosition } from "../store/watch-types.ts";
 
 /** A batch of this size is sent at once, not at the end of the event loop turn. */
 const FULL_BATCH_BYTES = 256 * 1024;

@@ -6,7 +6,7 @@ import { ERRORS } from "../base/errors/table.ts";
 import { connect } from "../net/dialer.ts";
 import type { AnyCredentials } from "../security/credentials/credentials.ts";
 import { dial } from "../security/credentials/dial.ts";
-import { answeredError } from "../api/calls/http-call.ts";
+import { answeredError } from "../engine/calls/http-call.ts";
 
 type SocketOptions = WebSocket.ClientOptions;
 

@@ -1,15 +1,7 @@
 import type { LeaseId } from "../store/records.ts";
 import { chargedWatch } from "../server/http/charged-watch.ts";
-import type {
-  Consistency,
-  Query,
-  QueryResult,
-  Service,
-  Watch,
-  WatchReader,
-  WatchRequest,
-  WriteOutcome,
-} from "../api/service.ts";
+import type { Consistency, Query, QueryResult, Service, WriteOutcome } from "../api/service.ts";
+import type { Watch, WatchReader, WatchRequest } from "../store/watch-types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { type Call, Code } from "../net/grpc/call.ts";
 import { Job } from "../net/scheduler/job.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { compareBallots, ZERO_BALLOT } from "../paxos/ballot.ts";
-import { fetchStatus } from "../api/calls/member-client.ts";
+import { fetchStatus } from "../engine/calls/member-client.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Leader, LocalNode } from "./local-node.ts";
 

@@ -1,6 +1,6 @@
-import { beginCluster, firstRecord } from "../api/cluster/begin-cluster.ts";
-import { MemberClient, type MemberClientOptions } from "../api/calls/member-client.ts";
-import { drawClusterId } from "../api/cluster/cluster-id.ts";
+import { beginCluster, firstRecord } from "../engine/cluster/begin-cluster.ts";
+import { MemberClient, type MemberClientOptions } from "../engine/calls/member-client.ts";
+import { drawClusterId } from "../engine/cluster/cluster-id.ts";
 
 /**
  * Makes one cluster of the running members at `urls`. If one has a record already, the others get that one. So a second

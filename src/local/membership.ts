@@ -1,6 +1,6 @@
 import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { AdminClient } from "../client/admin/admin.ts";
-import { type RetryOptions, retry } from "../api/calls/http-retry.ts";
+import { type RetryOptions, retry } from "../engine/calls/http-retry.ts";
 import type { MemberEntry, Members } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { LocalNode } from "./local-node.ts";

@@ -3,7 +3,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { aFunction, oneOf } from "../base/input/checks.ts";
 import { requireMemberPlatform } from "../base/system/platform.ts";
 import { soon, systemClock } from "../base/system/system-clock.ts";
-import { type MemberOptions, readOptions } from "../embedded/options.ts";
+import { type MemberOptions, readOptions } from "./embedded/options.ts";
 import type { Member } from "../engine/member/member.ts";
 import { keepRunning, type Reopening } from "../server/process/keep-running.ts";
 import { type RunningMember, startMember } from "../server/process/start.ts";

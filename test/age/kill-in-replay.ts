@@ -1,4 +1,4 @@
-import type { TestHook } from "../../src/node/test-hook.ts";
+import type { TestHook } from "../../src/cli/test-hook.ts";
 
 /** Kills `synod node` in its start: it has begun a new segment, and opens an old one for the replay. */
 export const hook: TestHook = async ({ NodeFileSystem }) => {

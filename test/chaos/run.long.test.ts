@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { MemberClient } from "../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../src/engine/calls/member-client.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { Audit } from "../../src/chaos/audit.ts";
 import { addClients, connector } from "../../src/chaos/clients.ts";
@@ -9,8 +9,8 @@ import { Load } from "../../src/chaos/load.ts";
 import type { Result } from "../../src/chaos/result.ts";
 import { Run } from "../../src/chaos/run.ts";
 import { ASK_MS, fullStrength, type Target } from "../../src/chaos/target.ts";
-import { Screen } from "../../src/dev/screen.ts";
-import { type Cluster, startCluster } from "../../src/testing/index.ts";
+import { Screen } from "../../src/local/dev/screen.ts";
+import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 
 const LOST = new SynodError("SYNOD_ERR_KUBERNETES", "The API server is gone.");
 const STOP: Fault = { method: "stop", whom: "a follower" };

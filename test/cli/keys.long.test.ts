@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
 import { MAX_VALUE_BYTES } from "../../src/api/numbers.ts";
 import type { Entry } from "../../src/index.ts";
-import { startCluster } from "../../src/testing/index.ts";
+import { startCluster } from "../../src/local/testing/index.ts";
 import { holdRecipes } from "../console/recipes.ts";
 import { holdLock } from "../../tools/harness/hold-lock.ts";
 import { MAIN } from "../../tools/harness/paths.ts";

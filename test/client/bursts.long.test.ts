@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Client } from "../../src/index.ts";
-import { startCluster } from "../../src/testing/index.ts";
+import { startCluster } from "../../src/local/testing/index.ts";
 
 const LARGE = "x".repeat(200_000);
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { type Cluster, startCluster } from "../../src/testing/index.ts";
+import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { REPOSITORY, Terminal } from "../examples/commands.ts";
 
 const GUIDE = ["client", "spread-work"]

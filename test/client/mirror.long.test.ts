@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type Cluster, startCluster } from "../../src/testing/index.ts";
+import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 
 type Step = (cluster: Cluster) => Promise<void>;
 

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
-import { startCluster } from "../../src/testing/index.ts";
+import { startCluster } from "../../src/local/testing/index.ts";
 import { Crew, namesUpTo } from "./coordination/crew.ts";
 
 it.each([0, 100])("256 partitions settle on 10 workers that start %i ms apart, and then rest", async (apartMs) => {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Cluster, startCluster } from "../../src/testing/index.ts";
+import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 
 let cluster: Cluster;
 beforeAll(async () => void (cluster = await startCluster()));

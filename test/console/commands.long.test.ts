@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { afterAll, expect, it } from "vitest";
 import { keyCommands, shellLine } from "../../src/console/commands.ts";
 import type { Entry } from "../../src/index.ts";
-import { startCluster } from "../../src/testing/index.ts";
+import { startCluster } from "../../src/local/testing/index.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 import { bytes, HOSTILE_KEYS } from "./hostile.ts";
 

@@ -4,7 +4,7 @@ import { MAX_SCANNED, readLease } from "../../src/console/server/leases.ts";
 import { readLocks } from "../../src/console/server/locks.ts";
 import { Reader } from "../../src/console/server/reader.ts";
 import { RawClient } from "../../src/client/raw-client.ts";
-import { startCluster } from "../../src/testing/index.ts";
+import { startCluster } from "../../src/local/testing/index.ts";
 import { fill } from "./fill.ts";
 
 const cluster = await startCluster();

@@ -9,7 +9,7 @@ import { readWatches } from "../../src/console/server/watches.ts";
 import { partName } from "../../src/client/coordination/recipe-names.ts";
 import { RawClient } from "../../src/client/raw-client.ts";
 import { merge, UNREAD } from "../../src/console/tree.ts";
-import { startCluster } from "../../src/testing/index.ts";
+import { startCluster } from "../../src/local/testing/index.ts";
 import { fill } from "./fill.ts";
 import { bytes } from "./hostile.ts";
 

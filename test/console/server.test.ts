@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import { request } from "node:http";
 import { afterAll, expect, it } from "vitest";
 import { requestTo } from "../../src/console/server/link-token.ts";
-import { serveLive } from "../../src/dev/live-server.ts";
+import { serveLive } from "../../src/local/dev/live-server.ts";
 
 const server = await serveLive(Object.assign(new EventEmitter(), { list: () => [], reachable: () => [] }), {
   cluster: "empty",

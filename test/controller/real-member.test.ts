@@ -9,7 +9,7 @@ import { EventStreams } from "../../src/controller/member-api/event-streams.ts";
 import type { LeaderInfo } from "../../src/controller/member-api/leader-info.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import { fetchKeyRing } from "../../src/controller/reconcile/key-secret.ts";
-import { type RunningNode, startNode } from "../../src/node/start.ts";
+import { type RunningNode, startNode } from "../../src/etcd/process/start-node.ts";
 import type { StoredObject } from "../support/fake-api-server.ts";
 import { CORE, Fixture } from "./reconcile/fixture.ts";
 import { systemClock } from "../../src/base/system/system-clock.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { setTimeout as rest } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import type { Status } from "../../src/api/cluster/types.ts";
+import type { Status } from "../../src/engine/cluster/types.ts";
 import { isAcknowledgedWrite } from "../../src/simulation/linearizability/operation.ts";
 import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
 import { LoadRun } from "../../tools/harness/kubernetes/load-run.ts";

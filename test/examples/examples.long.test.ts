@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import { freePorts } from "../../tools/harness/free-ports.ts";
-import { type Cluster, startCluster } from "../../src/testing/index.ts";
+import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { Scratch } from "../../tools/harness/program.ts";
 import { commandsOf, REPOSITORY, Terminal } from "./commands.ts";
 

@@ -61,7 +61,7 @@ describe("the bundle", () => {
   it("names the file and the line of the source in a stack trace", async () => {
     const { output } = await memberWith("() => { console.log(new Error().stack); process.exit(); }");
     const [, file = "", line] = /runTestHook \((.*):(\d+)\)/.exec(output) ?? [];
-    expect(file, output).toBe(join(ROOT, "src/node/test-hook.ts"));
+    expect(file, output).toBe(join(ROOT, "src/cli/test-hook.ts"));
     expect(readFileSync(file, "utf8").split("\n")[Number(line) - 1]).toContain("hook(INTERNALS");
   });
 

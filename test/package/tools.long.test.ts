@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { inTemporaryFolder, ROOT, run } from "../../tools/programs.ts";
-import { type Cluster, startCluster } from "../../src/testing/index.ts";
+import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { serve } from "../support/serve.ts";
 

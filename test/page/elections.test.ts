@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import type { ServiceEvent } from "../../src/api/service.ts";
-import { liveEvent } from "../../src/dev/live-page.ts";
+import { liveEvent } from "../../src/local/dev/live-page.ts";
 import { electionRows, withEvents } from "../../src/page/live/elections.ts";
 import type { LiveEvent } from "../../src/page/live/live-state.ts";
 

@@ -1,8 +1,8 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { serveLive } from "../../src/dev/live-server.ts";
+import { serveLive } from "../../src/local/dev/live-server.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
-import { serveManager } from "../../src/dev/manager-api.ts";
+import { serveManager } from "../../src/local/dev/manager-api.ts";
 import { Scratch } from "../../tools/harness/program.ts";
 import { axeFindings, HAS_BROWSER, setHidden, stopClock, useBrowser } from "./browser.ts";
 import { LIVE_SLIDE, SLIDES } from "./slides.ts";

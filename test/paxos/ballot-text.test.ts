@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { eventText } from "../../src/dev/dev-view.ts";
+import { eventText } from "../../src/local/dev/dev-view.ts";
 import { ballotText, compareBallots } from "../../src/paxos/ballot.ts";
 
 const ballots = fc.record({ round: fc.integer({ min: 9, max: 10 }), memberId: fc.stringMatching(/^[0-9a-f]{32}$/) });

@@ -4,7 +4,7 @@ import { expect, it, vi } from "vitest";
 import type { Consistency } from "../../src/api/service.ts";
 import type { Status } from "../../src/api/types.ts";
 import { LogOutput } from "../../src/server/process/log-output.ts";
-import { startNode } from "../../src/node/start.ts";
+import { startNode } from "../../src/etcd/process/start-node.ts";
 import { until, withCluster } from "../../tools/harness/process/cluster.ts";
 import { filesOf, type Place, spread, flipBit } from "./damage.ts";
 import { call, put } from "../../tools/harness/process/http.ts";

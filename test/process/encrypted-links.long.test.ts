@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { fetchStatus } from "../../src/api/calls/member-client.ts";
+import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import type { StartProxy } from "../../src/local/peer-proxies.ts";
 import { readKeyFolder } from "../../src/security/cluster-key/key-folder.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";

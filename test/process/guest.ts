@@ -1,6 +1,6 @@
 // An application with a member inside. Each request to its port writes once, and is answered with the number of writes.
 import { createServer } from "node:http";
-import { type MemberOptions, startMember } from "../../src/embedded/index.ts";
+import { type MemberOptions, startMember } from "../../src/replica/embedded/index.ts";
 import { defineMachine, startReplica } from "../../src/replica/index.ts";
 
 const [way, port, json = ""] = process.argv.slice(2);

@@ -3,7 +3,7 @@ import { connect } from "node:http2";
 import { setTimeout as pause } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { MemberClient } from "../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../src/engine/calls/member-client.ts";
 import type { Members, Status } from "../../src/api/types.ts";
 import type { MemberCalls } from "../../src/controller/member-api/member-calls.ts";
 import { plan } from "../../src/controller/plan/plan.ts";

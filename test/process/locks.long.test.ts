@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isAlive, Program, Scratch } from "../../tools/harness/program.ts";
-import { type Cluster, startCluster } from "../../src/testing/index.ts";
+import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { until } from "../../tools/harness/process/cluster.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { MemberClient } from "../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../src/engine/calls/member-client.ts";
 import type { MemberCalls } from "../../src/controller/member-api/member-calls.ts";
 import { introduce, introductionsAmong } from "../../src/controller/reconcile/introductions.ts";
 import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";

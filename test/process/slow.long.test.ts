@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { withSlowSyncs } from "../../bench/slow/slow-disk.ts";
-import { SlowNetwork } from "../../bench/slow/slow-network.ts";
+import { SlowNetwork } from "../../tools/harness/process/slow-network.ts";
 import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
 import { type Answer, type Call, call } from "../../tools/harness/process/http.ts";
 import { whyNoStrace } from "./strace.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { fetchStatus } from "../../src/api/calls/member-client.ts";
+import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import { NEXT_VERSION } from "../support/next-release/next-version.ts";
 import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
 import { call, get, put } from "../../tools/harness/process/http.ts";

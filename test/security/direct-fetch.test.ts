@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { send } from "../../src/api/calls/http-call.ts";
+import { send } from "../../src/engine/calls/http-call.ts";
 import { directFetch } from "../../src/security/credentials/fetch-with.ts";
 
 /** Sends a write to a program that gives this answer to the first bytes of each connection. */

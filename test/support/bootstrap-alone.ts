@@ -1,5 +1,5 @@
 import { slot } from "../../src/paxos/ids.ts";
-import type { startNode } from "../../src/node/start.ts";
+import type { startNode } from "../../src/etcd/process/start-node.ts";
 import { foundedAt } from "../../src/engine/storage/folder/origin.ts";
 
 /** Makes a member in this process the only voter of a new cluster. */

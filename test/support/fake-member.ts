@@ -6,9 +6,9 @@ import { selfSigned } from "../../src/security/certificates/self-signed.ts";
 import { PROOF_PATH } from "../../src/security/cluster-key/call-proof.ts";
 import type { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 import type { Members, NamedBallot, Status } from "../../src/api/types.ts";
-import type { BootstrapBody } from "../../src/api/calls/member-client.ts";
+import type { BootstrapBody } from "../../src/engine/calls/member-client.ts";
 import { answerProof } from "./answer-proof.ts";
-import type { SecurityStatus } from "../../src/api/cluster/security-status.ts";
+import type { SecurityStatus } from "../../src/security/access/security-status.ts";
 
 export interface MemberCall {
   readonly method: string;

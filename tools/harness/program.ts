@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { statOf } from "../../src/child-command/process-stat.ts";
+import { statOf } from "../../src/cli/child-command/process-stat.ts";
 
 /** A Node.js on PATH that is too old for synod, or null. */
 export function findOldNode(): string | null {

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { defaultFetch } from "../../src/security/credentials/fetch-with.ts";
-import { fetchStatus } from "../../src/api/calls/member-client.ts";
+import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import type { Member } from "./door.ts";
 

@@ -42,7 +42,7 @@ export const CI_SUITES: readonly Suite[] = [
     "controller/{reconcile/*,plan/{lost-volumes,member-states}}",
     "engine/member/{memory/*,health/member-health,slow-cluster}",
     "simulation/{plants/patches,simulator/{lifetime,full-disk-and-partition}}",
-    "{base/input,client/coordination,backup/jobs,backup/restore,store,store/owners,store/member/watches}/*",
+    "{base/input,client/coordination,controller/backup-jobs,backup/restore,store,store/owners,store/member/watches}/*",
     "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership,resources}", "replica/tutorial"),

@@ -1,7 +1,7 @@
 import { buffer } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { type ArchiveReport, type Archiving, decodePage, type LogPage } from "../../api/archiving.ts";
-import { send } from "../../api/calls/http-call.ts";
+import { send } from "../../engine/calls/http-call.ts";
 import { CLUSTER_HEADER } from "../../api/other-cluster.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { download } from "../../client/admin/download.ts";

@@ -1,5 +1,5 @@
-import { exchange, type Fetch } from "../../api/calls/http-call.ts";
-import { fetchStatus } from "../../api/calls/member-client.ts";
+import { exchange, type Fetch } from "../../engine/calls/http-call.ts";
+import { fetchStatus } from "../../engine/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import { fetchWithoutCredentials, routedFetch } from "../../security/credentials/fetch-with.ts";

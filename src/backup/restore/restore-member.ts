@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Peer } from "../../engine/founding/peer-list.ts";
 import { writing } from "../files/local-files.ts";
-import { drawClusterId } from "../../api/cluster/cluster-id.ts";
+import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import type { Narrator, Progress } from "../../base/text/progress.ts";
 import { isEmptyArchive, readBackup } from "../archive/backup-location.ts";

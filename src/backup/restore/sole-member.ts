@@ -12,7 +12,7 @@ import {
 } from "../../engine/storage/folder/folder-layout.ts";
 import { emptySubfolder } from "../../engine/storage/folder/folder-swap.ts";
 import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
-import { beginCluster, type Inheritance } from "../../api/cluster/begin-cluster.ts";
+import { beginCluster, type Inheritance } from "../../engine/cluster/begin-cluster.ts";
 import { type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
 
 export interface SoleMember {

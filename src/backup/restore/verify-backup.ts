@@ -1,6 +1,6 @@
 import type { ReadBackup } from "../files/backup-reader.ts";
-import { drawClusterId } from "../../api/cluster/cluster-id.ts";
-import { retry } from "../../api/calls/http-retry.ts";
+import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
+import { retry } from "../../engine/calls/http-retry.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { encodeCommand } from "../../store/commands.ts";

@@ -1,4 +1,4 @@
-import { send } from "../../api/calls/http-call.ts";
+import { send } from "../../engine/calls/http-call.ts";
 import { bytesOf } from "../../api/bytes.ts";
 import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";

@@ -14,7 +14,7 @@ import { RevertFolder } from "../../backup/revert/revert-folder.ts";
 import { keysInCluster, savePast } from "../../backup/revert/sources.ts";
 import { type RevertFiles, writeBack } from "../../backup/revert/write-back.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
-import type { KubernetesFlags } from "../../pods/connect-to-pods.ts";
+import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
 import { collectUnderPressure } from "../../server/process/collect-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";
 import { connectRaw } from "../connect.ts";
@@ -54,7 +54,12 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
     const inJob =
       kubernetes === undefined
         ? undefined
-        : (await import("../../pods/archived-keys.ts")).archivedKeys.bind(null, { ...flags, kubernetes, prefix, say });
+        : (await import("../../controller/pods/archived-keys.ts")).archivedKeys.bind(null, {
+            ...flags,
+            kubernetes,
+            prefix,
+            say,
+          });
     await savePast(folder.past, { client, cluster, range: rangeOf(prefix), archive, inJob }, flags, narrator);
   }
   const past = undo ?? folder.past;

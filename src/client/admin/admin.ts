@@ -4,9 +4,9 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
 import { isMemberId } from "../../paxos/ids.ts";
-import { type ChangeOptions, MemberClient } from "../../api/calls/member-client.ts";
-import { membersNamed } from "../../api/cluster/members-named.ts";
-import { type RetryOptions, retry } from "../../api/calls/http-retry.ts";
+import { type ChangeOptions, MemberClient } from "../../engine/calls/member-client.ts";
+import { membersNamed } from "../../engine/cluster/members-named.ts";
+import { type RetryOptions, retry } from "../../engine/calls/http-retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
 
 /** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */

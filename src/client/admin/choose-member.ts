@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { quickFetch, readBody } from "../../security/credentials/fetch-with.ts";
-import { fetchStatus } from "../../api/calls/member-client.ts";
+import { fetchStatus } from "../../engine/calls/member-client.ts";
 import { patience, SLOWEST_CONNECTION_MS } from "../connect-timeouts.ts";
 
 /** How long a member may take to respond on a fast link, in milliseconds. */

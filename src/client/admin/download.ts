@@ -1,7 +1,7 @@
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { defaultFetch, readBody } from "../../security/credentials/fetch-with.ts";
-import { type Fetch, noAnswer, requireOk } from "../../api/calls/http-call.ts";
+import { type Fetch, noAnswer, requireOk } from "../../engine/calls/http-call.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 
 export interface Download {

@@ -1,12 +1,12 @@
 import { isIP } from "node:net";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { AdminClient } from "./admin.ts";
-import type { Fetch } from "../../api/calls/http-call.ts";
-import type { RetryOptions } from "../../api/calls/http-retry.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
+import type { RetryOptions } from "../../engine/calls/http-retry.ts";
 import type { Members } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
-import { askIdentity } from "../../api/calls/attempt.ts";
+import { askIdentity } from "../../engine/calls/attempt.ts";
 import { introduce, requireReach } from "./reach.ts";
 
 /** For a member's identity: four round trips and no sync. */

@@ -1,9 +1,9 @@
-import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
+import { MemberClient } from "../../engine/calls/member-client.ts";
 import type { UnreachablePeer } from "../../api/types.ts";
 import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
-import { attempt } from "../../api/calls/attempt.ts";
+import { attempt } from "../../engine/calls/attempt.ts";
 
 /** Longer than a member takes to check its peers. */
 const CALL_MS = 5_000;

@@ -1,5 +1,5 @@
 import type { WatchOptions } from "../../api/watch-messages.ts";
-import { type ChangeBatch, type RevisionChanges, revisionsOf } from "../../api/watch-types.ts";
+import { type ChangeBatch, type RevisionChanges, revisionsOf } from "../../store/watch-types.ts";
 import { type DataRange, keptBy } from "../../store/own-keys.ts";
 import type { Change } from "../../store/records.ts";
 import { onAbort } from "../../base/time/abort-signals.ts";

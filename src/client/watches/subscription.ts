@@ -2,7 +2,7 @@ import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { ClientConnection } from "../connection.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { WatchOptions } from "../../api/watch-messages.ts";
-import type { ChangeBatch, HistoryPosition } from "../../api/watch-types.ts";
+import type { ChangeBatch, HistoryPosition } from "../../store/watch-types.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 
 /** The pause after a watch has ended with an error. */

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { send } from "../../api/calls/http-call.ts";
+import { send } from "../../engine/calls/http-call.ts";
 import type { ClientLoad } from "../../api/types.ts";
 import { SLOWEST_CONNECTION_MS } from "../../client/connect-timeouts.ts";
 

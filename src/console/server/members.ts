@@ -1,5 +1,5 @@
 import { compareBallots } from "../../paxos/ballot.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import { MemberClient } from "../../engine/calls/member-client.ts";
 import type { MemberEntry, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Cluster, Coverage, Member } from "../answers.ts";

@@ -1,5 +1,5 @@
 import type { V1Job, V1JobSpec, V1PodSpec } from "@kubernetes/client-node";
-import type { ArchivePoint, Task } from "../../backup/jobs/tasks.ts";
+import type { ArchivePoint, Task } from "../backup-jobs/tasks.ts";
 import { claimName, DATA_CLAIM } from "../resource/names.ts";
 import type { BackupPlace, PaxosCluster, RestoreSpec } from "../resource/paxos-cluster.ts";
 import { locationIn } from "./backup-place.ts";

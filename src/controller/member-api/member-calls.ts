@@ -1,8 +1,8 @@
 import { MEMBER_PORT } from "../../base/defaults.ts";
 import { formatHostPort } from "../../net/host-port.ts";
 import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
-import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import { boundedFetch } from "../../engine/calls/bounded-fetch.ts";
+import { MemberClient } from "../../engine/calls/member-client.ts";
 import type { Members, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type ClusterKeys, ringOf } from "./cluster-keys.ts";

@@ -1,4 +1,4 @@
-import { explainOldCopies } from "../../api/cluster/old-copies.ts";
+import { explainOldCopies } from "../../engine/cluster/old-copies.ts";
 import { votersOf } from "./configured-members.ts";
 import { recoverCommand } from "./disaster-commands.ts";
 import { podName } from "../resource/names.ts";

@@ -1,7 +1,7 @@
 import type { KubernetesObject, V1Taint } from "@kubernetes/client-node";
 import type { Condition, AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Health, Status } from "../../api/types.ts";
-import type { SecurityStatus } from "../../api/cluster/security-status.ts";
+import type { SecurityStatus } from "../../security/access/security-status.ts";
 import type { Installation } from "../resource/installation.ts";
 
 /** A pod of the cluster's StatefulSet, as read from the API server. */

@@ -1,6 +1,6 @@
 import type { KubernetesObject, V1ConfigMap, V1PersistentVolumeClaim, V1Pod, V1Secret } from "@kubernetes/client-node";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { drawClusterId } from "../../api/cluster/cluster-id.ts";
+import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { type Credentials, writeCredentials } from "../credentials/credentials.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { isOutcome, KubeError } from "../kube/kube-error.ts";

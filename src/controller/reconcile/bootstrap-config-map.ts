@@ -1,12 +1,12 @@
 import type { V1ConfigMap } from "@kubernetes/client-node";
-import type { BootstrapBody } from "../../api/calls/member-client.ts";
+import type { BootstrapBody } from "../../engine/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { isClusterId, isMemberId } from "../../paxos/ids.ts";
 import { keptMetadata } from "../manifests/kept-objects.ts";
 import type { ObservedBootstrap } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { beginCluster } from "../../api/cluster/begin-cluster.ts";
+import { beginCluster } from "../../engine/cluster/begin-cluster.ts";
 
 type Voter = ObservedBootstrap["voters"][number];
 

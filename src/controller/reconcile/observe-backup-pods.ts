@@ -1,5 +1,5 @@
 import type { V1Deployment, V1Job, V1Pod } from "@kubernetes/client-node";
-import type { RestoreReport } from "../../backup/jobs/tasks.ts";
+import type { RestoreReport } from "../backup-jobs/tasks.ts";
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { unpackMessage } from "../../base/system/termination-message.ts";
 import { rulesOnKubernetes } from "../credentials/restored-access.ts";

@@ -5,7 +5,10 @@ import type { AccessRuleSpec, PaxosCluster, RestoreSpec } from "./paxos-cluster.
 /** On a PaxosCluster: its unfinished `Recovery`, as JSON. Helm and Argo CD would undo a change of the spec. */
 export const RECOVERY_ANNOTATION = "synod.dev/recovery";
 
-/** A confirmed plan to replace the state of a PaxosCluster. The command carries it out; see `src/pods/recovery`. */
+/**
+ * A confirmed plan to replace the state of a PaxosCluster. The command carries it out; see
+ * `src/controller/pods/recovery`.
+ */
 export interface Recovery {
   /** The PaxosCluster's uid, so that a copied annotation has no effect. */
   readonly uid: string;

@@ -1,10 +1,10 @@
-import type { MemberStatus, Status } from "../../api/cluster/types.ts";
+import type { MemberStatus, Status } from "../cluster/types.ts";
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { isQuorum } from "../../paxos/configuration.ts";
 import { type MemberId, memberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { formatPeers, type Peer } from "./peer-list.ts";
-import { firstRecord } from "../../api/cluster/begin-cluster.ts";
+import { firstRecord } from "../cluster/begin-cluster.ts";
 import { readOrigin } from "../storage/folder/origin.ts";
 
 export type Report = Pick<Status, "name" | "id" | "cluster" | "origin" | "fence" | "founding" | "restoring"> &

@@ -1,4 +1,4 @@
-import type { Members, Status } from "../../api/cluster/types.ts";
+import type { Members, Status } from "../cluster/types.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
 import type { Configuration, MemberInfo } from "../../paxos/configuration.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
@@ -16,7 +16,7 @@ import {
 import { describeMismatch } from "./mismatch.ts";
 import { formatPeers, type Peer } from "./peer-list.ts";
 import { lastHeard, planReplacement } from "./replacement.ts";
-import { beginCluster } from "../../api/cluster/begin-cluster.ts";
+import { beginCluster } from "../cluster/begin-cluster.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
 import { type Pace, Rounds } from "./rounds.ts";
 

@@ -1,4 +1,4 @@
-import type { MemberEntry, Members } from "../../api/cluster/types.ts";
+import type { MemberEntry, Members } from "../cluster/types.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import { includesQuorum } from "./founding.ts";
 

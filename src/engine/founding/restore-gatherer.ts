@@ -1,4 +1,4 @@
-import type { MemberEntry, Status } from "../../api/cluster/types.ts";
+import type { MemberEntry, Status } from "../cluster/types.ts";
 import { memberId } from "../../paxos/ids.ts";
 import type { RestoreNote } from "../storage/folder/restore-note.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
@@ -6,7 +6,7 @@ import { PROBATION_MS } from "./former-peers.ts";
 import { type Answer, includesQuorum, type Report, survey } from "./founding.ts";
 import type { Peer } from "./peer-list.ts";
 import { type Pace, Rounds } from "./rounds.ts";
-import type { Membership } from "../../api/cluster/membership.ts";
+import type { Membership } from "../cluster/membership.ts";
 
 const ONE_STATE =
   "Only one member may bring the state. Empty the other folders, and add their members. Or empty all folders, and restore or import with --peers.";

@@ -1,6 +1,6 @@
 import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
-import type { Health } from "../../api/cluster/types.ts";
+import type { Health } from "../cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { ballotsEqual } from "../../paxos/ballot.ts";
 import { isMember, type MemberInfo } from "../../paxos/configuration.ts";

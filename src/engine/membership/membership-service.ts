@@ -1,8 +1,8 @@
-import { membersNamed } from "../../api/cluster/members-named.ts";
-import type { Members } from "../../api/cluster/types.ts";
+import { membersNamed } from "../cluster/members-named.ts";
+import type { Members } from "../cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { askNewcomer, sendBootstrapRecord } from "../../api/calls/newcomer.ts";
-import type { Fetch } from "../../api/calls/http-call.ts";
+import { askNewcomer, sendBootstrapRecord } from "../calls/newcomer.ts";
+import type { Fetch } from "../calls/http-call.ts";
 import { allMembers, type Configuration, isVoter, type MemberInfo } from "../../paxos/configuration.ts";
 import { type MemberId, isMemberId, slot } from "../../paxos/ids.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
@@ -11,7 +11,7 @@ import { healthOf } from "../member/health/verdict.ts";
 import type { Member } from "../member/member.ts";
 import type { MemberRequest, MembersView } from "../member/membership/member-request-codec.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import type { ChangePlan, Membership } from "../../api/cluster/membership.ts";
+import type { ChangePlan, Membership } from "../cluster/membership.ts";
 
 /** How often to check whether a leadership transfer has succeeded. */
 const TRANSFER_POLL_MS = 10;

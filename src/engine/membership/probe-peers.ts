@@ -1,6 +1,6 @@
-import type { PeerAddress, UnreachablePeer } from "../../api/cluster/types.ts";
-import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import type { PeerAddress, UnreachablePeer } from "../cluster/types.ts";
+import type { Fetch } from "../calls/http-call.ts";
+import { MemberClient } from "../calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
 /** For a peer's identity: four round trips and no sync. */

@@ -1,6 +1,6 @@
-import type { MemberEntry, ResetOptions, Members } from "../../api/cluster/types.ts";
-import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import type { MemberEntry, ResetOptions, Members } from "../cluster/types.ts";
+import type { Fetch } from "../calls/http-call.ts";
+import { MemberClient } from "../calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Configuration, majorityOf, type MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";

@@ -1,5 +1,5 @@
 import { badRequest } from "../../base/input/checks.ts";
-import type { NodeOptions } from "../../node/start.ts";
+import type { NodeOptions } from "../process/start-node.ts";
 import { DEFAULT_CLIENT_URL } from "../defaults.ts";
 import { defined, type Given } from "./given.ts";
 import type { OptionName } from "./option-table.ts";

@@ -3,7 +3,7 @@ import { networkInterfaces } from "node:os";
 import { ETCD_PEER_PORT } from "../../base/defaults.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
-import type { NodeOptions } from "../../node/start.ts";
+import type { NodeOptions } from "../process/start-node.ts";
 import { DEFAULT_PEER_URL } from "../defaults.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import { BOOTSTRAP_FILE, join } from "../../engine/storage/folder/folder-layout.ts";

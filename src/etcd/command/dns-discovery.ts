@@ -1,5 +1,5 @@
 import dns from "node:dns/promises";
-import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
+import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
 import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";

@@ -1,6 +1,6 @@
-import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
-import { drawClusterId } from "../../api/cluster/cluster-id.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
+import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
+import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";

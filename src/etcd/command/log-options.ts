@@ -1,6 +1,6 @@
 import { openSync } from "node:fs";
 import { badRequest } from "../../base/input/checks.ts";
-import type { NodeOptions } from "../../node/start.ts";
+import type { NodeOptions } from "../process/start-node.ts";
 import type { Given } from "./given.ts";
 
 /** systemd puts standard error into its journal. */

@@ -1,4 +1,4 @@
-import type { NodeOptions } from "../../node/start.ts";
+import type { NodeOptions } from "../process/start-node.ts";
 import { ETCD_TOKEN_TTL_SECONDS } from "../defaults.ts";
 import { defined, type Given } from "./given.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeOptions } from "../../node/start.ts";
+import type { NodeOptions } from "../process/start-node.ts";
 import { clientOptions } from "./client-options.ts";
 import { clusterOptions } from "./cluster-options.ts";
 import { dataFolder, keptName } from "./data-folder.ts";

@@ -9,6 +9,6 @@ export async function runEtcd(args: readonly string[]): Promise<void> {
   if (given.boolean("version") === true) return printVersion();
   const options = nodeOptions(given);
   requireDurableFolders();
-  const { startNode } = await import("../../node/start.ts");
+  const { startNode } = await import("../process/start-node.ts");
   await runNodeProcess((signal) => startNode({ ...options, signal }), { name: options.name, stopWithParent: false });
 }

@@ -1,6 +1,6 @@
 import { badRequest } from "../../base/input/checks.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
-import type { NodeOptions } from "../../node/start.ts";
+import type { NodeOptions } from "../process/start-node.ts";
 import { defined, type Given } from "./given.ts";
 import { parseDuration } from "../../base/input/go-duration.ts";
 

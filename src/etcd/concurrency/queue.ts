@@ -1,4 +1,4 @@
-import type { Watch, WatchReader } from "../../api/service.ts";
+import type { Watch, WatchReader } from "../../store/watch-types.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { type KeyRange, keysWithPrefix, oneKey } from "../../store/key-range.ts";
 import { getQuery } from "../../store/queries.ts";

@@ -1,9 +1,9 @@
-import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
+import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { isMemberId, type MemberId } from "../../paxos/ids.ts";
 import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
-import type { Membership } from "../../api/cluster/membership.ts";
+import type { Membership } from "../../engine/cluster/membership.ts";
 
 export interface AdmissionParts {
   readonly roster: Roster;

@@ -7,7 +7,7 @@ import { isLearner, type Listed, withEntry } from "./roster.ts";
 import type { CallContext } from "../call-context.ts";
 import { EtcdError, etcdError, hasCode } from "../errors.ts";
 import { checkQuorum, checkRoom, checkUnused, type MemberRules, readPeerUrls } from "./checks.ts";
-import type { Membership } from "../../api/cluster/membership.ts";
+import type { Membership } from "../../engine/cluster/membership.ts";
 
 const ADD_ADVICE = "Only `synod etcd` reserves addresses. Start the member, then use `synod member add`.";
 const KEY_ADVICE = "Changes of members and leadership need the cluster's key. Use `synod member` instead.";

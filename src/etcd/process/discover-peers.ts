@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
-import type { Fetch } from "../../api/calls/http-call.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import { formatPeers, type Peer } from "../../engine/founding/peer-list.ts";

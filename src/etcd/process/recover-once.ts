@@ -1,5 +1,5 @@
 import type { Logger } from "pino";
-import type { Fetch } from "../../api/calls/http-call.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
 import { join } from "../../engine/storage/folder/folder-layout.ts";
 import { writeSealed } from "../../engine/storage/folder/sealed-document.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";

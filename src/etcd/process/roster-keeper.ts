@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
-import type { Fetch } from "../../api/calls/http-call.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { admit, awaitsAdmission } from "../members/admission.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "../members/roster.ts";

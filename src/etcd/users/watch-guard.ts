@@ -1,4 +1,5 @@
-import type { Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+import type { Service } from "../../api/service.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { Lane } from "../../net/scheduler/lane.ts";
 import type { AuthState, Identity } from "./identity.ts";

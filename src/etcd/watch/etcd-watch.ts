@@ -1,6 +1,5 @@
 import type Long from "long";
-import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
-import type { ChangeBatch } from "../../api/watch-types.ts";
+import type { ChangeBatch, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import { ALL_KEYS, compareKeys, isOneKey, isToTheEnd } from "../../store/key-range.ts";
 import type { Change } from "../../store/records.ts";

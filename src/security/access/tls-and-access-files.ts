@@ -3,7 +3,7 @@ import { createSecureContext } from "node:tls";
 import { type CertifiedKey, isIntactBundle, splitPem } from "../certificates/pem.ts";
 import { ACCESS_FILE, type AccessFile, CA_FILE, parseAccessFile, TLS_FILE, unknownTokenIn } from "./access-file.ts";
 import { LastGoodFile } from "./last-good-file.ts";
-import type { SecurityStatus } from "../../api/cluster/security-status.ts";
+import type { SecurityStatus } from "./security-status.ts";
 
 /** A certificate's validity period, in milliseconds since 1970. */
 export interface Validity {

@@ -6,12 +6,12 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { Lane } from "../../net/scheduler/lane.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
 import { type Authority, AuthorizedService } from "./authorized-service.ts";
-import type { Denial } from "../../security/access/authorize.ts";
+import type { Denial } from "./authorize.ts";
 import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
-import type { Policy } from "../../security/access/policy.ts";
+import type { Policy } from "./policy.ts";
 import { nameOf, type Principal } from "../../security/access/principal.ts";
-import { Rights } from "../../security/access/rights.ts";
+import { Rights } from "./rights.ts";
 
 /** The state that all callers of one member share. */
 export interface CallerHost {

@@ -16,11 +16,9 @@ import type {
   ServiceEvent,
   Status,
   UnreachablePeer,
-  Watch,
-  WatchReader,
-  WatchRequest,
   WriteOutcome,
 } from "../../api/service.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Job } from "../../net/scheduler/job.ts";
@@ -30,11 +28,11 @@ import { oneKey } from "../../store/key-range.ts";
 import { encodeOwner } from "../../store/owners/owner.ts";
 import { withoutCaller } from "../../store/etcd-users/caller.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
-import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "../../security/access/authorize.ts";
+import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "./authorize.ts";
 import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
-import type { KeySet, Rights } from "../../security/access/rights.ts";
-import type { Membership } from "../../api/cluster/membership.ts";
+import type { KeySet, Rights } from "./rights.ts";
+import type { Membership } from "../../engine/cluster/membership.ts";
 import type { Archiving } from "../../api/archiving.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */

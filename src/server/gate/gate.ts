@@ -12,10 +12,10 @@ import { AdmittedCaller, type CallerHost } from "./admitted-caller.ts";
 import { AuditLog, type AuditOutput } from "./audit-log.ts";
 import { LoadTable } from "./load-table.ts";
 import { WatchTable } from "./watch-table.ts";
-import { Policy } from "../../security/access/policy.ts";
+import { Policy } from "./policy.ts";
 import { nameOf, type Principal } from "../../security/access/principal.ts";
 import type { SecurityFiles } from "../../security/access/tls-and-access-files.ts";
-import type { SecurityStatus } from "../../api/cluster/security-status.ts";
+import type { SecurityStatus } from "../../security/access/security-status.ts";
 
 export interface GateOptions extends AuditOutput {
   readonly service: Service;

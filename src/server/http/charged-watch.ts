@@ -1,7 +1,7 @@
-import type { ChangeBatch, HistoryPosition } from "../../api/watch-types.ts";
+import type { ChangeBatch, HistoryPosition, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Account } from "../../net/ledger/ledger.ts";
-import type { Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+import type { Service } from "../../api/service.ts";
 
 /**
  * A watch on a range of its own, with its entry in the index. test/net/ledger/watch-cost.process.long.test.ts measures

@@ -3,12 +3,12 @@ import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { type WatchOptions, writeChanges } from "../../api/watch-messages.ts";
-import type { ChangeBatch, HistoryPosition } from "../../api/watch-types.ts";
+import type { ChangeBatch, HistoryPosition, Watch } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Account } from "../../net/ledger/ledger.ts";
 import type { Lane } from "../../net/scheduler/lane.ts";
 import { chargedWatch } from "./charged-watch.ts";
-import type { Service, Watch } from "../../api/service.ts";
+import type { Service } from "../../api/service.ts";
 
 /** The part of a `ClientLink` that its watches use. */
 export interface WatchOutput {

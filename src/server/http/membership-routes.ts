@@ -7,7 +7,7 @@ import { decimal, flag } from "./parameters.ts";
 import { readAddress } from "./request-fields.ts";
 import { type Route, route } from "./routes.ts";
 import type { Service } from "../../api/service.ts";
-import type { ChangePlan } from "../../api/cluster/membership.ts";
+import type { ChangePlan } from "../../engine/cluster/membership.ts";
 
 const MAX_BODY_BYTES = 4 * 1024;
 

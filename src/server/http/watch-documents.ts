@@ -1,4 +1,4 @@
-import { type ChangeBatch, type HistoryPosition, revisionsOf } from "../../api/watch-types.ts";
+import { type ChangeBatch, type HistoryPosition, revisionsOf } from "../../store/watch-types.ts";
 import type { Change } from "../../store/records.ts";
 import { mark } from "./named-cluster.ts";
 import { keyDocument, recordDocument } from "./record-documents.ts";

@@ -5,7 +5,7 @@ import { plainGauges } from "./gauges.ts";
 import { Tally, type TallySeries } from "./counter.ts";
 import { NO_ENTRIES } from "../../store/all-tables.ts";
 import type { MemberMetrics } from "./metrics.ts";
-import type { Status } from "../../api/cluster/types.ts";
+import type { Status } from "../../engine/cluster/types.ts";
 
 /** The name and the help text of each gauge, by its field in `StoreSample`. */
 const GAUGES = {

@@ -1,9 +1,9 @@
 import { hash } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
-import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
-import { drawClusterId } from "../../api/cluster/cluster-id.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
+import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
+import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { FileSystem, MemberFolder } from "../../engine/storage/interface.ts";
 import { Joiner, type PeerCalls } from "../../engine/founding/joiner.ts";
@@ -16,7 +16,7 @@ import { waitReporter } from "./wait-reporter.ts";
 import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
 import { Gatherer } from "../../engine/founding/restore-gatherer.ts";
 import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
-import { requireMachine } from "../../api/calls/attempt.ts";
+import { requireMachine } from "../../engine/calls/attempt.ts";
 
 /** A change takes several syncs. A limit below the peer's own would hide its answer, and report a false failure. */
 const CHANGE_MS = 35_000;

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Logger } from "pino";
-import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
-import { neverConnected } from "../../api/calls/http-call.ts";
+import { boundedFetch } from "../../engine/calls/bounded-fetch.ts";
+import { neverConnected } from "../../engine/calls/http-call.ts";
 import { type DialTls, hostOf, type Route } from "../../net/dialer.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";

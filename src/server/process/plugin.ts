@@ -4,14 +4,14 @@ import type { ApiOptions } from "../http/server.ts";
 import type { ListenAddress } from "../../net/listen.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
-import type { Fetch } from "../../api/calls/http-call.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
 import type { Peer } from "../../engine/founding/peer-list.ts";
 import type { FoundingRules } from "./join-peers.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
 import type { LinkTls } from "./peer-transport.ts";
 import type { Settings } from "./settings.ts";
-import type { Status } from "../../api/cluster/types.ts";
+import type { Status } from "../../engine/cluster/types.ts";
 
 /** Adds another protocol to a member's process. `startMember` calls the methods in the order in which they stand here. */
 export interface Plugin<S> {

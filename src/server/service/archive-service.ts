@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ArchiveReport, Archiving, LogPage } from "../../api/archiving.ts";
-import type { ArchiveStatus, Status } from "../../api/cluster/types.ts";
+import type { ArchiveStatus, Status } from "../../engine/cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type ArchiveMark, MAX_ARCHIVES, NO_MARK } from "../../store/archive-table.ts";

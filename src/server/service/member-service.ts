@@ -19,13 +19,11 @@ import type {
   ServiceEvent,
   Status,
   UnreachablePeer,
-  Watch,
-  WatchReader,
-  WatchRequest,
   WriteOutcome,
 } from "../../api/service.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Fetch } from "../../api/calls/http-call.ts";
+import type { Fetch } from "../../engine/calls/http-call.ts";
 import type { Health, ResetOptions } from "../../api/types.ts";
 import { MemberMetrics, type MemberSample } from "../metrics/metrics.ts";
 import { shareScrapes } from "../metrics/shared-scrapes.ts";
@@ -44,7 +42,7 @@ import { findUnreachable } from "../../engine/membership/probe-peers.ts";
 import { MembershipService } from "../../engine/membership/membership-service.ts";
 import type { WriteDone } from "../../engine/member/writes/write.ts";
 import { Member } from "../../engine/member/member.ts";
-import { explainLostVoters } from "../../api/cluster/lost-voters.ts";
+import { explainLostVoters } from "../../engine/cluster/lost-voters.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
 import type { CpuThrottling } from "../metrics/cpu-throttling.ts";
 import { Outages } from "../metrics/outages.ts";
@@ -53,7 +51,7 @@ import { PeerClocks } from "./peer-clocks.ts";
 import { sampleMember } from "../metrics/member-sample.ts";
 import { healthOf, type Problem } from "../../engine/member/health/verdict.ts";
 import { checkReset } from "../../engine/membership/reset.ts";
-import type { SecurityStatus } from "../../api/cluster/security-status.ts";
+import type { SecurityStatus } from "../../security/access/security-status.ts";
 import type { MemberParts } from "../../engine/member/member-parts.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
 import type { Archiving } from "../../api/archiving.ts";

@@ -1,4 +1,4 @@
-import { exchange, type Fetch } from "../../api/calls/http-call.ts";
+import { exchange, type Fetch } from "../../engine/calls/http-call.ts";
 import type { PeerStatus } from "../../api/types.ts";
 
 /** Clocks drift slowly, so a rare check is enough. */

@@ -1,14 +1,5 @@
-import type {
-  Backup,
-  Consistency,
-  Query,
-  QueryResult,
-  Status,
-  Watch,
-  WatchReader,
-  WatchRequest,
-  WriteOutcome,
-} from "../../api/service.ts";
+import type { Backup, Consistency, Query, QueryResult, Status, WriteOutcome } from "../../api/service.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
 import { Lane } from "../../net/scheduler/lane.ts";

@@ -1,4 +1,4 @@
-import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+import type { Watch, WatchReader, WatchRequest } from "../watch-types.ts";
 import type { MemberParts } from "../../engine/member/member-parts.ts";
 import { Member } from "../../engine/member/member.ts";
 import { COMMANDS } from "../command-table.ts";

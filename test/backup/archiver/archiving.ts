@@ -1,7 +1,7 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import type { ArchiveStatus } from "../../../src/api/cluster/types.ts";
+import type { ArchiveStatus } from "../../../src/engine/cluster/types.ts";
 import { SynodClient } from "../../../src/client/client.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";

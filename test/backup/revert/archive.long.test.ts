@@ -1,6 +1,6 @@
 import { renameSync, rmSync } from "node:fs";
 import { expect, it } from "vitest";
-import { startCluster } from "../../../src/testing/index.ts";
+import { startCluster } from "../../../src/local/testing/index.ts";
 import { end, startArchiver, withArchiving } from "../archiver/archiving.ts";
 import { Person } from "./person.ts";
 

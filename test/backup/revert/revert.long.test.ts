@@ -5,7 +5,7 @@ import { afterAll, beforeEach, expect, it, onTestFinished } from "vitest";
 import { MAX_VALUE_BYTES } from "../../../src/api/numbers.ts";
 import { shellWord } from "../../../src/base/text/printable.ts";
 import type { Entry } from "../../../src/index.ts";
-import { startCluster } from "../../../src/testing/index.ts";
+import { startCluster } from "../../../src/local/testing/index.ts";
 import { freePorts } from "../../../tools/harness/free-ports.ts";
 import { end } from "../archiver/archiving.ts";
 import { holdRecipes } from "../../console/recipes.ts";

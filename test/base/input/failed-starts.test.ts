@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { buildProgram } from "../../../src/cli/program.ts";
-import { startNode } from "../../../src/node/start.ts";
+import { startNode } from "../../../src/etcd/process/start-node.ts";
 
 const other = createServer().listen(0, "127.0.0.1");
 await once(other, "listening");

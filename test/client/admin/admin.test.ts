@@ -7,7 +7,7 @@ import type { ErrorCode } from "../../../src/base/errors/table.ts";
 import type { LocalNode } from "../../../src/local/local-node.ts";
 import { joinCluster, leaveCluster } from "../../../src/local/membership.ts";
 import { AdminClient } from "../../../src/client/admin/admin.ts";
-import { retry } from "../../../src/api/calls/http-retry.ts";
+import { retry } from "../../../src/engine/calls/http-retry.ts";
 import { serve } from "../../support/serve.ts";
 
 interface Answer {

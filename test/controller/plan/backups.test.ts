@@ -1,6 +1,6 @@
 import type { V1Deployment } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
-import type { ArchiveStatus } from "../../../src/api/cluster/types.ts";
+import type { ArchiveStatus } from "../../../src/engine/cluster/types.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import { condition, later, member, message, observe, planned, UNSTARTED } from "./observation.ts";

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { startCluster } from "../../../src/testing/index.ts";
+import { startCluster } from "../../../src/local/testing/index.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";
 import { BLOCKS } from "./blocks.ts";

@@ -1,6 +1,6 @@
 import { copyFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { signalGroup } from "../../../src/child-command/process-group.ts";
+import { signalGroup } from "../../../src/cli/child-command/process-group.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { inNetwork } from "../../support/own-network.ts";
 import { MAIN, ROOT } from "../../../tools/harness/paths.ts";

@@ -1,4 +1,4 @@
-import type { Status } from "../../../src/api/cluster/types.ts";
+import type { Status } from "../../../src/engine/cluster/types.ts";
 import { longestGap } from "../../../src/simulation/linearizability/write-gap.ts";
 
 /** The clients' view of a scene, without Prometheus. Times are milliseconds since 1970. */

@@ -1,7 +1,7 @@
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { fetchStatus } from "../../../src/api/calls/member-client.ts";
+import { fetchStatus } from "../../../src/engine/calls/member-client.ts";
 import { BOOTSTRAP_FILE } from "../../../src/engine/storage/folder/folder-layout.ts";
 import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
 import { PATIENCE } from "./listed-members.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MAX_MEMBERS } from "../../../src/base/limits.ts";
-import { beginCluster } from "../../../src/api/cluster/begin-cluster.ts";
+import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
 import { type Call, PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
 import type { Report } from "../../../src/engine/founding/founding.ts";
 import { Joiner, type JoinerParts } from "../../../src/engine/founding/joiner.ts";

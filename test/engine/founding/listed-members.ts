@@ -1,7 +1,7 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { MemberClient } from "../../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
 import { SeparateMembers, SYNOD } from "../../../tools/harness/process/separate-members.ts";
 import { freePorts } from "../../../tools/harness/free-ports.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { beginCluster } from "../../../src/api/cluster/begin-cluster.ts";
+import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
 import type { Report } from "../../../src/engine/founding/founding.ts";

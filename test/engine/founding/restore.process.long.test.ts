@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { MemberClient } from "../../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import { readKeyFolder } from "../../../src/security/cluster-key/key-folder.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Fetch } from "../../../src/api/calls/http-call.ts";
+import type { Fetch } from "../../../src/engine/calls/http-call.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { Member } from "../../../src/engine/member/member.ts";
 import { MembershipService } from "../../../src/engine/membership/membership-service.ts";
@@ -11,7 +11,7 @@ import type {
   MembersView,
   MemberAnswer,
 } from "../../../src/engine/member/membership/member-request-codec.ts";
-import { beginCluster } from "../../../src/api/cluster/begin-cluster.ts";
+import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
 
 const info = (number: number, name: string): Configuration["voters"][number] => ({
   id: memberIdOf(number),

@@ -2,7 +2,7 @@ import { STORE } from "../../../src/store/store-state.ts";
 import { listKeys } from "../../store/helpers.ts";
 import { crc32 } from "node:zlib";
 import { beforeAll, describe, expect, it, vi } from "vitest";
-import { startNode } from "../../../src/node/start.ts";
+import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { readAllRecovered } from "../../../src/simulation/simulator/checked-storage.ts";
 import { restoreState } from "../../../src/engine/member/apply/restore-state.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";

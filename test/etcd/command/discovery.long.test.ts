@@ -2,7 +2,7 @@ import tls from "node:tls";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
-import { MemberClient } from "../../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import { fetchForPeers } from "../../../src/server/process/peer-transport.ts";
 import { NameLookup } from "../../../src/net/name-lookup.ts";
 import { CA, issue, PEER, ROOT_CA } from "../peer-port/authority.ts";

@@ -3,9 +3,9 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { commandsBelow } from "../../../tools/reference/cli.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
-import { startMember } from "../../../src/embedded/index.ts";
+import { startMember } from "../../../src/replica/embedded/index.ts";
 import { hasEtcdData } from "../../../src/etcd/process/etcd-data.ts";
-import { startNode } from "../../../src/node/start.ts";
+import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { temporaryFolder } from "./machine.ts";
 
 const WAL = "0000000000000000-0000000000000000.wal";

@@ -9,7 +9,7 @@ import { isAboutSecurity } from "../../../src/etcd/command/option.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { OPTIONS } from "../../../src/etcd/command/option-table.ts";
 import { readJwtOption } from "../../../src/etcd/users/jwt-option.ts";
-import type { NodeOptions } from "../../../src/node/start.ts";
+import type { NodeOptions } from "../../../src/etcd/process/start-node.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";
 import { temporaryFolder } from "./machine.ts";
 

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { admit } from "../../../src/etcd/members/admission.ts";
 import { type Listed, Roster } from "../../../src/etcd/members/roster.ts";
-import { boundedFetch } from "../../../src/api/calls/bounded-fetch.ts";
+import { boundedFetch } from "../../../src/engine/calls/bounded-fetch.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
-import type { Membership } from "../../../src/api/cluster/membership.ts";
+import type { Membership } from "../../../src/engine/cluster/membership.ts";
 
 const [FIRST, SECOND] = ["1".repeat(32), "2".repeat(32)];
 const EMPTY = { id: FIRST, name: "new", cluster: null, fence: null, founding: { existing: true, peers: "new=new:1" } };

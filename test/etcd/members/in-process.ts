@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import type { NodeOptions } from "../../../src/node/start.ts";
+import type { NodeOptions } from "../../../src/etcd/process/start-node.ts";
 import { type Flags, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
 import type { Reply } from "../../../tools/harness/etcd/grpc-client.ts";
 

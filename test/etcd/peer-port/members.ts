@@ -10,7 +10,7 @@ import { expect, onTestFinished } from "vitest";
 import { freePorts } from "../../../tools/harness/free-ports.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
-import { type NodeOptions, startNode } from "../../../src/node/start.ts";
+import { type NodeOptions, startNode } from "../../../src/etcd/process/start-node.ts";
 import { CA, PEER } from "./authority.ts";
 
 export type Flags = Readonly<Record<string, string>>;

@@ -11,7 +11,7 @@ import { expect, onTestFinished } from "vitest";
 import { freePorts } from "../../../tools/harness/free-ports.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
-import { type RunningNode, startNode } from "../../../src/node/start.ts";
+import { type RunningNode, startNode } from "../../../src/etcd/process/start-node.ts";
 import { root, server } from "../../support/chain.ts";
 import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
 

@@ -14,7 +14,7 @@ import { connect, DENIED, FOREIGN, logIn, NO_USER, OWN, protect } from "../login
 import { type Request, textOf } from "../requests.ts";
 import { untilHealthy } from "../until-healthy.ts";
 import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
-import { runTask } from "../../../src/backup/jobs/tasks.ts";
+import { runTask } from "../../../src/controller/backup-jobs/tasks.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { etcdctl, startEtcd, startImport, startProxy, tool } from "./migration.ts";
 

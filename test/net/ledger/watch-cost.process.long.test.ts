@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
-import { startNode } from "../../../src/node/start.ts";
+import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
 import { untilHealthy } from "../../etcd/until-healthy.ts";
 import { metric } from "../../../tools/harness/process/http.ts";

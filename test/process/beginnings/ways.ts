@@ -1,6 +1,6 @@
 import { expect } from "vitest";
-import { MemberClient } from "../../../src/api/calls/member-client.ts";
-import { drawClusterId } from "../../../src/api/cluster/cluster-id.ts";
+import { MemberClient } from "../../../src/engine/calls/member-client.ts";
+import { drawClusterId } from "../../../src/engine/cluster/cluster-id.ts";
 import { bootstrapOf, makeBootstrap } from "../../../src/controller/reconcile/bootstrap-config-map.ts";
 import type { PaxosCluster } from "../../../src/controller/resource/paxos-cluster.ts";
 import { memberId } from "../../../src/paxos/ids.ts";

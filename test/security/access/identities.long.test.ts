@@ -10,7 +10,7 @@ import { channelId } from "../../../src/security/cluster-key/channel-id.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { followStream } from "../../../src/client/admin/event-stream.ts";
 import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
-import { MemberClient } from "../../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import { key } from "../cluster-key/keys.ts";
 import { STEP_TIMEOUT_MS, until } from "../../../tools/harness/process/cluster.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";

@@ -9,7 +9,7 @@ import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { SynodClient } from "../../../src/client/client.ts";
 import type { TokenCredentials } from "../../../src/security/credentials/credentials.ts";
 import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
-import { MemberClient } from "../../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
 import { STEP_TIMEOUT_MS, until } from "../../../tools/harness/process/cluster.ts";
 import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";

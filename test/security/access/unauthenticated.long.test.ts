@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import WebSocket from "ws";
-import { startNode } from "../../../src/node/start.ts";
+import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { PEER_PATH } from "../../../src/engine/transport/address.ts";
 import { rawExchange } from "../../server/http/fixture.ts";
 import { until } from "../../../tools/harness/process/cluster.ts";

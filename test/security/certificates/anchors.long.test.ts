@@ -54,7 +54,7 @@ const CALLERS: Record<string, (url: string) => Promise<unknown>> = {
     return fetch(tunnel.url);
   },
   "a backup to S3": inProcess("backup/files/backup-bucket.ts", `new it.BackupBucket("bucket", "").list()`),
-  "--health": inProcess("child-command/health-check.ts", "it.healthCheck(url, 600_000)()"),
+  "--health": inProcess("cli/child-command/health-check.ts", "it.healthCheck(url, 600_000)()"),
   "a request without credentials": inProcess("security/credentials/fetch-with.ts", "it.defaultFetch()(url, {})"),
   "a client without credentials": inProcess("client/open-socket.ts", "it.openSocket(url, undefined, {})"),
 };

@@ -12,7 +12,7 @@ import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { AdminClient } from "../../../src/client/admin/admin.ts";
 import { download } from "../../../src/client/admin/download.ts";
 import { followStream } from "../../../src/client/admin/event-stream.ts";
-import { MemberClient } from "../../../src/api/calls/member-client.ts";
+import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import { openSocket } from "../../../src/client/open-socket.ts";
 import { MemberCalls } from "../../../src/controller/member-api/member-calls.ts";
 import { fetchByName } from "../../../src/server/process/peer-transport.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Service, WriteOutcome } from "../../../src/api/service.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
-import { Rights } from "../../../src/security/access/rights.ts";
+import { Rights } from "../../../src/server/gate/rights.ts";
 import { type Command, encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
 import { Machine, put, withKey } from "../../store/helpers.ts";
 

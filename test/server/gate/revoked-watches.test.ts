@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Gate } from "../../../src/server/gate/gate.ts";
 import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
-import type { WatchReader, WatchRequest } from "../../../src/api/service.ts";
+import type { WatchReader, WatchRequest } from "../../../src/store/watch-types.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
 import { keysWithPrefix } from "../../../src/store/key-range.ts";
 import { FakeService } from "../http/fake-service.ts";

@@ -10,7 +10,7 @@ import { Lane } from "../../../src/net/scheduler/lane.ts";
 import { Seats } from "../../../src/net/scheduler/seats.ts";
 import type { AccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
-import { Rights } from "../../../src/security/access/rights.ts";
+import { Rights } from "../../../src/server/gate/rights.ts";
 import { type AccessControl, type Caller, openGate } from "../../../src/server/gate/access-control.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
 import { encodeCommand, NO_RETRY, type RetryToken } from "../../../src/store/commands.ts";

@@ -16,11 +16,9 @@ import type {
   ServiceEvent,
   Status,
   UnreachablePeer,
-  Watch,
-  WatchReader,
-  WatchRequest,
   WriteOutcome,
 } from "../../../src/api/service.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../../src/store/watch-types.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { memberId } from "../../../src/paxos/ids.ts";
 import { type Command, encodeCommand } from "../../../src/store/commands.ts";
@@ -31,7 +29,7 @@ import { WatchHub } from "../../../src/store/member/watches/watch-hub.ts";
 import type { Operation } from "../../../src/store/transactions/transaction.ts";
 import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
 import { factsOf } from "../../backup/files/facts.ts";
-import type { Membership } from "../../../src/api/cluster/membership.ts";
+import type { Membership } from "../../../src/engine/cluster/membership.ts";
 import type { Archiving } from "../../../src/api/archiving.ts";
 
 export const MEMBER_ID = memberId("0123456789abcdef0123456789abcdef");

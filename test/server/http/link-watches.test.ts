@@ -11,7 +11,7 @@ import { Lane } from "../../../src/net/scheduler/lane.ts";
 import { ALL_KEYS, ONE_KEY } from "../../../src/store/key-range.ts";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { LinkWatches } from "../../../src/server/http/link-watches.ts";
-import type { WatchReader } from "../../../src/api/service.ts";
+import type { WatchReader } from "../../../src/store/watch-types.ts";
 import { FakeService } from "./fake-service.ts";
 import { eventually, startApi } from "./fixture.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { startNode } from "../../../src/node/start.ts";
+import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { FOLDER } from "../../engine/storage/fixtures.ts";
 import { call, get, put } from "../../../tools/harness/process/http.ts";

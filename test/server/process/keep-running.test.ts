@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { keepRunning, type Reopening } from "../../../src/server/process/keep-running.ts";
-import { startNode } from "../../../src/node/start.ts";
+import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { Scratch } from "../../../tools/harness/program.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { startNode } from "../../../src/node/start.ts";
+import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { Transport } from "../../../src/engine/transport/transport.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";

@@ -1,5 +1,5 @@
 // The patches, for the sources that a test has imported.
-import { INTERNALS } from "../../../src/node/test-hook.ts";
+import { INTERNALS } from "../../../src/cli/test-hook.ts";
 import { addVersion, usePut } from "./patches.ts";
 
 export { asNextPut } from "./patches.ts";

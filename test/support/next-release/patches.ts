@@ -1,4 +1,4 @@
-import type { Internals } from "../../../src/node/test-hook.ts";
+import type { Internals } from "../../../src/cli/test-hook.ts";
 
 /** The code of the command that the next version adds. It does what a put does. */
 const NEXT_PUT = 200;

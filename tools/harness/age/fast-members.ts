@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { destination, pino } from "pino";
-import { beginCluster } from "../../../src/api/cluster/begin-cluster.ts";
-import { drawClusterId } from "../../../src/api/cluster/cluster-id.ts";
+import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
+import { drawClusterId } from "../../../src/engine/cluster/cluster-id.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../../../src/base/defaults.ts";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import type { Cancel } from "../../../src/base/time/clock.ts";

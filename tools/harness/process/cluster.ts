@@ -1,10 +1,10 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { SlowNetwork } from "../../../bench/slow/slow-network.ts";
+import type { SlowNetwork } from "./slow-network.ts";
 import { LocalCluster } from "../../../src/local/local-cluster.ts";
 import type { LocalNode } from "../../../src/local/local-node.ts";
-import { fetchStatus } from "../../../src/api/calls/member-client.ts";
+import { fetchStatus } from "../../../src/engine/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
 import { get } from "./http.ts";
 import { withSettings } from "./member-hook.ts";

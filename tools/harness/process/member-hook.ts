@@ -1,7 +1,7 @@
 // Runs inside `synod node`, and gives it the options that have no flag.
 import { flushCompileCache } from "node:module";
-import type { NodeOptions } from "../../../src/node/start.ts";
-import type { TestHook } from "../../../src/node/test-hook.ts";
+import type { NodeOptions } from "../../../src/etcd/process/start-node.ts";
+import type { TestHook } from "../../../src/cli/test-hook.ts";
 import { callsOf, skippedLine, type Sync } from "./syncs.ts";
 
 interface Settings extends Pick<NodeOptions, "storage" | "snapshotBytes" | "limits"> {

@@ -1,4 +1,4 @@
-import type { Health } from "../../../api/cluster/types.ts";
+import type { Health } from "../../cluster/types.ts";
 import { type ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
 

@@ -21,7 +21,7 @@ import type { SimulatedDisk } from "../simulated-disk.ts";
 import { ClusterReplaced, FalseAlarm, NoProgress } from "../violations.ts";
 import type { Network } from "../network.ts";
 import type { World } from "../world.ts";
-import type { Membership } from "../../../api/cluster/membership.ts";
+import type { Membership } from "../../../engine/cluster/membership.ts";
 import type { StoreComputer } from "../store-program.ts";
 
 export type Flags = Peer & Pick<JoinerParts, "peers" | "existing" | "hasKey" | "onlyFounds">;

@@ -1,4 +1,4 @@
-import type { Watch, WatchReader, WatchRequest } from "../../../api/service.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../watch-types.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { MemberClock } from "../../../engine/member/member-parts.ts";
 import type { Member } from "../../../engine/member/member.ts";

@@ -1,6 +1,11 @@
 import { bound } from "../../../base/codec/bound.ts";
-import type { WatchReader } from "../../../api/service.ts";
-import { type ChangeBatch, type HistoryPosition, isBefore, type WatchQuery } from "../../../api/watch-types.ts";
+import {
+  type ChangeBatch,
+  type HistoryPosition,
+  isBefore,
+  type WatchQuery,
+  type WatchReader,
+} from "../../watch-types.ts";
 import type { KeyRange } from "../../key-range.ts";
 import { type Change, NO_LEASE } from "../../records.ts";
 import { RangeIndex } from "./range-index.ts";

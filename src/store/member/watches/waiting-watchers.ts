@@ -1,4 +1,4 @@
-import type { HistoryPosition } from "../../../api/watch-types.ts";
+import type { HistoryPosition } from "../../watch-types.ts";
 import { orderedMap } from "../../../engine/state/ordered-map.ts";
 
 interface Place extends HistoryPosition {

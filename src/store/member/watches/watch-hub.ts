@@ -1,6 +1,5 @@
 import { bound } from "../../../base/codec/bound.ts";
-import { type HistoryPosition, isBefore } from "../../../api/watch-types.ts";
-import type { Watch, WatchReader, WatchRequest } from "../../../api/service.ts";
+import { type HistoryPosition, isBefore, type Watch, type WatchReader, type WatchRequest } from "../../watch-types.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { RevisionAges } from "./revision-ages.ts";
 import { type ChangeSource, MOVE_WORK, Scan, Watcher } from "./scan.ts";

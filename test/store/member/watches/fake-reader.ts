@@ -1,5 +1,10 @@
-import type { Watch, WatchReader, WatchRequest } from "../../../../src/api/service.ts";
-import { type ChangeBatch, isBefore } from "../../../../src/api/watch-types.ts";
+import {
+  type ChangeBatch,
+  isBefore,
+  type Watch,
+  type WatchReader,
+  type WatchRequest,
+} from "../../../../src/store/watch-types.ts";
 import type { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { WatchHub } from "../../../../src/store/member/watches/watch-hub.ts";
 import { includesKey } from "../../../../src/store/key-range.ts";

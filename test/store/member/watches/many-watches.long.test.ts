@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Watch, WatchRequest } from "../../../../src/api/service.ts";
+import type { Watch, WatchRequest } from "../../../../src/store/watch-types.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { WatchHub } from "../../../../src/store/member/watches/watch-hub.ts";
 import { FakeHistory } from "./fake-history.ts";

@@ -1,0 +1,61 @@
+// A pod's log is cut at some size, and others can read it. So a job hands out keys through a port-forward.
+import { hash } from "node:crypto";
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import { rangeOf } from "../../api/bytes.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { packMessage, unpackMessage } from "../../base/system/termination-message.ts";
+import type { Narrator } from "../../base/text/progress.ts";
+import { createCountedServer } from "../../net/ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../../net/ledger/ledger.ts";
+import type { PointFlags } from "../../backup/restore/point-flags.ts";
+import { encodeKeys } from "../../backup/revert/key-file.ts";
+import { keysInState, readPast } from "../../backup/revert/sources.ts";
+
+/** The job answers from memory, so only a dead link is silent for this long. */
+const SILENCE_MS = 60_000;
+/** The notes must fit into a header. */
+const MAX_NOTES = 16;
+
+export interface KeysTask {
+  readonly step: "keys";
+  readonly location: string;
+  readonly point: PointFlags;
+  readonly port: number;
+  /** The SHA-256 of the caller's secret. The rights to read the job and to forward a port must not give the keys. */
+  readonly secretHash: string;
+}
+
+/** Replays the archive, and then serves its keys until the job is deleted. */
+export async function serveKeys({ location, point, port, secretHash }: KeysTask, narrator: Narrator): Promise<void> {
+  const notes: string[] = [];
+  const say = (line: string): void => void notes.push(line);
+  const state = await readPast(location, point, { ...narrator, say, warn: (line) => say(`Warning: ${line}`) });
+  const headers = { notes: packMessage(notes.slice(0, MAX_NOTES)) };
+  // When a pod closes a connection, Kubernetes can drop the bytes that are still on their way.
+  const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: 0 }, (call, answer) => {
+    if (hash("sha256", call.headers.authorization ?? "") !== secretHash) return void answer.destroy();
+    text(call)
+      .then((prefix) => pipeline(encodeKeys(keysInState(state, rangeOf(prefix))), answer.writeHead(200, headers)))
+      .catch(() => answer.destroy());
+  });
+  await once(server.listen(port, "127.0.0.1"), "close");
+}
+
+/** The other end. Undefined while the job does not answer. */
+export async function askForKeys(url: string, secret: string, prefix: string) {
+  const call = request(url, { method: "POST", headers: { authorization: secret }, timeout: SILENCE_MS });
+  call.on("timeout", () => call.destroy()).on("error", () => {});
+  const [answer]: IncomingMessage[] = await once(call.end(prefix), "response").catch(() => []);
+  return answer && { notes: unpackMessage(String(answer.headers["notes"])) as string[], parts: partsOf(answer) };
+}
+
+async function* partsOf(answer: IncomingMessage): AsyncGenerator<Uint8Array, void> {
+  try {
+    yield* answer;
+  } catch {
+    throw new SynodError("SYNOD_ERR_KUBERNETES", "The connection to the job broke before all keys had arrived.");
+  }
+}

@@ -1,0 +1,99 @@
+import type { V1PersistentVolumeClaim, V1Pod, V1StatefulSet } from "@kubernetes/client-node";
+import type { Progress } from "../../../base/text/progress.ts";
+import { keptMetadata, protection } from "../../manifests/kept-objects.ts";
+import { backupLabels, memberLabels } from "../../manifests/labels.ts";
+import { firstClaim } from "../../manifests/restore-job.ts";
+import { DATA_CLAIM, namesOf, podName } from "../../resource/names.ts";
+import type { PaxosCluster } from "../../resource/paxos-cluster.ts";
+import type { Recovery } from "../../resource/recovery.ts";
+import { deleteJobs, JOB_LABEL } from "../run-job.ts";
+import { replaceVolume } from "./jobs.ts";
+import type { Target } from "../target.ts";
+
+/** Prepares all volumes for the new cluster. Each step finds out what is left to do, so a repeat just runs them all. */
+export async function carryOut(target: Target, recovery: Recovery, progress: Progress): Promise<void> {
+  const { first } = recovery;
+  await progress("stopping the members", (report) => target.until(report, (now) => stop(target, now, recovery)));
+  await progress("preparing the claims", (report) => target.until(report, (now) => renewClaims(target, now, recovery)));
+  // The state comes first. If that fails, all data folders are still as they were.
+  await progress(`writing the state to ${podName(target.name, first)}`, (report) =>
+    replaceVolume(target, recovery, "build", first, report),
+  );
+  const others = (await target.claims()).filter(({ ordinal }) => ordinal !== first);
+  await progress("setting the other folders aside", (report) =>
+    allDone(others.map(({ ordinal }) => replaceVolume(target, recovery, "write", ordinal, report))),
+  );
+  // Only now may the new state replace the last old folder. So wherever this ends, two clusters cannot start.
+  await progress("switching to the new state", (report) => replaceVolume(target, recovery, "write", first, report));
+  await target.record({ ...recovery, written: true });
+}
+
+/** `Promise.all`, but no work goes on after the failure. */
+export async function allDone<T>(work: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(work);
+  return Promise.all(work);
+}
+
+/** The controller scales down, but it never force-deletes a pod. Only a person can know that a node is off. */
+async function stop(target: Target, { status }: PaxosCluster, { cluster, nodesOff }: Recovery): Promise<string | null> {
+  const { client, name } = target;
+  if (status?.conditions?.some(({ reason }) => reason === "Recovering") !== true) return "waiting for the controller";
+  // Even the finished pod of the controller's job holds its claim.
+  await client.delete(target.at("Job", namesOf(name).restoreJob));
+  await deleteJobs(target, (id) => id !== cluster);
+  const set = await client.get<V1StatefulSet>(target.at("StatefulSet"));
+  const all = await Promise.all(
+    [memberLabels(name), backupLabels(name)].map((each) => target.list<V1Pod>("Pod", each)),
+  );
+  const pods = all.flat().filter(({ metadata }) => metadata?.labels?.[JOB_LABEL] !== cluster);
+  // Somebody else may have finished meanwhile, and these pods would then be the new members.
+  await target.read();
+  for (const { metadata: { name: pod = "", uid = "" } = {}, spec } of pods) {
+    if (nodesOff.includes(spec?.nodeName ?? "")) await client.delete(target.at("Pod", pod), { uid }, "Background", 0);
+  }
+  // Only pods on the members' volumes matter. An archiver on a dead node would never end.
+  const left = pods
+    .filter(({ spec }) => spec?.volumes?.some((volume) => volume.name === DATA_CLAIM))
+    .filter((pod) => !["Succeeded", "Failed"].includes(pod.status?.phase ?? ""));
+  if (left.length > 0) return `waiting for ${left.map(({ metadata }) => metadata?.name).join(", ")} to end`;
+  const isStopped =
+    set === null || (set.spec?.replicas === 0 && set.status?.observedGeneration === set.metadata?.generation);
+  return isStopped ? null : "waiting for the StatefulSet";
+}
+
+async function renewClaims(
+  target: Target,
+  cluster: PaxosCluster,
+  { lostClaims, first, kept }: Recovery,
+): Promise<string | null> {
+  const claims = await target.claims();
+  const lost = claims.filter(({ uid }) => lostClaims.includes(uid));
+  for (const { name, uid, bound, terminating, object } of lost) {
+    if (bound && !terminating) await rebind(target, object, `${name}-${kept}`);
+    await target.client.delete(target.at("PersistentVolumeClaim", name), { uid });
+  }
+  if (lost.length > 0) return `waiting for Kubernetes to delete ${lost.map(({ name }) => name).join(", ")}`;
+  const claim = claims.find(({ ordinal }) => ordinal === first);
+  // The controller finds a claim by its labels, and must start a pod on this one.
+  if (claim === undefined) await target.client.create(firstClaim(cluster, first));
+  else await target.client.patch(target.at("PersistentVolumeClaim", claim.name), { metadata: protection(target.name) });
+  return null;
+}
+
+/** Binds a claim's volume to a new claim. So Kubernetes does not reclaim the volume when the old claim goes. */
+async function rebind(
+  { client, namespace, ...target }: Target,
+  claim: V1PersistentVolumeClaim,
+  name: string,
+): Promise<void> {
+  const { dataSource: _source, dataSourceRef: _ref, ...spec } = claim.spec ?? {};
+  const metadata = { name, namespace, ...keptMetadata(target.name) };
+  const keeper = await client.apply<V1PersistentVolumeClaim>({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata,
+    spec,
+  });
+  const claimRef = { name, uid: keeper.metadata?.uid, resourceVersion: null };
+  await client.patch({ kind: "PersistentVolume", name: spec.volumeName }, { spec: { claimRef } });
+}

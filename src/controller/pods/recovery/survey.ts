@@ -1,0 +1,62 @@
+import type { V1PersistentVolume, V1PersistentVolumeClaim } from "@kubernetes/client-node";
+import type { Status } from "../../../api/types.ts";
+import { MEMBER_PORT } from "../../../base/defaults.ts";
+import { isOutcome } from "../../kube/kube-error.ts";
+import { PodTunnel } from "../../kube/pod-tunnel.ts";
+import { MemberCalls } from "../../member-api/member-calls.ts";
+import type { Observed, ObservedClaim } from "../../plan/observed.ts";
+import { NodeReader } from "../../reconcile/observe-nodes.ts";
+import { observeObjects } from "../../reconcile/observe-objects.ts";
+import type { Target } from "../target.ts";
+
+export type Answer = Pick<Status, "id" | "name" | "cluster" | "role" | "fence" | "chosen" | "health" | "configuration">;
+
+export interface SurveyedClaim extends ObservedClaim {
+  /** Whether its volume is known to follow a pod to another node. */
+  readonly movable: boolean;
+}
+
+/** All that the decisions know about a cluster before they read its volumes. */
+export interface Survey extends Pick<Observed, "cluster" | "pods" | "nodes" | "bootstrap"> {
+  readonly claims: readonly SurveyedClaim[];
+  /** Only from the members that answered. */
+  readonly answers: readonly Answer[];
+}
+
+/** Reads the cluster's objects, and asks its members through the API server. */
+export async function survey(target: Target): Promise<Survey> {
+  const { client } = target;
+  const cluster = await target.read();
+  const { pods, bootstrap, keys } = await observeObjects(client, cluster);
+  const claims = await Promise.all(
+    (await target.claims()).map(async (claim) => ({ ...claim, movable: await isMovable(target, claim.object) })),
+  );
+  const nodes = await new NodeReader(client).read(client, { cluster, pods, claims, nowMs: Date.now() }, false);
+  const calls = new MemberCalls(keys);
+  const answers = await Promise.all(pods.filter(({ running }) => running).map(({ name }) => ask(target, calls, name)));
+  return { cluster, pods, claims, nodes, bootstrap, answers: answers.filter((answer) => answer !== null) };
+}
+
+async function ask({ config, namespace }: Target, calls: MemberCalls, pod: string): Promise<Answer | null> {
+  const tunnel = await PodTunnel.open(config, namespace, pod, MEMBER_PORT);
+  // The timeouts of `calls.status` are too short for a tunnel.
+  const answer = await calls
+    .changes(tunnel.url)
+    .status()
+    .catch(() => null);
+  tunnel.close();
+  return answer;
+}
+
+async function isMovable({ client }: Target, { spec }: V1PersistentVolumeClaim): Promise<boolean> {
+  if (spec?.volumeName === undefined) return false;
+  try {
+    const volume = await client.get<V1PersistentVolume>({ kind: "PersistentVolume", name: spec.volumeName });
+    const terms = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+    const keys = terms.flatMap(({ matchExpressions = [], matchFields = [] }) => [...matchExpressions, ...matchFields]);
+    return volume !== null && keys.every(({ key }) => /(zone|region)$/.test(key));
+  } catch (error) {
+    if (isOutcome(error, "forbidden")) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,228 @@
+import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { isMemberId, isMemberName } from "../../paxos/ids.ts";
+import { defaultFetch } from "../../security/credentials/fetch-with.ts";
+import { type Answer, type Call, type Fetch, send } from "./http-call.ts";
+import type {
+  CallerRights,
+  MemberIdentity,
+  Members,
+  OpenWatches,
+  PeerAddress,
+  Status,
+  UnreachablePeer,
+  ResetOptions,
+} from "../cluster/types.ts";
+import type { Origin } from "../storage/folder/origin.ts";
+
+/** How long a member waits for the status of a peer. That takes a few round trips and no sync. */
+export const QUESTION_MS = 5_000;
+
+export interface MemberClientOptions {
+  /** Timeout for each call, in milliseconds. */
+  readonly timeoutMs: number;
+  /** The cluster's keys. With them, each call is encrypted and proven, or fails. Absent or null if it has none. */
+  readonly keys?: KeyRing | null | undefined;
+  /** Aborts the calls in progress. */
+  readonly signal?: AbortSignal | undefined;
+  /** Default: `defaultFetch(keys)`. Another function must prove the keys by itself. */
+  readonly fetch?: Fetch | undefined;
+}
+
+/** The preconditions for a membership change. */
+export interface ChangeOptions {
+  /** Refuse the change unless this configuration, a number from `members()`, is still the current one. */
+  readonly configuration?: number | undefined;
+  /** Proceed even if the new configuration would have no live majority. */
+  readonly force?: boolean | undefined;
+}
+
+/** The bootstrap record as JSON. */
+export interface BootstrapBody {
+  readonly cluster: string;
+  readonly origin: Origin;
+  readonly configuration: {
+    readonly voters: readonly MemberBody[];
+    readonly learners: readonly MemberBody[];
+    readonly removed: readonly string[];
+  };
+  readonly configurationSlot: number;
+}
+
+interface MemberBody {
+  readonly id: string;
+  readonly name: string;
+  readonly address: string;
+}
+
+/**
+ * The administration routes of one member. Each method makes a single request without retries, and throws the same
+ * coded errors as `send`. `AdminClient` adds retries and member selection.
+ */
+export class MemberClient {
+  readonly #url: string;
+  readonly #options: MemberClientOptions;
+
+  constructor(url: string, options: MemberClientOptions) {
+    this.#url = url;
+    this.#options = options;
+  }
+
+  status(): Promise<Status> {
+    return this.#read("/v1/status");
+  }
+
+  members(): Promise<Members> {
+    return this.#read("/v1/members");
+  }
+
+  rights(): Promise<CallerRights> {
+    return this.#read("/v1/rights");
+  }
+
+  watches(): Promise<OpenWatches & { readonly member: string }> {
+    return this.#read("/v1/watches");
+  }
+
+  async identity(): Promise<MemberIdentity> {
+    const { name, id, machine, cluster, newestStateVersion } =
+      await this.#read<Partial<Record<keyof MemberIdentity, unknown>>>("/v1/bootstrap");
+    const wellFormed =
+      typeof name === "string" &&
+      isMemberName(name) &&
+      typeof id === "string" &&
+      isMemberId(id) &&
+      typeof machine === "string" &&
+      (cluster === null || typeof cluster === "string") &&
+      typeof newestStateVersion === "number";
+    if (!wellFormed) throw notAMember(this.#url);
+    return { name, id, machine, cluster, newestStateVersion };
+  }
+
+  /** Resolves once the member has the bootstrap record on disk. */
+  async bootstrap(
+    memberId: string,
+    { cluster, origin, configuration, configurationSlot }: BootstrapBody,
+  ): Promise<void> {
+    const { voters, learners, removed } = configuration;
+    const members = { voters: voters.map(memberBody), learners: learners.map(memberBody), removed };
+    await this.#write("POST", "/v1/bootstrap", {
+      memberId,
+      bootstrap: { cluster, origin, configuration: members, configurationSlot },
+    });
+  }
+
+  /** Tells the member where its peers are. Returns those that it cannot reach there. */
+  async probePeers(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]> {
+    const body = { peers: peers.map(({ id, address }) => ({ id, address })) };
+    const answer = await this.#write("POST", "/v1/peers", body);
+    return parse<{ unreachable: readonly UnreachablePeer[] }>(this.#url, answer).unreachable;
+  }
+
+  /** Makes a member that was removed, or is permanently fenced, delete its data and exit. */
+  async reset(
+    memberId: string,
+    { discardFork, force }: ResetOptions = {},
+  ): Promise<{ readonly name: string; readonly reset: string }> {
+    return parse(this.#url, await this.#write("POST", "/v1/reset", { memberId, discardFork, force }));
+  }
+
+  async clearForks(): Promise<NonNullable<Status["forks"]>> {
+    return parse<{ cleared: NonNullable<Status["forks"]> }>(this.#url, await this.#write("POST", "/v1/forks/clear", {}))
+      .cleared;
+  }
+
+  /** Makes the cluster stop expecting an archiver. One that still runs undoes this. */
+  async forgetArchive(): Promise<void> {
+    await this.#write("DELETE", "/v1/archive");
+  }
+
+  /** Adds the new member at `address` as a learner; `added` is its id. */
+  add(
+    address: string,
+    { id, ...options }: ChangeOptions & { readonly id?: string | undefined } = {},
+  ): Promise<Members & { readonly added: string }> {
+    return this.#change("POST", "/v1/members", { address, ...(id === undefined ? {} : { id }), ...fieldsOf(options) });
+  }
+
+  /** Promotes a learner to voter. With `replaces`, it takes that voter's place. */
+  promote(
+    id: string,
+    { replaces, ...options }: ChangeOptions & { readonly replaces?: string | undefined } = {},
+  ): Promise<Members> {
+    return this.#change("POST", `/v1/members/${encodeURIComponent(id)}/promote`, {
+      ...fieldsOf(options),
+      ...(replaces === undefined ? {} : { replaces }),
+    });
+  }
+
+  remove(id: string, options: ChangeOptions = {}): Promise<Members> {
+    const query = new URLSearchParams();
+    for (const [name, value] of Object.entries(fieldsOf(options))) query.set(name, String(value));
+    return this.#change("DELETE", `/v1/members/${encodeURIComponent(id)}?${query.toString()}`);
+  }
+
+  /** Resolves once the voter `id` is the leader. */
+  transferLeadership(id: string): Promise<Members> {
+    return this.#change("POST", `/v1/members/${encodeURIComponent(id)}/transfer-leadership`, {});
+  }
+
+  async #read<T>(path: string): Promise<T> {
+    return parse(this.#url, await send({ method: "GET", url: new URL(path, this.#url), ...this.#limits() }));
+  }
+
+  /**
+   * A membership or leadership change is never made twice, so it may be repeated when its response was lost. The error
+   * code says so: `SYNOD_ERR_CHANGE_UNKNOWN` instead of `SYNOD_ERR_OUTCOME_UNKNOWN`.
+   */
+  async #change<T extends Members>(method: "POST" | "DELETE", path: string, body?: object): Promise<T> {
+    try {
+      return parse(this.#url, await this.#write(method, path, body));
+    } catch (error) {
+      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_OUTCOME_UNKNOWN") throw error;
+      throw new SynodError("SYNOD_ERR_CHANGE_UNKNOWN", `${error.message} Try again: a change is never made twice.`);
+    }
+  }
+
+  #write(method: "POST" | "DELETE", path: string, body?: object): Promise<Answer> {
+    const url = new URL(path, this.#url);
+    const sent = body === undefined ? {} : { body: Buffer.from(JSON.stringify(body)) };
+    const type: Record<string, string> = body === undefined ? {} : { "content-type": "application/json" };
+    return send({ method, url, ...sent, headers: type, ...this.#limits() });
+  }
+
+  #limits(): Pick<Call, "timeoutMs" | "signal" | "fetch"> {
+    const { timeoutMs, signal, keys, fetch = defaultFetch(keys) } = this.#options;
+    return { timeoutMs, signal, fetch };
+  }
+}
+
+/** A member's status, or null if it does not respond in time: it may be paused, starting or gone. */
+export function fetchStatus(
+  url: string,
+  timeoutMs: number,
+  options: { readonly signal?: AbortSignal; readonly fetch?: Fetch } = {},
+): Promise<Status | null> {
+  return new MemberClient(url, { ...options, timeoutMs }).status().catch(() => null);
+}
+
+/** Members refuse unknown fields, and the caller's object can have more than its type shows. */
+function memberBody({ id, name, address }: MemberBody): MemberBody {
+  return { id, name, address };
+}
+
+function fieldsOf({ configuration, force }: ChangeOptions): Record<string, unknown> {
+  return { ...(configuration === undefined ? {} : { configuration }), ...(force === true ? { force } : {}) };
+}
+
+function parse<T>(url: string, { body }: Answer): T {
+  try {
+    return JSON.parse(body.toString("utf8")) as T;
+  } catch {
+    throw notAMember(url);
+  }
+}
+
+function notAMember(url: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", `${url} does not answer like a synod member.`);
+}

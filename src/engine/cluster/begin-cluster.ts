@@ -1,0 +1,36 @@
+import { memberId, slot } from "../../paxos/ids.ts";
+import { foundedAt, MAX_ANCESTORS, type Origin } from "../storage/folder/origin.ts";
+import type { BootstrapRecord } from "../storage/interface.ts";
+import type { MemberStatus } from "./types.ts";
+
+/** The state that a cluster begins from. */
+export interface Inheritance extends Pick<Origin, "how" | "revision" | "archive"> {
+  readonly predecessor?: { readonly cluster: string; readonly slot: number; readonly origin: Origin } | undefined;
+}
+
+export interface Beginning {
+  /** A new, random id. */
+  readonly cluster: string;
+  readonly voters: readonly MemberStatus[];
+  /** Milliseconds since 1970. */
+  readonly nowMs: number;
+  /** Without it, the cluster begins from nothing. */
+  readonly from?: Inheritance;
+}
+
+/** Every cluster begins here; see docs/explanation/beginnings.md. It exists once a voter has saved this record. */
+export function beginCluster({ cluster, voters, nowMs, from }: Beginning): BootstrapRecord {
+  return firstRecord(cluster, voters, { ...foundedAt(nowMs), ...(from && inherit(from)) });
+}
+
+function inherit({ predecessor, ...from }: Inheritance): Partial<Origin> {
+  if (predecessor === undefined) return from;
+  const last = { cluster: predecessor.cluster, slot: predecessor.slot, revision: from.revision };
+  return { ...from, ancestors: [last, ...predecessor.origin.ancestors].slice(0, MAX_ANCESTORS) };
+}
+
+/** The record of a cluster's first voters. Those that lack it build it from the status of one that has it. */
+export function firstRecord(cluster: string, founders: readonly MemberStatus[], origin: Origin): BootstrapRecord {
+  const voters = founders.map(({ id, name, address }) => ({ id: memberId(id), name, address }));
+  return { cluster, origin, configuration: { voters, learners: [], removed: [] }, configurationSlot: slot(0) };
+}

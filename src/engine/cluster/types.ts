@@ -1,0 +1,250 @@
+import type { MemberId } from "../../paxos/ids.ts";
+import type { Role } from "../../paxos/interface.ts";
+import type { SecurityStatus } from "../../security/access/security-status.ts";
+import type { Origin } from "../storage/folder/origin.ts";
+
+/** A `local` read returns the state of the member that responds, which can be stale. A `linearizable` read never is. */
+export type Consistency = "linearizable" | "local";
+
+export type { Role };
+
+/** The state of a member's link to a peer. */
+export type LinkState = "up" | "dialing" | "down";
+
+/** A member of the configuration. */
+export interface MemberStatus {
+  readonly name: string;
+  readonly id: string;
+  readonly address: string;
+}
+
+/** Another member, as this one sees it. */
+export interface PeerStatus extends MemberStatus {
+  readonly link: LinkState;
+  /** The peer's clock minus this member's, in milliseconds. Set only if they differ by over a minute. */
+  readonly clockSkewMs?: number;
+  /** The recent peaks of the round trip to the peer and of its syncs, in milliseconds. Unset until measured. */
+  readonly roundTripMs?: number;
+  readonly syncMs?: number;
+  /** The reason why either side refused the last attempt to connect, or null. */
+  readonly refused: string | null;
+}
+
+/**
+ * A ballot with the name of the member that owns it. The name is null if the configuration does not contain that
+ * member.
+ */
+export interface NamedBallot {
+  readonly round: number;
+  readonly memberName: string | null;
+  readonly memberId: string;
+}
+
+/** The health of a member. */
+export interface Health {
+  /** Its disk and its applying make progress. */
+  readonly works: boolean;
+  /** It works, votes, and can serve a linearizable read now. */
+  readonly ready: boolean;
+  /** Why it does not work, or else why it is not ready. "ok" if it is ready. */
+  readonly reason: string;
+}
+
+/**
+ * A member of the configuration and its progress. The progress comes from the leader: it is null if no leader responds,
+ * or if the leader has not heard from the member yet.
+ */
+export interface MemberEntry {
+  readonly id: string;
+  readonly name: string;
+  readonly address: string;
+  readonly role: "voter" | "learner";
+  readonly leader: boolean;
+  /** Number of slots behind the leader. */
+  readonly behind: number | null;
+  /** Milliseconds since the leader last heard from it. */
+  readonly heardMs: number | null;
+  /** Whether the member is nearly up to date and has responded recently. A learner in this state can be promoted. */
+  readonly caughtUp: boolean | null;
+  /** The member's last report to the leader, about a second old. Null if the leader has no contact with it. */
+  readonly health: Health | null;
+}
+
+/** The progress of an archive. */
+export interface ArchiveStatus {
+  /** Its location, or its archiver's `SYNOD_ARCHIVE_NAME`. Empty if no archiver is expected. */
+  readonly name: string;
+  /** Whether an archiver has reported to this cluster, and was not forgotten since. */
+  readonly expected: boolean;
+  /** The age of the oldest write that the archive lacks, in milliseconds. 0 if there is none. */
+  readonly unarchivedMs: number;
+  /** The newest revision that the archive can restore. Null if it has no full backup of this cluster. */
+  readonly revision: number | null;
+  /** The archiver's last error, with its code. Null once it works again. */
+  readonly error: string | null;
+  /** Null, unless another history keeps a restore from giving this cluster's state. Then this command mends that. */
+  readonly choose: string | null;
+  /** A fault that leaves the newest state restorable, such as damage to older points. */
+  readonly warning: string | null;
+}
+
+export interface ResetOptions {
+  /** Gives up the writes that only this side of a fork holds. */
+  readonly discardFork?: boolean | undefined;
+  /** A fenced member does not check that a quorum serves without it. It still keeps one side of a fork. */
+  readonly force?: boolean | undefined;
+}
+
+export interface Members {
+  /** The slot of the configuration, which identifies it. A change can require that this is still the current one. */
+  readonly configuration: number;
+  /** Whether the last change is still in progress. Null if no leader responds; the list may be outdated then. */
+  readonly pending: boolean | null;
+  readonly members: readonly MemberEntry[];
+  /** Ids of the most recently removed members. */
+  readonly removed: readonly string[];
+}
+
+/** The name and ids of a member, and the state version that it supports: the JSON of `GET /v1/bootstrap`. */
+export interface MemberIdentity {
+  readonly name: string;
+  readonly id: MemberId;
+  /** The name of its state machine: `store`, or that of an application. */
+  readonly machine: string;
+  /** Null until the member is bootstrapped. */
+  readonly cluster: string | null;
+  /** The newest version of the state that the member understands. */
+  readonly newestStateVersion: number;
+}
+
+export interface PeerAddress {
+  readonly id: MemberId;
+  /** As host:port. */
+  readonly address: string;
+}
+
+/** A peer that does not respond at its address, and the reason. */
+export interface UnreachablePeer extends PeerAddress {
+  readonly problem: string;
+}
+
+/** The part of a status that listed members read from each other to found a cluster. */
+export interface FoundingStatus {
+  /** Its list, sorted by name. */
+  readonly peers: string;
+  /** Whether it forbids a new cluster. */
+  readonly existing: boolean;
+  /** Under `synod etcd`, the SHA-256 of its cluster token. */
+  readonly tokenHash?: string;
+  /** A former peer that has called it while it was empty. That forbids a new cluster too. */
+  readonly calledBy?: string;
+  /** The ids of all listed members, if it has just found them all empty. */
+  readonly seenEmpty: readonly string[];
+  /** The first voters of its cluster, if it is one of them. */
+  readonly founders: readonly MemberStatus[];
+}
+
+/** The status of a member: the JSON of `GET /v1/status`. */
+export interface Status {
+  readonly name: string;
+  readonly id: string;
+  /** The name of its state machine: `store`, or that of an application. */
+  readonly machine: string;
+  /** Null until the member is bootstrapped. */
+  readonly cluster: string | null;
+  /** Where that cluster came from. */
+  readonly origin?: Origin | undefined;
+  readonly role: Role;
+  /** Name of the leader that this member follows, which can be itself. Null if it knows none. */
+  readonly leader: string | null;
+  readonly ballot: NamedBallot;
+  /** The elections in the log up to `applied`, including the first. A leader that is elected again counts again. */
+  readonly leaderChanges: number;
+  /** Highest slot that this member knows to be chosen. */
+  readonly chosen: number;
+  readonly applied: number;
+  /** Null while a restarted member restores its snapshot and replays its log. Only the store has revisions. */
+  readonly revision: number | null;
+  readonly health: Health;
+  readonly configuration: { readonly voters: readonly MemberStatus[]; readonly learners: readonly MemberStatus[] };
+  readonly peers: readonly PeerStatus[];
+  /**
+   * Why the member has fenced itself, or null. A restart can clear a `disk` or `usurper` fence. A member that is
+   * `corrupt`, `copied` or `forked` never votes again under this id.
+   */
+  readonly fence: {
+    readonly kind: "corrupt" | "copied" | "forked" | "usurper" | "disk";
+    readonly reason: string;
+    /** For a folder that went back in time: the highest slot that it knows to be chosen. */
+    readonly chosen?: number;
+  } | null;
+  /** The alarm about a fork, if it is raised: the members whose folders hold another history. */
+  readonly forks?: readonly { readonly id: string; readonly name: string }[];
+  /**
+   * Fingerprints of the keys that the member accepts, starting with the one that it uses. Empty if the cluster has no
+   * key.
+   */
+  readonly keys: readonly string[];
+  readonly security: SecurityStatus;
+  /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
+  readonly diskFull: boolean;
+  /** Only a member that serves the store has it. */
+  readonly archive?: ArchiveStatus;
+  /** All archives that have reported. The worst comes first, and `archive` repeats it. */
+  readonly archives?: readonly ArchiveStatus[];
+  /**
+   * The share of the last minute's scheduling periods, from 0 to 1, in which the kernel throttled the member because of
+   * its CPU limit.
+   */
+  readonly cpuThrottled: number;
+  /** The recent peak of the member's own syncs, and the timeouts in force. Unset until it is bootstrapped. */
+  readonly timings?: { readonly syncMs: number; readonly electionTimeoutMs: number; readonly diskStallMs: number };
+  /** Set if the member has a list of peers. */
+  readonly founding?: FoundingStatus;
+  /** Names the restore that this member waits for, or whose other members it is adding. */
+  readonly restoring?: string;
+  /** Why a member with a list of peers is not a voter yet, or why its restore is not complete. */
+  readonly waiting?: string;
+  /** How its list of peers differs from the cluster in its folder. */
+  readonly mismatch?: string;
+  /** The URL at which the member serves etcd's API, if it does. */
+  readonly etcd?: string;
+  readonly version: string;
+  /** The version of the member's state. It is raised once every member of the cluster understands the next one. */
+  readonly stateVersion: number;
+  /** The newest version of the state that the member understands. */
+  readonly newestStateVersion: number;
+}
+
+/** The requests of one client to one member. The numbers grow, but a member may reset them at any time. */
+export interface ClientLoad {
+  /** An identity such as `token:billing`, or `address:…` for a client without one. */
+  readonly client: string;
+  readonly reads: number;
+  readonly writes: number;
+  /** The size of its writes, as commands. */
+  readonly writtenBytes: number;
+  /** The watches that it has begun. */
+  readonly watches: number;
+}
+
+/** The identity of a caller, and the prefixes of the keys that it may use. The empty prefix covers all keys. */
+export interface CallerRights {
+  readonly identity: string | null;
+  readonly read: readonly string[];
+  readonly write: readonly string[];
+}
+
+/** The open watches of one client on one member. */
+export interface ClientWatches {
+  readonly client: string;
+  readonly count: number;
+  /** The `KeyRange`s of its oldest watches, in base64. */
+  readonly ranges: readonly { readonly start: string; readonly end: string }[];
+}
+
+export interface OpenWatches {
+  readonly clients: readonly ClientWatches[];
+  /** Further clients have watches. */
+  readonly more: boolean;
+}

@@ -1,0 +1,162 @@
+import type { FastifyInstance } from "fastify";
+import { sendPage } from "../../server/http/page.ts";
+import type { ServiceEvent, Status } from "../../api/service.ts";
+import { SynodClient } from "../../client/client.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { DevFollower } from "./dev-follower.ts";
+import { promisedBy, roleOf, type ViewNode } from "./dev-view.ts";
+import { hedge } from "./hedge.ts";
+import { STEPS, withEvents } from "../../page/live/elections.ts";
+import {
+  type LiveEvent,
+  type LiveNode,
+  type LiveState,
+  MAX_RECEIPTS,
+  type Receipt,
+} from "../../page/live/live-state.ts";
+import type { LiveNodes, LocalNode } from "../local-node.ts";
+
+/** Browsers open up to six connections per address, and each window needs one. */
+const MAX_STREAMS = 32;
+/** The page writes this key ten times a second, to show when writes stop. */
+const KEY = "synod-page/heartbeat";
+const WRITE_TIMEOUT_MS = 5_000;
+/** A check should outlast another election. */
+const CHECK_TIMEOUT_MS = 30_000;
+const WRITE_EVERY_MS = 100;
+
+export interface LivePageOptions extends Pick<LiveState, "isPlayground"> {
+  /** The actions available in the node's current state: `POST /nodes/NAME/ACTION`. */
+  actionsOf(node: LocalNode): readonly string[];
+}
+
+type Listener = (news: Partial<LiveState>) => void;
+
+/** Follows the nodes while a page is open. */
+export class LivePage {
+  readonly #cluster: LiveNodes;
+  readonly #options: LivePageOptions;
+  readonly #listeners = new Set<Listener>();
+  #follower: DevFollower | null = null;
+  /** The latest events, for pages that open later. */
+  #events: readonly LiveEvent[] = [];
+  #client: SynodClient | null = null;
+
+  constructor(cluster: LiveNodes, options: LivePageOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+  }
+
+  /**
+   * - `GET /`: the page; `GET /talk`: the slides of the talk
+   * - `GET /live`: the nodes and their events, as server-sent events
+   * - `POST /live/writes`: writes one key, and responds when the cluster has acknowledged it
+   * - `POST /live/checks`: reads such writes back
+   */
+  addRoutes(app: FastifyInstance): void {
+    app.get("/", sendPage("page.html"));
+    app.get("/talk", sendPage("talk.html"));
+    app.get("/live", (_request, reply) => {
+      if (this.#listeners.size >= MAX_STREAMS) throw new SynodError("SYNOD_ERR_BUSY", "Too many pages are open.");
+      reply.hijack();
+      reply.raw.writeHead(200, { "content-type": "text/event-stream", "cache-control": "no-store" });
+      const send: Listener = (news) => {
+        // Disconnect a window that has stopped reading. It reconnects when it wakes up.
+        if (reply.raw.writableNeedDrain) reply.raw.destroy();
+        else reply.raw.write(`data: ${JSON.stringify(news)}\n\n`);
+      };
+      reply.raw.on("close", () => this.#leave(send));
+      this.#join(send);
+    });
+    // A write that was forwarded to a paused leader can wait for its full timeout, long after a new leader is ready.
+    app.post("/live/writes", () => hedge(() => this.#write(), WRITE_EVERY_MS));
+    app.post("/live/checks", async ({ body }) => {
+      if (!Array.isArray(body) || body.length > MAX_RECEIPTS || !body.every(isReceipt))
+        throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Send a list of at most ${MAX_RECEIPTS} receipts.`);
+      const found = await Promise.all(body.map((receipt) => this.#isStored(receipt)));
+      return { isComplete: found.every(Boolean) };
+    });
+  }
+
+  async #write(): Promise<Receipt> {
+    const value = crypto.randomUUID();
+    const { revision } = await this.#connect().put(KEY, value, { timeoutMs: WRITE_TIMEOUT_MS });
+    return { revision, value };
+  }
+
+  async #isStored({ revision, value }: Receipt): Promise<boolean> {
+    const entry = await this.#connect().get(KEY, { revision, timeoutMs: CHECK_TIMEOUT_MS });
+    return entry?.value === value;
+  }
+
+  #connect(): SynodClient {
+    if (this.#client === null) {
+      this.#client = new SynodClient({ endpoints: this.#cluster.list().map(({ url }) => url) });
+      this.#client.on("warning", ignore);
+    }
+    return this.#client;
+  }
+
+  async close(): Promise<void> {
+    this.#follower?.close();
+    this.#follower = null;
+    await this.#client?.close();
+  }
+
+  #join(listener: Listener): void {
+    this.#listeners.add(listener);
+    this.#follower ??= new DevFollower(
+      this.#cluster,
+      () => this.#tell({ nodes: this.#nodes() }),
+      (events) => this.#hear(events.flatMap(liveEvent)),
+    );
+    listener({ nodes: this.#nodes(), events: this.#events, isPlayground: this.#options.isPlayground });
+  }
+
+  #leave(listener: Listener): void {
+    this.#listeners.delete(listener);
+    if (this.#listeners.size > 0) return;
+    this.#follower?.close();
+    this.#follower = null;
+    // The next `DevFollower` fetches past events from the nodes.
+    this.#events = [];
+  }
+
+  #hear(events: readonly LiveEvent[]): void {
+    if (events.length === 0) return;
+    this.#events = withEvents(this.#events, events);
+    this.#tell({ events: this.#events });
+  }
+
+  #nodes(): LiveNode[] {
+    return (this.#follower?.nodes() ?? []).map((node) => ({
+      ...liveNode(node),
+      actions: this.#options.actionsOf(node),
+    }));
+  }
+
+  #tell(news: Partial<LiveState>): void {
+    for (const listener of this.#listeners) listener(news);
+  }
+}
+
+function liveNode(node: ViewNode): Omit<LiveNode, "actions"> {
+  const { name, state, status } = node;
+  return { name, state, role: roleOf(node), round: status?.ballot.round ?? 0 };
+}
+
+/** The event as the page needs it; nothing if it is no step of an election. */
+export function liveEvent(event: ServiceEvent): LiveEvent[] {
+  const { memberName, type } = event;
+  if (!STEPS.includes(type)) return [];
+  const ballot = event["ballot"] as Status["ballot"];
+  const named = { ...ballot, memberName: ballot.memberName ?? "A former member" };
+  return [{ node: memberName, type, ballot: named, promisedBy: promisedBy(event) }];
+}
+
+function isReceipt(receipt: Partial<Receipt> | null): receipt is Receipt {
+  return Number.isSafeInteger(receipt?.revision) && typeof receipt?.value === "string";
+}
+
+/** The page itself shows an outage. */
+function ignore(): void {}

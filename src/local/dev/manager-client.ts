@@ -1,0 +1,47 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { directFetch } from "../../security/credentials/fetch-with.ts";
+import { requestTo } from "../../console/server/link-token.ts";
+import { type Call, exchange, requireOk } from "../../engine/calls/http-call.ts";
+import { readClusterFile } from "../cluster-file.ts";
+import type { LocalNode } from "../local-node.ts";
+
+/** The actions that the manager can perform on a node's process. */
+export const NODE_ACTIONS = ["stop", "kill", "pause", "resume", "start"] as const;
+
+export type NodeAction = (typeof NODE_ACTIONS)[number];
+
+/** The actions that suit a node in each state. */
+export const ACTIONS_BY_STATE: Readonly<Record<LocalNode["state"], readonly NodeAction[]>> = {
+  running: ["kill", "pause", "stop"],
+  paused: ["resume", "kill"],
+  stopped: ["start"],
+  killed: ["start"],
+  crashed: ["start"],
+};
+
+export function isNodeAction(text: string): text is NodeAction {
+  return (NODE_ACTIONS as readonly string[]).includes(text);
+}
+
+/** Longer than the manager takes to stop or start a node. */
+const ACTION_MS = 45_000;
+
+/** Sends a request to the process of `synod dev`, and resolves with the body of its answer. */
+export async function callManager(
+  folder: string,
+  method: Call["method"],
+  path: string,
+  timeoutMs = ACTION_MS,
+): Promise<string> {
+  const { url, headers } = requestTo(readClusterFile(folder).manager, path);
+  const answer = await exchange({ method, url, headers, timeoutMs, fetch: directFetch(undefined) }).catch(
+    (error: unknown) => {
+      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNREACHABLE") throw error;
+      throw new SynodError(
+        "SYNOD_ERR_UNREACHABLE",
+        `The local cluster in ${folder} is no longer running. Start it with \`synod dev\`.`,
+      );
+    },
+  );
+  return requireOk(url, answer).body.toString("utf8");
+}

@@ -1,0 +1,88 @@
+import {
+  compareKeys,
+  includesKey,
+  isOneKey,
+  isToTheEnd,
+  type KeyRange,
+  keysWithPrefix,
+} from "../../store/key-range.ts";
+import type { ByteQuota } from "../../store/owners/owner.ts";
+import type { Right, RuleLimits } from "../../security/access/access-file.ts";
+
+interface Grant extends RuleLimits {
+  readonly may: Right | "administer";
+  readonly prefix?: string;
+}
+
+/** The set of keys covered by a list of prefixes. */
+export class KeySet {
+  readonly isAll: boolean;
+  readonly isEmpty: boolean;
+  readonly prefixes: readonly string[];
+  readonly #ranges: readonly KeyRange[];
+
+  constructor(grants: readonly Grant[]) {
+    const prefixes = grants.map(({ prefix = "" }) => prefix);
+    this.prefixes = [...new Set(prefixes)];
+    this.isAll = prefixes.includes("");
+    this.isEmpty = prefixes.length === 0;
+    this.#ranges = prefixes.map((prefix) => keysWithPrefix(Buffer.from(prefix)));
+  }
+
+  /** Whether one prefix covers all possible keys of `range`. It never looks at stored keys, so it cannot leak them. */
+  covers(range: KeyRange): boolean {
+    return this.isAll || this.#ranges.some((allowed) => isInside(range, allowed));
+  }
+}
+
+/** UTF-8 has no byte 0xff, so the range of a prefix always has an end. */
+function isInside(range: KeyRange, allowed: KeyRange): boolean {
+  if (isOneKey(range)) return includesKey(allowed, range.start);
+  if (isToTheEnd(range)) return false;
+  return compareKeys(range.start, allowed.start) >= 0 && compareKeys(range.end, allowed.end) <= 0;
+}
+
+function smallest(limits: readonly (number | undefined)[]): number | null {
+  const given = limits.filter((limit) => limit !== undefined);
+  return given.length === 0 ? null : given.reduce((one, other) => Math.min(one, other));
+}
+
+/** A principal's rights: the union of its rules. */
+export class Rights {
+  static readonly NONE = new Rights([]);
+  static readonly ALL_KEYS = new Rights([{ may: "write" }]);
+  static readonly EVERYTHING = new Rights([{ may: "write" }, { may: "backup" }, { may: "administer" }]);
+
+  readonly read: KeySet;
+  readonly write: KeySet;
+  readonly backup: boolean;
+  /** May change members and leadership. No rule grants this. */
+  readonly administer: boolean;
+  readonly quotas: readonly ByteQuota[];
+  /** Null means no limit. */
+  readonly maxLeases: number | null;
+  readonly maxWatches: number | null;
+  readonly #grants: ReadonlySet<string>;
+
+  constructor(grants: readonly Grant[]) {
+    this.read = new KeySet(grants.filter(({ may }) => may === "read" || may === "write"));
+    this.write = new KeySet(grants.filter(({ may }) => may === "write"));
+    this.backup = grants.some(({ may }) => may === "backup");
+    this.administer = grants.some(({ may }) => may === "administer");
+    this.quotas = grants.flatMap(({ prefix = "", maxBytes }) =>
+      maxBytes === undefined ? [] : [{ prefix: Buffer.from(prefix), maxBytes }],
+    );
+    this.maxLeases = smallest(grants.map(({ maxLeases }) => maxLeases));
+    this.maxWatches = smallest(grants.map(({ maxWatches }) => maxWatches));
+    this.#grants = new Set(grants.map(({ may, prefix = "" }) => `${may} ${prefix}`));
+  }
+
+  get isEmpty(): boolean {
+    return this.#grants.size === 0;
+  }
+
+  /** Whether these rights still include every grant in `earlier`. */
+  keeps(earlier: Rights): boolean {
+    return this === earlier || [...earlier.#grants].every((grant) => this.#grants.has(grant));
+  }
+}

@@ -1,0 +1,79 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { buildProgram } from "../../../src/cli/program.ts";
+import { findTerminal } from "../../../src/cli/child-command/terminal.ts";
+import { startApi } from "../../server/http/fixture.ts";
+import { findOldNode, Program } from "../../../tools/harness/program.ts";
+import { MAIN } from "../../../tools/harness/paths.ts";
+
+const LOCK_VARIABLES = ["SYNOD_ENDPOINT", "SYNOD_FENCING_TOKEN", "SYNOD_LOCK_KEY"];
+
+/** The commands of synod that run another command, and the variables that docs/how-to/locks.md says they add. */
+const RUNNERS = [
+  { name: "lock", args: ["job"], adds: LOCK_VARIABLES },
+  { name: "elect", args: ["job"], adds: LOCK_VARIABLES },
+  { name: "register", args: ["job", "here"], adds: ["SYNOD_ENDPOINT"] },
+];
+
+/** A shell would drop or change most of these, and synod ignores some of them itself. */
+const VARIABLES = [
+  "spring.profiles.active=prod",
+  "with-dash=a=b\nc",
+  // Node.js 22 and 24 cannot read such a variable.
+  ...(Number.parseInt(process.versions.node) >= 26 ? ["1=one"] : []),
+  "BASH_FUNC_greet%%=() { echo hello; }",
+  "IFS=:",
+  "OPTIND=7",
+  "PWD=/elsewhere",
+  "go=on",
+  "city=Köln",
+  "SYNOD_CREDENTIALS=",
+  "http_proxy=http://127.0.0.1:1",
+  "PATH=/usr/bin:/bin",
+];
+
+const NODES = [process.execPath, findOldNode()].filter((node) => node !== null);
+
+it("the table has every command of synod that runs another command", () => {
+  const runners = buildProgram().commands.filter(({ registeredArguments }) =>
+    registeredArguments.some((argument) => argument.variadic && argument.name() === "command"),
+  );
+  expect(runners.map((command) => command.name())).toEqual(RUNNERS.map(({ name }) => name));
+});
+
+describe.each(NODES)("started by %s", (node) => {
+  it.each(RUNNERS)("synod $name passes on its environment unchanged", async ({ name, args, adds }) => {
+    const { url } = await startApi();
+    const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "env", "-0"];
+    const { stdout } = await promisify(execFile)("env", ["-i", ...VARIABLES, ...command]);
+    const arrived = stdout.split("\0").slice(0, -1);
+    expect(arrived).toEqual(expect.arrayContaining(VARIABLES));
+    // macOS itself sets this variable in every Node.js process.
+    const added = arrived.filter(
+      (variable) => !VARIABLES.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
+    );
+    expect(added.map((variable) => variable.split("=")[0]).sort()).toEqual(
+      findTerminal() === null ? adds : [...adds, "SYNOD_RUN_ID"],
+    );
+  });
+
+  it.each(RUNNERS)("synod $name passes on signals, and opens no debugger", async ({ name, args }) => {
+    const { url } = await startApi();
+    // The `sleep` would die of these signals, so they must reach only the command itself.
+    const script = `sleep 600 & trap 'echo one' USR1; trap 'echo two' USR2; trap 'exit 7' QUIT
+      echo ready; while kill -0 $!; do wait; done`;
+    const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "sh", "-c", script];
+    // On the terminal that runs this test, synod would take SIGQUIT for a key press.
+    const program = new Program(command, {}, process.cwd(), { detached: true });
+    onTestFinished(() => void program.child.kill());
+    await program.says(/ready/);
+    program.child.kill("SIGUSR1");
+    await program.says(/one|Debugger|inspector/);
+    program.child.kill("SIGUSR2");
+    await program.says(/two/);
+    program.child.kill("SIGQUIT");
+    expect(await program.ended).toBe(7);
+    expect(program.output).toMatch(/ready\n(.*leads.*\n)?one\ntwo\n$/);
+  });
+});

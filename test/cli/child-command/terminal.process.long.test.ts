@@ -1,0 +1,66 @@
+import { describe, expect, it, onTestFinished } from "vitest";
+import { SynodClient } from "../../../src/index.ts";
+import { startApi } from "../../server/http/fixture.ts";
+import { MAIN } from "../../../tools/harness/paths.ts";
+import { isAlive, Program } from "../../../tools/harness/program.ts";
+
+/** Runs `synod ARGS -- sh -c JOB` in a shell on a real pseudo-terminal, beside a process that must survive. */
+async function onTerminal(args: string, job: string): Promise<{ terminal: Program; url: string }> {
+  const { url } = await startApi();
+  const line = `trap : INT; sleep 600 & echo "neighbour $!"
+    "$NODE" "$MAIN" ${args} -- sh -c "$JOB"; echo "exit $?."; wait`;
+  const env = { SHELL: "/bin/sh", NODE: process.execPath, MAIN, JOB: job, SYNOD_ENDPOINT: url };
+  const terminal = new Program(["script", "--quiet", "--command", line, "/dev/null"], env);
+  onTestFinished(() => void terminal.child.kill("SIGKILL"));
+  return { terminal, url };
+}
+
+function pidsOf({ output }: Program, name: string): number[] {
+  return [...output.matchAll(new RegExp(`${name} (\\d+)`, "g"))].map(([, pid]) => Number(pid));
+}
+
+/** Starts an orphan, a child without the environment, and a child in another process group. All ignore SIGTERM. */
+const FAMILY = `echo "synod $PPID"; echo "job $$"
+  stubborn='trap "" TERM; echo "job $$"; exec sleep 600'
+  (sh -c "$stubborn" &); env -i sh -c "$stubborn" & timeout 600 sh -c "$stubborn" & wait`;
+
+// The `script` of macOS has other options, and refuses a socket as its input.
+describe.runIf(process.platform === "linux")("on a terminal", () => {
+  it.each(["lock job", "elect job", "register job here"])("the command of synod %s can ask", async (args) => {
+    const { terminal } = await onTerminal(args, 'echo Password: > /dev/tty; read word < /dev/tty; echo "got $word"');
+    await terminal.says(/Password:|exit/);
+    terminal.child.stdin?.write("secret\n");
+    await terminal.says(/exit \d+\./);
+    expect(terminal.output).toMatch(/got secret\s+exit 0\./);
+  });
+
+  it("Ctrl-C reaches the command once, and the lock lasts until the command ends", async () => {
+    const program = `process.on("SIGINT", () => console.log("interrupted")).on("SIGUSR2", () => process.exit(7));
+      console.log("synod " + process.ppid); setInterval(() => {}, 1000)`;
+    const { terminal, url } = await onTerminal("lock job", `exec "$NODE" -e '${program}'`);
+    await using client = new SynodClient({ endpoints: [url] });
+    await terminal.says(/synod \d+\s/);
+    terminal.child.stdin?.write("\u0003");
+    await terminal.says(/interrupted/);
+    expect(await client.leader("job")).not.toBeNull();
+    // synod handles its signals in order, so a second SIGINT would arrive before this one.
+    for (const pid of pidsOf(terminal, "synod")) process.kill(pid, "SIGUSR2");
+    await terminal.says(/exit \d+\./);
+    expect(terminal.output.match(/interrupted|exit \d+/g)).toEqual(["interrupted", "exit 7"]);
+    expect(await client.leader("job")).toBeNull();
+  });
+
+  it.each(["a loss", "SIGKILL", "SIGSTOP"])("%s ends all processes of the command, and no others", async (fault) => {
+    const { terminal, url } = await onTerminal("lock --ttl 5 job", FAMILY);
+    await using client = new SynodClient({ endpoints: [url] });
+    await terminal.says(/(job \d+\s+){4}/);
+    const [synod = Number.NaN] = pidsOf(terminal, "synod");
+    if (fault === "a loss") await client.delete({ prefix: "job/" }, { ownKeys: true });
+    else process.kill(synod, fault);
+    await expect.poll(() => pidsOf(terminal, "job").filter(isAlive)).toEqual([]);
+    if (fault === "SIGSTOP") process.kill(synod, "SIGCONT");
+    await terminal.says(/exit \d+\./);
+    expect(terminal.output).toContain(fault === "SIGKILL" ? "exit 137." : "exit 115.");
+    expect(pidsOf(terminal, "neighbour").map(isAlive)).toEqual([true]);
+  });
+});

@@ -1,0 +1,14 @@
+import { expect, it } from "vitest";
+import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
+import { MAX_ANCESTORS, readOrigin } from "../../../src/engine/storage/folder/origin.ts";
+
+it("after many restores, a cluster names its newest ancestors in an origin that its members can read", () => {
+  const ids = Array.from({ length: MAX_ANCESTORS + 2 }, (_, index) => String(index).padStart(32, "0"));
+  let record = beginCluster({ cluster: "f".repeat(32), voters: [], nowMs: 0 });
+  for (const cluster of ids) {
+    const from = { how: "restored", revision: 1, predecessor: { ...record, slot: 1 } } as const;
+    record = beginCluster({ cluster, voters: [], nowMs: 0, from });
+  }
+  const { ancestors } = readOrigin(record.origin, "origin");
+  expect(ancestors.map(({ cluster }) => cluster)).toEqual(ids.slice(1, -1).toReversed());
+});
