@@ -74,12 +74,12 @@ export function mutated(source: string, { start, end, by }: Mutant): string {
   return `${source.slice(0, start)}(${by})${source.slice(end)}`;
 }
 
-/** The source, changed so that it notes in the global set `reached` the index of each mutant whose place runs. */
+/** The source, changed so that it sets the byte of each mutant whose place runs, in the global array `reached`. */
 export function instrumented(source: string, file: string, mutants: readonly Mutant[]): string {
   const insertions = mutants.flatMap((mutant, index) =>
     mutant.file === file
       ? [
-          { at: mutant.start, text: `(globalThis.reached.add(${index}), ` },
+          { at: mutant.start, text: `(globalThis.reached[${index}] = 1, ` },
           { at: mutant.end, text: ")" },
         ]
       : [],

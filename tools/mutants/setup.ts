@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import fc from "fast-check";
 import { beforeEach } from "vitest";
 
 declare module "vitest" {
@@ -15,15 +16,18 @@ const WATCHDOG = `setInterval(() => {
 }, 500)`;
 
 // This file runs before each test file, and all of them share one process.
-const shared = globalThis as { reached?: Set<number> };
+const shared = globalThis as { reached?: Uint8Array };
 if (shared.reached === undefined) new Worker(WATCHDOG, { eval: true, execArgv: [] }).unref();
-const reached = (shared.reached ??= new Set());
+const reached = (shared.reached ??= new Uint8Array(Number(process.env["SYNOD_MUTANTS"])));
+
+// Nobody reads the smallest failing case, and the search for it costs more than the test.
+fc.configureGlobal({ ...fc.readConfigureGlobal(), endOnFailure: true });
 
 // Code that runs while a file loads counts for its first test.
 beforeEach(({ task }) => {
   const before = process.cpuUsage();
   return () => {
-    Object.assign(task.meta, { reached: [...reached], cpuMs: process.cpuUsage(before).user / 1000 });
-    reached.clear();
+    Object.assign(task.meta, { reached: [...reached.keys()].filter((index) => reached[index] === 1), cpuMs: process.cpuUsage(before).user / 1000 });
+    reached.fill(0);
   };
 });
