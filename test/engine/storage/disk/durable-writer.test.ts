@@ -46,6 +46,21 @@ it.each([DiskThread.MAX_BYTES, DiskThread.MAX_BYTES + 1])("writes %i bytes", asy
   await file.close();
 });
 
+// Linux lets everybody write to /dev/null, nobody write to /dev/full, and nobody sync either. So the error tells which
+// calls the kernel got, and in which order.
+it.runIf(process.platform === "linux").each([
+  ["syncs", "/dev/null", /EINVAL.*fdatasync/],
+  ["writes before it syncs", "/dev/full", /ENOSPC.*write/],
+])("%s, at every size and position", async (_, path, error) => {
+  const device = await files.open(path, "write");
+  const bytes = new Uint8Array(32 * DiskThread.MAX_BYTES);
+  for (let power = 2; power <= bytes.length; power *= 2)
+    for (const length of [power - 1, power, power + 1])
+      for (const position of [0, 1, 4_096, 5 * 2 ** 30])
+        await expect(write(device, bytes.subarray(0, length), position), `${length} at ${position}`).rejects.toThrow(error);
+  await device.close();
+});
+
 it("writes beyond 4 GiB", async () => {
   const file = await files.open(join(folder, "sparse"), "create");
   const far = 5 * 2 ** 30;

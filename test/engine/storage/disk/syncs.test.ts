@@ -1,0 +1,100 @@
+import fs from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { BackupFolder } from "../../../../src/backup/files/backup-folder.ts";
+import { writeParts } from "../../../../src/backup/files/local-files.ts";
+import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
+import { PinnedFolder } from "../../../../src/engine/storage/disk/pinned-folder.ts";
+import { replaceFile } from "../../../../src/engine/storage/disk/replace-file.ts";
+import type { FileSystem } from "../../../../src/engine/storage/interface.ts";
+
+let folder = "";
+/** What each inode held when its last sync began. A power cut may leave no more than that. */
+const durable = new Map<number, unknown>();
+let syncsUntilFailure = Infinity;
+
+const everything = (): string[] => [
+  folder,
+  ...fs.readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)),
+];
+const contents = (path: string): unknown => (fs.statSync(path).isFile() ? fs.statSync(path).size : fs.readdirSync(path));
+
+async function sync(fd: number): Promise<void> {
+  const { ino } = fs.fstatSync(fd);
+  const held = contents(everything().find((path) => fs.statSync(path).ino === ino) as string);
+  await new Promise(setImmediate);
+  if (syncsUntilFailure-- === 0) throw Object.assign(new Error("the sync failed"), { code: "EIO" });
+  durable.set(ino, held);
+}
+
+beforeEach(async () => {
+  folder = fs.mkdtempSync(join(tmpdir(), "synod-syncs-"));
+  durable.clear();
+  syncsUntilFailure = Infinity;
+  const handle = await open(folder);
+  await handle.close();
+  for (const name of ["sync", "datasync"] as const)
+    vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, name).mockImplementation(function (this: FileHandle) {
+      return sync(this.fd);
+    });
+  vi.spyOn(fs, "fdatasync").mockImplementation((fd, done) => void sync(fd).then(() => done(null), done));
+  syncBuiltinESMExports();
+});
+
+afterEach(() => {
+  vi.restoreAllMocks();
+  syncBuiltinESMExports();
+  fs.rmSync(folder, { recursive: true });
+});
+
+async function save(files: FileSystem, path: string, bytes: Uint8Array): Promise<void> {
+  await files.makeFolder(path);
+  await replaceFile(files, join(path, "file"), (file) => file.write(bytes, 0));
+}
+
+/** The ways to a real disk, except the thread of the log. Each stores the bytes in a folder that does not exist yet. */
+const WRITERS: Record<string, (path: string, bytes: Uint8Array) => Promise<void>> = {
+  "a file of a command": (path, bytes) => save(new NodeFileSystem(), path, bytes),
+  "a file of a member": async (path, bytes) => {
+    const pinned = new PinnedFolder(new NodeFileSystem(), folder);
+    onTestFinished(() => pinned.close());
+    await pinned.pin();
+    await save(pinned, path, bytes);
+  },
+  "a backup": async (path, bytes) => {
+    const backups = new BackupFolder(path);
+    const staged = await backups.stage();
+    await writeParts(staged, [bytes, Uint8Array.of(1)]);
+    await backups.add("file", staged);
+  },
+  "a piece of an archive": async (path, bytes) => {
+    const backups = new BackupFolder(path);
+    await backups.stage();
+    await backups.put("log/file", bytes);
+  },
+};
+
+describe.each(Object.entries(WRITERS))("%s", (_, write) => {
+  it.each([1, 2 ** 16 + 1, 2 ** 20, 2 ** 22 + 1])("with %i bytes is durable, and so is its path", async (length) => {
+    await write(join(folder, "a/b"), new Uint8Array(length));
+    expect(everything().at(-1)).toMatch(/file$/);
+    for (const path of everything()) {
+      const synced = durable.get(fs.statSync(path).ino);
+      // A temporary name may come back after a power cut.
+      if (Array.isArray(synced)) expect(synced, path).toEqual(expect.arrayContaining(fs.readdirSync(path)));
+      else expect(synced, path).toEqual(contents(path));
+    }
+  });
+
+  it("fails if any of its syncs fails", async () => {
+    for (let earlier = 0, failed = true; failed; earlier++) {
+      syncsUntilFailure = earlier;
+      const [{ status }] = await Promise.allSettled([write(join(folder, `${earlier}/b`), new Uint8Array(2 ** 20))]);
+      failed = syncsUntilFailure < 0;
+      expect(status, `after ${earlier} syncs`).toBe(failed ? "rejected" : "fulfilled");
+    }
+  });
+});
