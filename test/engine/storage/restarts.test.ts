@@ -152,3 +152,22 @@ it.each(["newest segment", "snapshot", "reserve"] as const)("a scrub finds damag
   const scrub = Readable.from({ [Symbol.asyncIterator]: () => boot.storage.scrub() }).toArray();
   await expect(scrub).rejects.toThrow(FILES[file](disk));
 });
+
+it("a start syncs every segment that it keeps", async () => {
+  const disk = new SimulatedDisk();
+  const boot = await Boot.start(disk);
+  for (let at = 1; at <= 6; at++) await boot.keep(accepted(at, 1, new Uint8Array(3_000)));
+  const segments = (["oldest segment", "middle segment", "newest segment"] as const).map((file) => FILES[file](disk));
+  disk.kill();
+  for (const segment of segments) {
+    disk.fail = ({ kind, path }) => kind === "datasync" && path === segment;
+    await expect(Boot.start(disk), segment).rejects.toThrow("EIO");
+    disk.kill();
+  }
+});
+
+it("a voter that has lost its log and its bootstrap record does not start empty under its old id", async () => {
+  const { disk } = await running();
+  for (const path of disk.paths()) if (/\.log$|bootstrap/.test(path)) await DAMAGES.deleted(disk, path);
+  await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
+});

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BackupFolder } from "../../../../src/backup/files/backup-folder.ts";
 import { writeParts } from "../../../../src/backup/files/local-files.ts";
+import { fileSystem as clientFiles, type Keys, saveKeys } from "../../../../src/backup/revert/key-file.ts";
 import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
 import { PinnedFolder } from "../../../../src/engine/storage/disk/pinned-folder.ts";
 import { replaceFile } from "../../../../src/engine/storage/disk/replace-file.ts";
@@ -69,6 +70,14 @@ const WRITERS: Record<string, (path: string, bytes: Uint8Array) => Promise<void>
     const staged = await backups.stage();
     await writeParts(staged, [bytes, Uint8Array.of(1)]);
     await backups.add("file", staged);
+  },
+  "the keys of a revert": async (path, value) => {
+    async function* keys(): Keys {
+      yield { key: Uint8Array.of(97), value: value.fill(97) };
+      return 1;
+    }
+    await clientFiles.makeFolder(path);
+    await saveKeys(join(path, "file"), keys());
   },
   "a piece of an archive": async (path, bytes) => {
     const backups = new BackupFolder(path);

@@ -1,0 +1,69 @@
+import { expect, it } from "vitest";
+import type { Context } from "../../../../src/engine/member/context.ts";
+import { Repair } from "../../../../src/engine/member/disk/repair.ts";
+import { SnapshotTaker } from "../../../../src/engine/member/snapshots/snapshot-taker.ts";
+import { corrupt } from "../../../../src/engine/storage/errors.ts";
+import { slot } from "../../../../src/paxos/ids.ts";
+import { counterMachine } from "../../counter.ts";
+import { snapshotHandle } from "../../storage/fixtures.ts";
+import { fake } from "../fake.ts";
+
+// A snapshot replaces the log. So a snapshot of a wrong, partial or discarded state loses writes for good.
+
+const SOUND = { canSnapshot: true, doubted: false, disputed: false, unverified: false, fence: null as Context["fence"] };
+
+function memberWith(moment: Partial<typeof SOUND>) {
+  const { canSnapshot, ...flags } = { ...SOUND, ...moment };
+  const written: string[] = [];
+  const storage = {
+    stats: () => ({ full: false, snapshotBytes: 0 }),
+    progress: { save: async () => {} },
+    beginRepair: async () => {},
+    rewriteLog: async () => void written.push("log"),
+    writeSnapshot: async () => void written.push("snapshot"),
+  };
+  const context = {
+    ...flags,
+    machine: { runsUserCode: true },
+    state: counterMachine().create(),
+    applier: { canSnapshot, slot: slot(5), handle: () => snapshotHandle(5) },
+    core: { status: () => ({ snapshotSlot: 0 }), recordsAbove: () => [] },
+    clock: { nowMs: () => 0 },
+    parts: { storage, observer: {} },
+    step: () => {},
+  } as unknown as Context;
+  return { context, written, taker: new SnapshotTaker(context, 1) };
+}
+
+const OCCASIONS: Record<string, (member: ReturnType<typeof memberWith>) => unknown> = {
+  request: ({ taker }) => {
+    taker.request();
+    taker.tick();
+  },
+  stop: ({ taker }) => taker.stop(),
+  repair: ({ context, taker }) => {
+    const repair = new Repair(context, fake(() => ({ rewrite: () => taker.take() })), fake(() => ({})), () => {});
+    repair.found(corrupt("1.log", 0, "wrong"));
+    return repair.stop();
+  },
+};
+
+it.each<[string, string[], Partial<typeof SOUND>]>([
+  ["is sound", ["request", "stop", "repair"], {}],
+  ["is discarded, or in the middle of an entry", [], { canSnapshot: false }],
+  ["differs from that of the peers", [], { doubted: true }],
+  ["is one side of a fork", ["repair"], { disputed: true }],
+  ["comes from an unverified replay", ["repair"], { unverified: true }],
+])("a state that %s is written on %j", async (_, expected, moment) => {
+  for (const [name, occasion] of Object.entries(OCCASIONS)) {
+    const member = memberWith(moment);
+    await occasion(member);
+    expect(member.written.length > 0, name).toBe(expected.includes(name));
+  }
+});
+
+it.each(["stop", "repair"])("a fenced member writes no state on a %s", async (name) => {
+  const member = memberWith({ fence: { kind: "forked", reason: "its history differs" } });
+  await OCCASIONS[name]?.(member);
+  expect(member.written).toEqual([]);
+});
