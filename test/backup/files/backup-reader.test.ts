@@ -41,6 +41,10 @@ describe("a backup", () => {
     );
   });
 
+  it("is read one byte at a time", () => {
+    expect(read(BACKUP, Array.from(BACKUP, () => 1)).facts).toEqual(FACTS);
+  });
+
   it("is refused if a byte was changed or the end is missing", () => {
     const refused = expect.objectContaining({ code: "SYNOD_ERR_BAD_BACKUP" });
     fc.assert(
@@ -63,6 +67,8 @@ describe("a backup", () => {
     expect(() => read(bytesOf({ ...FACTS, revision: 5 }))).toThrow("another state");
     expect(() => read(bytesOf({ ...FACTS, loggedAtMs: 5 }))).toThrow("another state");
     expect(() => read(bytesOf({ ...FACTS, keys: 2 }))).toThrow("another state");
+    expect(() => read(bytesOf({ ...FACTS, slot: 5 }))).toThrow("another state");
+    expect(() => read(bytesOf({ ...FACTS, checksum: 5 }))).toThrow("another state");
   });
 
   it("carries the access rules", () => {

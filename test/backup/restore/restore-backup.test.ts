@@ -7,6 +7,7 @@ import { encodeCommand } from "../../../src/store/commands.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { withCaller } from "../../../src/store/etcd-users/caller.ts";
 import { commitReset } from "../../../src/engine/storage/folder/folder-swap.ts";
+import { loadNote } from "../../../src/engine/storage/folder/restore-note.ts";
 import { writeSealed } from "../../../src/engine/storage/folder/sealed-document.ts";
 import type { FileSystem, Storage } from "../../../src/engine/storage/interface.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
@@ -158,5 +159,42 @@ it("keeps reservations in a snapshot, but not in a restored cluster", async () =
   await restore(files.fileSystem(), machine);
   const storage = await open(files.fileSystem());
   expect((await restoreState(storage, STORE)).roster.entries).toEqual([]);
+  await storage.close();
+});
+
+it("notes on each listed member which state it expects, so that none founds an empty cluster or joins another", async () => {
+  const peers = ["a", "b"].map((name) => ({ name, address: `${name}:1` }));
+  const sourceOn = async (name: string, value: string, digest?: string): Promise<string> => {
+    const [fileSystem, machine] = [new FlippedFiles(new Map()).fileSystem(), new Machine()];
+    machine.apply(put("k", value));
+    const backup = { state: machine.state, ...(digest && { digest }) };
+    const member = { fileSystem, folder: FOLDER, name, address: `${name}:1`, storage: SMALL };
+    await restoreBackup({ ...member, backup, peers, drawClusterId: () => CLUSTER });
+    const note = await loadNote(fileSystem, FOLDER, { bootstrap: null });
+    expect(note?.peers).toEqual(peers);
+    return note?.source ?? "";
+  };
+  expect(await sourceOn("b", "1")).toBe(await sourceOn("a", "1"));
+  expect(await sourceOn("b", "1")).not.toBe(await sourceOn("b", "2"));
+  expect(await sourceOn("b", "1", "one")).not.toBe(await sourceOn("b", "1", "two"));
+});
+
+it("gives a member that has waited a new id, also if another one brings the state", async () => {
+  const fileSystem = new FlippedFiles(new Map()).fileSystem();
+  const idOf = () => open(fileSystem).then((storage) => storage.close().then(() => storage.identity.id));
+  const before = await idOf();
+  const peers = ["0", "a"].map((name) => ({ name, address: `${name}:1` }));
+  const member = { fileSystem, folder: FOLDER, name: "a", address: "a:1", peers };
+  await restoreBackup({ ...member, backup: backupOf(new Machine()), drawClusterId: () => CLUSTER });
+  expect(await idOf()).not.toBe(before);
+});
+
+it("keeps the revisions of an import", async () => {
+  const [fileSystem, machine] = [new FlippedFiles(new Map()).fileSystem(), new Machine()];
+  machine.apply(put("k", "v"));
+  const member = { fileSystem, folder: FOLDER, name: "a", address: "a:1", storage: SMALL };
+  await restoreBackup({ ...member, backup: { state: machine.state }, drawClusterId: () => CLUSTER });
+  const storage = await open(fileSystem);
+  expect([storage.bootstrap?.origin.how, (await restoreState(storage, STORE)).revision]).toEqual(["imported", 2]);
   await storage.close();
 });
