@@ -32,6 +32,7 @@ it("bounds the marks, and ignores late commands also after a snapshot", () => {
   expect(table.marks).toHaveLength(MAX_ARCHIVES);
   const kept = { ...NO_MARK, name: "a0", version: 3, branch: 2, error: "e", choose: "c", warning: "w" };
   table.swap(kept);
+  table.swap({ ...NO_MARK, name: "a0", version: 2 });
   table.swap({ ...NO_MARK, version: 2 });
   table.freeze().writeCounters?.(writer);
   loaded.readCounters(new ByteReader(writer.view()));

@@ -101,3 +101,26 @@ describe.each<[string, () => StoreState]>([
     }
   });
 });
+
+test("a read of held history gets the revisions that are whole, and no others", () => {
+  const read = (revision: number) =>
+    answered(compacted(Infinity, 6), { type: "range", ...ALL_KEYS, limit: 0, revision, readsHeld: true, skipsCount: true });
+  expect([5, 6, NEWEST + 1].map(read)).toMatchObject([
+    "SYNOD_ERR_COMPACTED",
+    { items: [{ modRevision: 4 }] },
+    "SYNOD_ERR_FUTURE_REVISION",
+  ]);
+});
+
+test("a read fails if its revision is compacted between its steps", () => {
+  const state = compacted(0);
+  const steps = state.answerInSteps({ type: "range", ...ALL_KEYS, limit: 0, revision: COMPACTED_AT });
+  steps.next();
+  state.apply(state.slot + 1, encodeCommand({ type: "compact", revision: NEWEST, retry: NO_RETRY }));
+  expect(() => finish(steps)).toThrow(expect.objectContaining({ code: "SYNOD_ERR_COMPACTED" }));
+});
+
+test("a read of the future fails, although the store would reach that revision between its steps", () => {
+  const steps = compacted(0).answerInSteps({ type: "range", ...ALL_KEYS, limit: 0, revision: NEWEST + 1 });
+  expect(() => steps.next()).toThrow(expect.objectContaining({ code: "SYNOD_ERR_FUTURE_REVISION" }));
+});

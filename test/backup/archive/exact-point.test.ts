@@ -41,6 +41,15 @@ it("segments that overlap give each time its revision, and a merge keeps each en
   expect((await readSegment(a.store, end)).map(({ slot }) => slot)).toEqual([1, 2, 3, 4, 5]);
 });
 
+it("a full backup in the middle of a segment hides no time before it", async () => {
+  const a = new ArchivedCluster();
+  await a.backup();
+  for (let done = 0; done < 2; done++) a.write().nowMs += HOUR_MS;
+  await a.write().backup();
+  await a.write().segment(0);
+  expect((await a.read(hour(2.5))).revision).toBe(2);
+});
+
 it("a segment spans all of its times, although the clock went back", async () => {
   const a = new ArchivedCluster();
   for (const ms of [5, 1, 9, 3]) Object.assign(a, { nowMs: START_MS - HOUR_MS + ms }).write();

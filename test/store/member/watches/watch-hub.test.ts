@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { WatchHub } from "../../../../src/store/member/watches/watch-hub.ts";
 import { ALL_KEYS, type KeyRange, keysWithPrefix, oneKey } from "../../../../src/store/key-range.ts";
+import { KeyStore } from "../../../../src/store/keys/key-store.ts";
 import { FakeHistory } from "./fake-history.ts";
 import { FakeReader } from "./fake-reader.ts";
 
@@ -320,4 +321,21 @@ test("whatever happens, every watch gets each of its changes once and in order (
     }),
     { numRuns: 500 },
   );
+});
+
+test("a watch of leased keys gets each change that gives or takes a lease, and no other", () => {
+  const bench = new Bench();
+  const store = new KeyStore();
+  for (const lease of [0n, 7n, 7n, 0n, 0n]) {
+    store.put(Buffer.from("k"), Buffer.from("v"), lease);
+    bench.history.revision = store.commit();
+  }
+  bench.history.all.push(...store.changes(1));
+  const revisions: number[] = [];
+  bench.hub.watch(
+    { ...ALL_KEYS, from: { revision: 1, skip: 0 }, only: "leased" },
+    { take: ({ changes }) => revisions.push(...changes.map(({ revision }) => revision)) >= 0, ended: () => {} },
+  );
+  bench.settle();
+  expect(revisions).toEqual([3, 4, 5]);
 });
