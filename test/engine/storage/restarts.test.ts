@@ -171,3 +171,12 @@ it("a voter that has lost its log and its bootstrap record does not start empty 
   for (const path of disk.paths()) if (/\.log$|bootstrap/.test(path)) await DAMAGES.deleted(disk, path);
   await expect(restart(disk)).rejects.toMatchObject(CORRUPT);
 });
+
+it("an idle log confirms the batch that its start has written again", async () => {
+  const { disk } = await running();
+  disk.kill();
+  const boot = await Boot.start(disk);
+  const { syncs } = boot.storage.stats();
+  await boot.idle();
+  expect(boot.storage.stats().syncs).toBe(syncs + 1);
+});

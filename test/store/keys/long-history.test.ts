@@ -9,7 +9,7 @@ import { bytesOf, itemsOf, reclaimAll, restore } from "./helpers.ts";
 
 // The store works in pages, steps and groups of about a thousand. The random histories are too short to fill one.
 
-const KEYS = 2_503;
+const KEYS = 3_001;
 const ENDINGS = ["", "/1~synod", "/data~synod"];
 
 /** Each change has its own revision. A key's later changes delete it, or give it a lease, or take that away. */
@@ -79,7 +79,9 @@ describe("for etcd's formats", () => {
     const expected = [...older, ...CHANGES.filter(({ revision }) => revision >= compacted)];
     const versions = [...finish(store.freeze().inRevisionOrder())];
     expect(versions.map(({ key, revision, replacedAt }) => `${keyToText(key)} ${revision} ${replacedAt}`)).toEqual(
-      expected.map(({ key, revision }) => `${key} ${revision} ${revision + KEYS > NEWEST ? Infinity : revision + KEYS}`),
+      expected.map(
+        ({ key, revision }) => `${key} ${revision} ${revision + KEYS > NEWEST ? Infinity : revision + KEYS}`,
+      ),
     );
   });
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { overruledAt } from "../../../../src/engine/member/forks/timeline.ts";
+import { conflictOf, extendEpochs, overruledAt } from "../../../../src/engine/member/forks/timeline.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
@@ -46,5 +46,21 @@ it.each([
   [6, [3, null, null]],
 ])("round 2 chose the slots 3 to 5, so votes of the rounds 1 to 3 for slot %i are overruled at %j", (at, expected) => {
   const timeline = { through: slot(5), epochs: [{ slot: slot(3), origin: ballot(2), checksum: 0 }] };
-  expect([1, 2, 3].map((round) => overruledAt([{ slot: slot(at), origin: ballot(round) }], timeline))).toEqual(expected);
+  expect([1, 2, 3].map((round) => overruledAt([{ slot: slot(at), origin: ballot(round) }], timeline))).toEqual(
+    expected,
+  );
+});
+
+it("two logs conflict if different rounds chose a slot, even if a later round is the same", () => {
+  const logOf = (...rounds: number[]) => ({
+    through: slot(rounds.length),
+    epochs: rounds
+      .map((round, at) => ({ slot: slot(at + 1), value: encodeValue({ kind: "barrier", ballot: ballot(round) }) }))
+      .reduce(extendEpochs, []),
+  });
+  expect([logOf(1, 2), logOf(1, 3), logOf(1, 3, 4)].map((log) => conflictOf(logOf(1, 2, 4), log))).toEqual([
+    null,
+    2,
+    3,
+  ]);
 });

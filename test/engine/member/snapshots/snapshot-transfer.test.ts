@@ -294,3 +294,42 @@ describe("a snapshot transfer", () => {
     expect(transfer.server.lowestSlot).toBe(Infinity);
   });
 });
+
+it.each([
+  ["is whole", {}, ["stored", "installed"]],
+  ["lacks its end", { cut: 1 }, ["failed"]],
+  ["has another state than its header says", { checksum: 1 }, ["failed"]],
+  ["is older than the member asked for", { minSlot: 11 }, []],
+  ["the disk does not take, because it has a newer one", { takes: false }, []],
+])("a fetched snapshot that %s", async (_, given, expected) => {
+  const { handle, bytes } = stateAt(10).snapshot;
+  const { cut, checksum, minSlot, takes } = { cut: 0, checksum: handle.checksum, minSlot: 1, takes: true, ...given };
+  const [events, size] = [[] as string[], bytes.length - cut];
+  const fetch = new SnapshotFetch(
+    {
+      machine: STORE,
+      partBytes: size,
+      nowMs: () => 0,
+      send: () => {},
+      needs: () => true,
+      write: async (_handle, chunks) => {
+        if (!takes) return;
+        await Array.fromAsync(chunks);
+        events.push("stored");
+      },
+      install: async () => void events.push("installed"),
+      failed: () => void events.push("failed"),
+    },
+    SERVER,
+    slot(minSlot),
+  );
+  fetch.take(SERVER, {
+    type: "snapshotChunk",
+    handle: { ...handle, checksum },
+    size,
+    offset: 0,
+    bytes: bytes.subarray(0, size),
+  });
+  await turn();
+  expect(events).toEqual(expected);
+});

@@ -95,6 +95,12 @@ describe("the real file system", () => {
     await device.close();
   });
 
+  it("does not take a read that fails for the end of the file", async () => {
+    const unreadable = await new NodeFileSystem().open(folder, "read");
+    await expect(unreadable.read(0, 1)).rejects.toMatchObject({ code: "EISDIR" });
+    await unreadable.close();
+  });
+
   it("does not take a file that it cannot read for a missing one", async () => {
     await expect(new NodeFileSystem().readFile(folder)).rejects.toMatchObject({ code: "EISDIR" });
   });

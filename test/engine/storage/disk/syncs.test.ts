@@ -3,6 +3,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { callbackify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BackupFolder } from "../../../../src/backup/files/backup-folder.ts";
 import { writeParts } from "../../../../src/backup/files/local-files.ts";
@@ -21,7 +22,8 @@ const everything = (): string[] => [
   folder,
   ...fs.readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)),
 ];
-const contents = (path: string): unknown => (fs.statSync(path).isFile() ? fs.statSync(path).size : fs.readdirSync(path));
+const contents = (path: string): unknown =>
+  fs.statSync(path).isFile() ? fs.statSync(path).size : fs.readdirSync(path);
 
 async function sync(fd: number): Promise<void> {
   const { ino } = fs.fstatSync(fd);
@@ -41,7 +43,7 @@ beforeEach(async () => {
     vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, name).mockImplementation(function (this: FileHandle) {
       return sync(this.fd);
     });
-  vi.spyOn(fs, "fdatasync").mockImplementation((fd, done) => void sync(fd).then(() => done(null), done));
+  vi.spyOn(fs, "fdatasync").mockImplementation(callbackify(sync));
   syncBuiltinESMExports();
 });
 

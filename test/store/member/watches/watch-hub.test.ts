@@ -339,3 +339,13 @@ test("a watch of leased keys gets each change that gives or takes a lease, and n
   bench.settle();
   expect(revisions).toEqual([3, 4, 5]);
 });
+
+test("a watch that is up to date ends if history is freed before the hub has read it", () => {
+  const bench = new Bench();
+  const reader = bench.watch(ALL_KEYS);
+  bench.settle();
+  for (const key of ["a", "b"]) bench.history.write([key]);
+  bench.history.compact(3);
+  bench.settle();
+  expect([keysOf(reader), bench.ended]).toEqual([[], ["SYNOD_ERR_COMPACTED"]]);
+});
