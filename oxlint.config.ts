@@ -150,7 +150,7 @@ function rulesOf(folder: string): OxlintOverride {
         "error",
         { patterns: [forbiddenFolders(folder), detours(folder), ...banned, ...tinyBounds, TESTS] },
       ],
-      ...(folder !== "paxos" && { "max-lines": ["error", { max: 600 }] }),
+      "max-lines": ["error", { max: 600 }],
       "no-restricted-globals": [
         "error",
         ...(/^(page|console(?!\/server))/.test(folder) ? [] : UNFIT_IN_NODE),

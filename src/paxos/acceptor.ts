@@ -15,11 +15,11 @@ export class Acceptor {
   readonly #context: Context;
   /** The highest promise. It never decreases, not even across restarts. */
   #promised: Ballot;
-  /** The highest round in which this member ever campaigned. `#ownRound <= #promised.round`. */
+  /** The highest round in which this member ever campaigned. */
   #ownRound: number;
   /**
    * The slots accepted at exactly `#promised`: all from `#from` to `#through`, without a gap. The range is empty when
-   * `#through = #from - 1`. `#from - 1 <= #through <= log.last`.
+   * `#through = #from - 1`.
    */
   #from: Slot;
   #through: Slot;
@@ -227,6 +227,11 @@ export class Acceptor {
     const ack = { type: "accepted", ballot: this.#promised, from: this.#from, through: this.#through } as const;
     this.#context.outbox.sendWhenDurable(this.#ackTo, ack);
     this.#ackTo = null;
+  }
+
+  assertInvariants(): void {
+    assert(this.#from <= this.#through + 1, "the accepted range does not run backwards");
+    assert(this.acceptedThrough <= this.#context.log.last, "the log reaches its last accepted slot");
   }
 
   #raisePromise(ballot: Ballot): void {

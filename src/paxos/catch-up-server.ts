@@ -8,7 +8,7 @@ import { SendWindow } from "./send-window.ts";
 /** The chosen entries on their way to one peer. */
 interface Stream {
   readonly window: SendWindow;
-  /** The first slot that the peer lacked at its latest request. `from <= next`. */
+  /** The first slot that the peer lacked at its latest request. */
   from: Slot;
   /** The next slot to send. */
   next: Slot;
@@ -66,6 +66,7 @@ export class CatchUpServer {
     const { log, limits, outbox } = this.#context;
     const through = Math.min(stream.through, log.chosenThrough);
     const first = stream.next;
+    assert(stream.from <= first, "a stream sends nothing that the peer already holds");
     while (stream.next <= through && stream.window.bytes < limits.maxInflightBytes) {
       if (stream.next > log.truncatedThrough) {
         const values = log.slice(stream.next, through, limits.maxMessageBytes).map((entry) => entry.value);

@@ -31,7 +31,7 @@ export class ChosenStall {
   /** Call this after each group of inputs. */
   update(): void {
     const { acceptedThrough, promised } = this.#acceptor;
-    const { knownChosenThrough } = this.#learner;
+    const { knownChosenThrough } = this.#learner.catchUp;
     if (acceptedThrough <= knownChosenThrough) this.#waitingSinceMs = null;
     else if (this.#waitingSinceMs === null || knownChosenThrough > this.#chosenThrough || promised !== this.#ballot)
       this.#waitingSinceMs = this.#context.nowMs;

@@ -18,6 +18,12 @@ export interface Context {
   /** The members that do not work, and those that lag (rule 9a, health). Only `PaxosCore` sets them. */
   readonly sick: Set<MemberId>;
   readonly behind: Set<MemberId>;
+  /** What the inputs of the same names said last. Only `PaxosCore` sets them. */
+  readonly linksDown: Set<MemberId>;
+  diskFull: boolean;
+  diverged: boolean;
+  /** The disk failed. This member neither votes nor proposes until its process restarts. */
+  fenced: boolean;
   /** The time and the random number of the last tick. Only `PaxosCore` sets them. */
   nowMs: number;
   random: number;

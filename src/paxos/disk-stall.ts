@@ -1,3 +1,4 @@
+import { assert } from "../base/codec/assert.ts";
 import type { Context } from "./context.ts";
 
 /** A disk that responded within this time needs no probe. With the wait for it, a hung disk is found within 10 s. */
@@ -7,8 +8,6 @@ export const PROBE_MS = 3_000;
  * Detects when this member's disk no longer responds (rule 9, stalled disk): records are waiting, and none became
  * durable for `diskStallMs`. An idle member writes a probe periodically; otherwise a dead disk would go unnoticed until
  * the next write.
- *
- * `#durable <= #recordedThrough`
  */
 export class DiskStall {
   readonly #context: Context;
@@ -21,6 +20,7 @@ export class DiskStall {
   }
 
   markDurable(record: number): void {
+    assert(record <= this.#recordedThrough, "only a record that was handed out becomes durable");
     this.#durable = record;
     this.#progressAtMs = this.#context.nowMs;
   }

@@ -1,6 +1,8 @@
 import { assert } from "../base/codec/assert.ts";
 import { bound } from "../base/codec/bound.ts";
-import { type Ballot, compareBallots } from "./ballot.ts";
+import type { Acceptor } from "./acceptor.ts";
+import { type Ballot, ballotsEqual, compareBallots, ZERO_BALLOT } from "./ballot.ts";
+import type { ChosenStall } from "./chosen-stall.ts";
 import { isQuorum } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { MemberId } from "./ids.ts";
@@ -27,17 +29,17 @@ interface PreVoteRound {
   readonly invitation: Ballot | null;
 }
 
-/** `chosenStalled`: this member accepted something, and nothing was chosen for too long. See `ChosenStall`. */
-interface StallState {
-  readonly chosenStalled: boolean;
-}
-
 /**
- * Decides when to campaign, and which campaigns to support (rule 7, pre-vote; rule 8, quorum-connected leader). It
- * knows the leader, the links and the time. It never looks at the log.
+ * Whom this member follows, which campaigns it supports, and when its own is due (rule 7, pre-vote; rule 8,
+ * quorum-connected leader). `Pacemaker` acts on it.
  */
 export class Election {
   readonly #context: Context;
+  readonly #acceptor: Acceptor;
+  readonly #chosenStall: ChosenStall;
+  /** The ballot in the last `leaderChanged` event. */
+  #announcedBallot: Ballot = ZERO_BALLOT;
+  #promiseRecord = 0;
   /** The leader that this member follows, or its own id if it is the leader. */
   #leader: MemberId | null = null;
   /** Unlike `#leader`, this stays when the leader is lost. */
@@ -65,8 +67,10 @@ export class Election {
   /**
    * `restarted`: this member took part in the cluster before. There is probably a leader, so wait for its heartbeat.
    */
-  constructor(context: Context, restarted: boolean) {
+  constructor(context: Context, acceptor: Acceptor, chosenStall: ChosenStall, restarted: boolean) {
     this.#context = context;
+    this.#acceptor = acceptor;
+    this.#chosenStall = chosenStall;
     this.#heardAtMs = restarted ? context.nowMs : null;
   }
 
@@ -131,19 +135,30 @@ export class Election {
   }
 
   /**
-   * Records a message from the leader of the promised ballot. If nothing is being chosen (`chosenStalled`), this member
-   * follows the leader but keeps looking for a better one.
+   * Records a message from the leader of the promised ballot. If nothing is being chosen, this member follows the
+   * leader but keeps looking for a better one.
    */
-  noteLeader(leader: MemberId, { chosenStalled }: StallState): void {
+  noteLeader(leader: MemberId): void {
+    // The same leader may have campaigned again, at a higher ballot.
+    if (!this.#isAnnounced(leader)) this.announce(leader);
     this.#lastLeader = leader;
     this.#leader = leader;
     this.#heardAtMs = this.#context.nowMs;
     this.#leaderGone = false;
     this.#candidate = null;
     this.#timedOutCampaigns = 0;
-    if (chosenStalled) return;
+    if (this.#chosenStall.isStalled()) return;
     if (this.preVoting) this.#preVotes = this.#preVotes.filter((round) => this.#isInvitedBy(leader, round));
     this.#waitElectionTimeout();
+  }
+
+  announce(leader: MemberId | null): void {
+    this.#announcedBallot = this.#acceptor.promised;
+    this.#context.outbox.emit({ type: "leaderChanged", leader, ballot: this.#announcedBallot });
+  }
+
+  #isAnnounced(leader: MemberId): boolean {
+    return leader === this.#leader && ballotsEqual(this.#acceptor.promised, this.#announcedBallot);
   }
 
   /**
@@ -165,13 +180,20 @@ export class Election {
     this.#waitElectionTimeout();
   }
 
-  /**
-   * `candidate` asks for the next part of a long report. Its campaign makes progress, and any rival would need the same
-   * report. A part can be large, so the support lasts a whole election timeout.
-   */
-  renewSupport(candidate: MemberId): void {
+  /** This member has answered a prepare of `candidate` with a promise. */
+  notePromise(candidate: MemberId, { isNew }: { readonly isNew: boolean }): void {
+    if (isNew) this.#promiseRecord = this.#context.outbox.lastRecord;
+    // The leader's own prepares belong to a change of the members.
+    if (this.#isAnnounced(candidate)) return;
     this.noteCampaign(candidate);
-    this.#candidate = { memberId: candidate, untilMs: this.#context.nowMs + this.timeoutMs };
+    // The candidate asked for the next part of a long report, which any rival would need too. A part can be large, so
+    // the support lasts a whole election timeout.
+    if (!isNew) this.#candidate = { memberId: candidate, untilMs: this.#context.nowMs + this.timeoutMs };
+  }
+
+  /** The record of the last promise to another candidate. */
+  get promiseRecord(): number {
+    return this.#promiseRecord;
   }
 
   /** The promise to the candidate is not durable yet. The candidate's time begins only when the promise leaves. */
@@ -240,7 +262,8 @@ export class Election {
    * the leader itself asks; the leader's disk is full and the candidate's is not (rule 15, full disk); or the leader
    * cannot get any value chosen. Logs are never compared (rule 8, quorum-connected leader).
    */
-  grantsPreVote(candidate: MemberId, { chosenStalled }: StallState): boolean {
+  grantsPreVote(candidate: MemberId): boolean {
+    const chosenStalled = this.#chosenStall.isStalled();
     const { nowMs } = this.#context;
     const rival = this.#candidate !== null && this.#candidate.memberId !== candidate && nowMs < this.#candidate.untilMs;
     if (rival) return false;
@@ -256,20 +279,23 @@ export class Election {
   }
 
   /**
-   * Checks the election deadline. `start`: ask for pre-votes now. `leaderLost`: this member just stopped following its
-   * leader.
+   * Checks the election deadline. Returns true if it is time to ask for pre-votes.
    *
    * A leader that is in contact but cannot get any value chosen is kept until another member does better. It can still
    * answer reads.
    */
-  tick({ chosenStalled }: StallState): { start: boolean; leaderLost: boolean } {
+  tick(): boolean {
+    const chosenStalled = this.#chosenStall.isStalled();
     const { nowMs } = this.#context;
     if (this.#deadlineMs === null) this.#waitFirst();
     const start = nowMs >= (this.#deadlineMs ?? Infinity) && nowMs >= this.#abstainsUntilMs;
     const leaderLost =
       start && this.#leader !== null && !(chosenStalled && this.inContactWithLeader && !this.#leaderGone);
-    if (leaderLost) this.#leader = null;
-    return { start, leaderLost };
+    if (leaderLost) {
+      this.#leader = null;
+      this.announce(null);
+    }
+    return start;
   }
 
   /**

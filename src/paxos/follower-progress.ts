@@ -1,20 +1,28 @@
 import { assert } from "../base/codec/assert.ts";
+import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { HeartbeatReply } from "./messages.ts";
 import { SendWindow } from "./send-window.ts";
 
-/** What the leader knows about one other member in the current ballot. */
+/** How a leader treats a member. */
+export type FollowerState =
+  /** Accepts bring it every entry that it lacks. */
+  | "replicating"
+  /** It fetches older entries or a snapshot. Meanwhile it gets accepts and votes, but it can apply none of them. */
+  | "catchingUp"
+  /** It still catches up, and its accepts have piled up or left the leader's memory. It gets more only to vote. */
+  | "parked"
+  /** Its link is closed. It gets nothing. */
+  | "disconnected";
+
+/** What the leader has sent to one other member in this ballot, and heard from it. `PhaseTwo` keeps its votes. */
 export class Progress {
   readonly peer: MemberId;
   /** The next slot to send. */
   next: Slot;
   /** Accepts bring the member every slot from this one on. It must fetch earlier ones that it lacks. */
   streamFrom: Slot;
-  /**
-   * The slots that the member acknowledged at this ballot: all from `from` to `through`. The range is empty when `from
-   * = through + 1`. `from <= through + 1`.
-   */
-  from: Slot;
+  /** The last slot that the member acknowledged at this ballot, or does not need. */
   through: Slot;
   /** When the member last sent something. If `heard` is false, when the leader began to wait for it. */
   heardAtMs: number;
@@ -22,8 +30,7 @@ export class Progress {
   heard = false;
   /**
    * Reported by the member. Up to `chosenThrough`, it holds all slots and knows them to be chosen. Up to
-   * `durableThrough`, that would still hold after a restart (rule 16a, change done). `durableThrough <=
-   * chosenThrough`.
+   * `durableThrough`, that would still hold after a restart (rule 16a, change done).
    */
   chosenThrough: Slot = 0 as Slot;
   durableThrough: Slot = 0 as Slot;
@@ -45,10 +52,23 @@ export class Progress {
     this.peer = peer;
     this.next = next;
     this.streamFrom = next;
-    this.from = next;
     this.through = (next - 1) as Slot;
     this.heardAtMs = nowMs;
     this.progressAtMs = nowMs;
+  }
+
+  state({ log, limits }: Context): FollowerState {
+    if (!this.linkUp) return "disconnected";
+    if (!this.lags) return "replicating";
+    return this.next <= log.truncatedThrough || this.aheadBytes >= limits.maxAheadBytes ? "parked" : "catchingUp";
+  }
+
+  /**
+   * Whether another accept may be in flight. One that skips entries must wait for all earlier ones, or the member would
+   * ask for entries that are still on their way.
+   */
+  hasRoom({ log, limits }: Context): boolean {
+    return this.next <= log.truncatedThrough ? this.window.isEmpty : this.window.bytes < limits.maxInflightBytes;
   }
 
   /** Records that a message for this ballot arrived from the member. */
@@ -87,7 +107,6 @@ export class Progress {
     this.hear(nowMs);
     if (through <= this.through) return;
     if (through + 1 >= this.streamFrom) this.streamFrom = from;
-    this.from = from;
     this.through = through;
     if (this.next <= through) this.next = (through + 1) as Slot;
     this.progressAtMs = nowMs;
@@ -109,10 +128,5 @@ export class Progress {
     if (slot > this.through + 1 || slot < this.streamFrom) this.streamFrom = slot;
     this.window.acknowledge(Infinity);
     this.rewoundTo = slot;
-  }
-
-  /** Whether the member acknowledged `slot` at this ballot. */
-  holds(slot: number): boolean {
-    return this.from <= slot && slot <= this.through;
   }
 }

@@ -1,67 +1,158 @@
 import { assert } from "../base/codec/assert.ts";
+import { type Ballot, ballotsEqual } from "./ballot.ts";
 import { isVoter } from "./configuration.ts";
 import type { Context } from "./context.ts";
+import type { DiskStall } from "./disk-stall.ts";
+import type { Following, FollowingParts } from "./following.ts";
 import type { MemberId, Slot } from "./ids.ts";
+import type { ChangeFailure, ChangeRequest } from "./interface.ts";
 import type { Leader } from "./leader.ts";
-import type { Prepare, Resign } from "./messages.ts";
+import type { Prepare, Resign, TransferLeadership } from "./messages.ts";
+import { TransferBackOff } from "./transfer-back-off.ts";
 
 /**
- * A transfer of leadership (rule 12, leadership transfer). The leader holds new proposals back, waits until the target
- * has acknowledged everything, and then asks it to campaign. If no higher ballot appears within `transferMs`, the
- * transfer has failed and the leader continues.
+ * A leader that is being removed, or whose disk lags, asks a voter to take over. If that fails, it does not ask the
+ * same voter again for this long. Membership changes are retried for as long, so each request asks every voter at most
+ * once.
+ */
+const HANDOVER_BACK_OFF_MS = 10_000;
+
+export interface TransferParts extends FollowingParts {
+  readonly following: Following;
+  readonly diskStall: DiskStall;
+}
+
+/**
+ * Transfers leadership (rule 12, leadership transfer). The leader holds new proposals back, waits until the target has
+ * acknowledged everything, and then asks it to campaign. If no higher ballot appears within `transferMs`, the transfer
+ * has failed and the leader continues.
  *
  * A leader that stops cannot continue anyway, so it resigns instead. Then all voters sync the next ballot at the same
  * time, and the target needs neither pre-votes nor a round trip.
  */
-export class Transfer {
-  readonly target: MemberId;
+export class LeadershipTransfer {
   readonly #context: Context;
-  readonly #leader: Leader;
-  readonly #deadlineMs: number;
-  readonly #stopping: boolean;
-  #sent = false;
+  readonly #parts: TransferParts;
+  /** Voters that this leader has asked to take over, without an order to do so. */
+  readonly #backOff = new TransferBackOff(HANDOVER_BACK_OFF_MS);
 
-  constructor(context: Context, leader: Leader, target: MemberId, stopping: boolean) {
-    assert(target !== context.self && isVoter(context.configuration, target), "a leader hands over to another voter");
+  constructor(context: Context, parts: TransferParts) {
     this.#context = context;
-    this.#leader = leader;
-    this.target = target;
-    this.#stopping = stopping;
-    this.#deadlineMs = context.nowMs + context.timeouts.transferMs(target);
-    context.outbox.emit({ type: "transferStarted", ballot: leader.ballot, to: target });
+    this.#parts = parts;
   }
 
-  /** The time at which the transfer counts as failed. */
-  get deadlineMs(): number {
-    return this.#deadlineMs;
+  /** See the input `transferLeadership`. */
+  start(leader: Leader, wanted: MemberId | null, stopping = false): void {
+    const { configuration, self, nowMs, timeouts, outbox } = this.#context;
+    const target = wanted ?? leader.followers.mostCaughtUp();
+    if (leader.transfer === null && target !== null && target !== self && isVoter(configuration, target)) {
+      leader.transfer = { target, deadlineMs: nowMs + timeouts.transferMs(target), stopping, asked: false };
+      outbox.emit({ type: "transferStarted", ballot: leader.ballot, to: target });
+    }
+    if (stopping && leader.transfer !== null) this.#parts.election.abstain(leader.transfer.deadlineMs);
   }
 
-  /** Asks the target to campaign once it has caught up, unless the leader should resign now. */
-  pump(): "waiting" | "failed" | "resign" {
-    const { nowMs, outbox } = this.#context;
-    const { ballot } = this.#leader;
-    if (nowMs >= this.#deadlineMs) {
-      this.#leader.paused = false;
-      outbox.emit({ type: "transferFailed", ballot, to: this.target });
-      return "failed";
+  /** Starts a transfer, unless one is under way. Returns false if each suitable voter was asked a short while ago. */
+  handOver(leader: Leader): boolean {
+    if (leader.transfer !== null) return true;
+    const successor = leader.followers.mostCaughtUp((voter) => this.#backOff.canAsk(voter, this.#context.nowMs));
+    if (successor === null) return false;
+    this.#backOff.recordAttempt(successor, this.#context.nowMs);
+    this.start(leader, successor);
+    return true;
+  }
+
+  /** Asks the target to campaign once it has caught up. Returns true if the leader should `resign` instead. */
+  pump(leader: Leader): boolean {
+    const { transfer, followers } = leader;
+    if (transfer === null) return false;
+    const { target } = transfer;
+    if (this.#context.nowMs >= transfer.deadlineMs) {
+      leader.transfer = null;
+      leader.paused = false;
+      this.#context.outbox.emit({ type: "transferFailed", ballot: leader.ballot, to: target });
+      return false;
     }
     // Writes must not wait while the target catches up.
-    if (this.#sent || this.#leader.isBehind(this.target)) return "waiting";
-    this.#leader.paused = true;
-    if (!this.#leader.hasAcknowledgedAll(this.target)) return "waiting";
-    if (this.#stopping && this.#leader.configurationDone) return "resign";
-    this.#sent = true;
-    outbox.send(this.target, { type: "transferLeadership", ballot, nonce: this.#context.nextNonce() });
-    return "waiting";
+    if (transfer.asked || followers.isBehind(target)) return false;
+    leader.paused = true;
+    if (followers.get(target)?.through !== leader.phaseTwo.nextSlot - 1) return false;
+    if (transfer.stopping && leader.reconfiguration.done) return true;
+    transfer.asked = true;
+    this.#ask(target, leader.ballot);
+    return false;
   }
 
-  /** Tells the other voters. The leader itself must answer the prepare that this returns, which ends its leadership. */
-  resign(): Prepare {
+  #ask(target: MemberId, ballot: Ballot): void {
+    this.#context.outbox.send(target, { type: "transferLeadership", ballot, nonce: this.#context.nextNonce() });
+  }
+
+  /** Tells the other voters, and promises the successor's ballot, which ends this leadership. */
+  resign({ ballot, transfer }: Leader): void {
+    assert(transfer?.stopping === true, "only a leader that stops resigns");
     const { configuration, self, log, outbox } = this.#context;
-    const { ballot } = this.#leader;
-    const message = { type: "resign", ballot, successor: this.target, chosenThrough: log.chosenThrough } as const;
+    const message = { type: "resign", ballot, successor: transfer.target, chosenThrough: log.chosenThrough } as const;
     for (const { id } of configuration.voters) if (id !== self) outbox.send(id, message);
-    return expectedPrepare(message);
+    this.#parts.following.handlePrepare(transfer.target, expectedPrepare(message));
+  }
+
+  /**
+   * A leader hands over before it is removed, and the next leader makes the change. Returns why this leader refuses
+   * `request`, or null. If no voter took over, the others might be unable to elect a leader, so it stays unless
+   * forced.
+   */
+  beforeChange(leader: Leader, request: ChangeRequest): ChangeFailure | null {
+    const { change, force } = request;
+    const leaves = change.type === "remove" ? change.memberId : change.type === "promote" ? change.replaces : null;
+    const alone = this.#context.configuration.voters.length === 1;
+    if (leaves !== this.#context.self || alone || !leader.reconfiguration.allows(request, leader)) return null;
+    if (this.handOver(leader)) return "notLeader";
+    return force ? null : "noSuccessor";
+  }
+
+  /**
+   * The entry that removes this leader is chosen. The leader announces it, asks a voter to take over at once, and steps
+   * down.
+   */
+  afterRemoval(leader: Leader): void {
+    leader.replication.heartbeat();
+    const to = leader.followers.mostCaughtUp();
+    if (to !== null) this.#ask(to, leader.ballot);
+    this.#parts.proposer.stepDown("removed", "later");
+  }
+
+  /**
+   * The leader asks this member to take over (rule 12, leadership transfer). The member does not wait for a timeout,
+   * but it asks for pre-votes first: a campaign that cannot win would only end the current leadership.
+   */
+  handleTransfer(from: MemberId, { ballot }: TransferLeadership): void {
+    const { proposer, election } = this.#parts;
+    if (this.#isLedBy(from, ballot) && this.#mayTakeOver && election.startPreVote(ballot)) proposer.campaign();
+  }
+
+  /** The leader has stepped down, so a campaign disturbs nobody (rule 12, leadership transfer). */
+  handleResign(from: MemberId, message: Resign): void {
+    const { proposer, election, following } = this.#parts;
+    if (!this.#isLedBy(from, message.ballot)) return;
+    following.noteLeader(from, message.ballot, message.chosenThrough);
+    election.noteResignation();
+    const { successor } = message;
+    // If the successor is gone too, this member acts as if the leader had crashed.
+    if (this.#context.linksDown.has(successor)) election.linkClosed(from);
+    else if (successor !== this.#context.self) following.handlePrepare(successor, expectedPrepare(message));
+    else if (this.#mayTakeOver) proposer.campaign();
+  }
+
+  /** A campaign or a promise ends this, so a repeated message is ignored. */
+  #isLedBy(member: MemberId, ballot: Ballot): boolean {
+    const { acceptor, election } = this.#parts;
+    return member === election.leader && ballotsEqual(ballot, acceptor.promised);
+  }
+
+  get #mayTakeOver(): boolean {
+    const { proposer, diskStall } = this.#parts;
+    const { configuration, self, diverged } = this.#context;
+    return proposer.phaseOne === null && !diverged && !diskStall.isStalled() && isVoter(configuration, self);
   }
 }
 
@@ -69,7 +160,7 @@ export class Transfer {
  * The prepare that the successor is about to send. An acceptor may always promise, so it is safe to answer this even if
  * the successor never opens that ballot.
  */
-export function expectedPrepare({ ballot, successor, chosenThrough }: Resign): Prepare {
+function expectedPrepare({ ballot, successor, chosenThrough }: Resign): Prepare {
   const next = { round: ballot.round + 1, memberId: successor };
   return { type: "prepare", ballot: next, fromSlot: (chosenThrough + 1) as Slot };
 }

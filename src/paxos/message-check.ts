@@ -49,6 +49,7 @@ export function faultIn(from: MemberId, message: Message, receiver: Receiver): s
     case "accept":
       return faultOfOwner(from, message.ballot) ?? faultInValues(message.values);
     case "accepted": {
+      if (message.from > message.through + 1) return "its range runs backwards";
       // An earlier ballot of this member may have proposed further slots, which a loss of power then took from its log.
       const { leader } = receiver;
       const isCurrent = leader !== null && ballotsEqual(message.ballot, leader.ballot);

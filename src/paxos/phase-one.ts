@@ -1,10 +1,10 @@
 import { assert } from "../base/codec/assert.ts";
-import { ballotsEqual, type Ballot, compareBallots } from "./ballot.ts";
+import { type Ballot, ballotsEqual, compareBallots } from "./ballot.ts";
 import { type Configuration, isQuorum } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Learner } from "./learner.ts";
-import type { PromiseReply, ReportedEntry, ValueBytes } from "./messages.ts";
+import type { PromiseNeedsSnapshot, PromiseReply, ReportedEntry, ValueBytes } from "./messages.ts";
 import { encodeValue } from "./value.ts";
 
 export interface PhaseOneOptions {
@@ -21,6 +21,12 @@ export interface PhaseOneOptions {
    * change while promises arrive (rule 16, configuration in the log).
    */
   configuration(): Configuration;
+}
+
+/** What phase 1 found: the values for consecutive slots. */
+export interface Adopted {
+  readonly firstSlot: Slot;
+  readonly values: readonly ValueBytes[];
 }
 
 /**
@@ -58,41 +64,15 @@ export class PhaseOne {
     if (options.ownRecord === 0) this.#promisedBy.add(context.self);
   }
 
-  /** Whether the ballot is durable here. */
-  get hasOwnPromise(): boolean {
-    return this.#promisedBy.has(this.#context.self);
-  }
-
-  /** When the campaign started, its ballot became durable, or the last reply arrived. */
-  get progressAtMs(): number {
-    return this.#progressAtMs;
-  }
-
   /**
-   * Asks every voter that was not asked before. At first that is all of them; later, only voters added by a chosen
-   * configuration.
+   * Phase 1a: asks every voter that was not asked before. At first that is all of them; later, only voters added by a
+   * chosen configuration.
    */
   ask(): void {
     for (const { id } of this.#options.configuration().voters) {
       if (id === this.#context.self || this.#asked.has(id)) continue;
       this.#prepare(id, this.#options.fromSlot);
     }
-  }
-
-  /**
-   * Resends the prepare to voters whose promise is incomplete, unless it may still be on its way. The prepare or its
-   * reply may have been lost.
-   */
-  askAgain(): void {
-    const { nowMs, timeouts } = this.#context;
-    if (nowMs - this.#askedAtMs < 2 * timeouts.commitMs) return;
-    for (const [peer, fromSlot] of this.#asked) if (!this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);
-  }
-
-  /** Asks `peer` again, because messages from before its link opened are lost. */
-  linkOpened(peer: MemberId): void {
-    const fromSlot = this.#asked.get(peer);
-    if (fromSlot !== undefined && !this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);
   }
 
   #prepare(peer: MemberId, fromSlot: Slot): void {
@@ -111,6 +91,12 @@ export class PhaseOne {
     this.#progressAtMs = this.#context.nowMs;
   }
 
+  /** Whether the ballot is durable here. */
+  get hasOwnPromise(): boolean {
+    return this.#promisedBy.has(this.#context.self);
+  }
+
+  /** Takes the answer of phase 1b. A long report comes in parts. */
   handlePromise(from: MemberId, message: PromiseReply): void {
     if (!ballotsEqual(message.ballot, this.ballot)) return;
     // A late reply to an earlier request may start above the slots that are still missing. Counting it would hide them.
@@ -118,7 +104,7 @@ export class PhaseOne {
     if (missingFrom === undefined || message.fromSlot > missingFrom) return;
     this.#progressAtMs = this.#context.nowMs;
     for (const entry of message.entries) this.#addReport(entry);
-    this.#learner.noteChosen(from, message.chosenThrough);
+    this.#learner.catchUp.noteChosen(from, message.chosenThrough);
     // Chosen entries also arrive as a stream, which is much faster than one part of a report per round trip.
     const { chosenThrough } = this.#context.log;
     if (message.nextSlot !== null) return this.#prepare(from, Math.max(message.nextSlot, chosenThrough + 1) as Slot);
@@ -130,25 +116,6 @@ export class PhaseOne {
     if (entry.chosen) return this.#learner.learn(entry.slot, entry.value);
     const known = this.#reported.get(entry.slot);
     if (known === undefined || compareBallots(entry.ballot, known.ballot) > 0) this.#reported.set(entry.slot, entry);
-  }
-
-  /**
-   * `from` has promised, but it deleted slots that this member lacks. Its promise counts after its snapshot is
-   * installed here and it has been asked again (rule 4, phase 1 below a snapshot).
-   */
-  handlePromiseNeedsSnapshot(from: MemberId, ballot: Ballot, snapshotSlot: Slot): void {
-    if (!ballotsEqual(ballot, this.ballot)) return;
-    this.#progressAtMs = this.#context.nowMs;
-    this.#waitingForSnapshot.add(from);
-    if (snapshotSlot > this.#context.log.chosenThrough) this.#learner.requestSnapshot(from, snapshotSlot);
-    else this.snapshotInstalled();
-  }
-
-  /** Resends the prepare to members that had deleted some of the requested slots. */
-  snapshotInstalled(): void {
-    this.#progressAtMs = this.#context.nowMs;
-    for (const peer of this.#waitingForSnapshot) this.#prepare(peer, (this.#context.log.chosenThrough + 1) as Slot);
-    this.#waitingForSnapshot.clear();
   }
 
   /** Whether a quorum of the governing configuration has promised. */
@@ -163,7 +130,7 @@ export class PhaseOne {
    * each slot this is the value reported with the highest ballot, this member's own log included. Gaps are filled with
    * no-ops (rule 3, adopt per slot).
    */
-  adopt(): { firstSlot: Slot; values: ValueBytes[] } {
+  adopt(): Adopted {
     assert(this.hasQuorum(), "values are adopted only from the reports of a quorum");
     const { log } = this.#context;
     const firstSlot = (log.chosenThrough + 1) as Slot;
@@ -180,5 +147,47 @@ export class PhaseOne {
     if (own?.chosen === true || reported === undefined) return own?.value ?? encodeValue({ kind: "noop" });
     if (own === undefined || compareBallots(reported.ballot, own.ballot) > 0) return reported.value;
     return own.value;
+  }
+
+  /**
+   * `from` has promised, but it deleted slots that this member lacks. Its promise counts after its snapshot is
+   * installed here and it has been asked again (rule 4, phase 1 below a snapshot).
+   */
+  handlePromiseNeedsSnapshot(from: MemberId, { ballot, snapshotSlot }: PromiseNeedsSnapshot): void {
+    if (!ballotsEqual(ballot, this.ballot)) return;
+    this.#progressAtMs = this.#context.nowMs;
+    this.#waitingForSnapshot.add(from);
+    if (snapshotSlot > this.#context.log.chosenThrough) this.#learner.catchUp.requestSnapshot(from, snapshotSlot);
+    else this.snapshotInstalled();
+  }
+
+  /** Resends the prepare to members that had deleted some of the requested slots. */
+  snapshotInstalled(): void {
+    this.#progressAtMs = this.#context.nowMs;
+    for (const peer of this.#waitingForSnapshot) this.#prepare(peer, (this.#context.log.chosenThrough + 1) as Slot);
+    this.#waitingForSnapshot.clear();
+  }
+
+  // The rest serves only progress: it makes up for lost messages.
+
+  /**
+   * Resends the prepare to voters whose promise is incomplete, unless it may still be on its way. The prepare or its
+   * reply may have been lost.
+   */
+  askAgain(): void {
+    const { nowMs, timeouts } = this.#context;
+    if (nowMs - this.#askedAtMs < 2 * timeouts.commitMs) return;
+    for (const [peer, fromSlot] of this.#asked) if (!this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);
+  }
+
+  /** Asks `peer` again, because messages from before its link opened are lost. */
+  linkOpened(peer: MemberId): void {
+    const fromSlot = this.#asked.get(peer);
+    if (fromSlot !== undefined && !this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);
+  }
+
+  /** When the campaign started, its ballot became durable, or the last reply arrived. */
+  get progressAtMs(): number {
+    return this.#progressAtMs;
   }
 }

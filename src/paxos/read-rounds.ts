@@ -43,8 +43,8 @@ export class ReadRounds {
     this.#complete();
     const { nowMs, log } = this.#context;
     if (nowMs < this.quietUntilMs) return;
-    this.#leader.heartbeat();
-    this.#rounds.push({ nonce: this.#leader.nonce, slot: log.chosenThrough, reads: this.#waiting, startedAtMs: nowMs });
+    const nonce = this.#leader.replication.heartbeat();
+    this.#rounds.push({ nonce, slot: log.chosenThrough, reads: this.#waiting, startedAtMs: nowMs });
     this.#waiting = [];
     assert(this.#rounds.length <= MAX_OPEN_ROUNDS.value, "the open rounds are bounded");
     this.#complete();
@@ -61,10 +61,22 @@ export class ReadRounds {
 
   #complete(): void {
     for (let round = this.#rounds[0]; round !== undefined; round = this.#rounds[0]) {
-      if (!this.#leader.confirmed(round.nonce)) return;
+      if (!this.#isConfirmed(round.nonce)) return;
       this.#rounds.shift();
       for (const read of round.reads) this.#answer(read, round.slot);
     }
+  }
+
+  /**
+   * Whether a quorum, including this leader, answered the heartbeat with this nonce or a later one. While a
+   * configuration is proposed, a quorum of its voters must answer too: it may already be in force elsewhere (rule 11,
+   * linearizable reads; rule 16, configuration in the log).
+   */
+  #isConfirmed(nonce: number): boolean {
+    const { reconfiguration, followers } = this.#leader;
+    return reconfiguration.isQuorum((voter) =>
+      followers.satisfies(voter, (progress) => progress.answeredNonce >= nonce),
+    );
   }
 
   #answer(read: Waiting, slot: Slot): void {

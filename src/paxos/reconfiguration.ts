@@ -1,18 +1,15 @@
 import { assert } from "../base/codec/assert.ts";
 import { bound } from "../base/codec/bound.ts";
 import type { Ballot } from "./ballot.ts";
+import { changeConfiguration } from "./configuration-change.ts";
 import { type Configuration, isQuorum, isVoter } from "./configuration.ts";
 import type { Context } from "./context.ts";
+import type { Followers } from "./followers.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { ChangeFailure, ChangeRequest } from "./interface.ts";
 import type { Learner } from "./learner.ts";
-import { changeConfiguration } from "./configuration-change.ts";
-import type { PromiseNeedsSnapshot, PromiseReply, ValueBytes } from "./messages.ts";
-import { PhaseOne } from "./phase-one.ts";
-import type { Progress } from "./follower-progress.ts";
+import { type Adopted, PhaseOne } from "./phase-one.ts";
 
-/** A learner can be promoted if it is at most this many slots behind (rule 17, learner first). */
-const MAX_LEARNER_LAG_SLOTS = bound("learnerLagSlots", 1_000, 8);
 /** The maximum number of requests that wait for a change to complete. */
 const MAX_WAITING = bound("waitingChanges", 16);
 
@@ -21,7 +18,7 @@ export interface LeaderView {
   readonly ready: boolean;
   /** Proposals are held back because leadership is being transferred. */
   readonly paused: boolean;
-  progressOf(member: MemberId): Progress | undefined;
+  readonly followers: Followers;
 }
 
 /**
@@ -81,16 +78,9 @@ export class Reconfiguration {
     phaseOne.ask();
   }
 
-  handlePromise(from: MemberId, message: PromiseReply): void {
-    this.#stage?.phaseOne.handlePromise(from, message);
-  }
-
-  handlePromiseNeedsSnapshot(from: MemberId, { ballot, snapshotSlot }: PromiseNeedsSnapshot): void {
-    this.#stage?.phaseOne.handlePromiseNeedsSnapshot(from, ballot, snapshotSlot);
-  }
-
-  askAgain(): void {
-    this.#stage?.phaseOne.askAgain();
+  /** Collects the promises of the proposed voters. */
+  get phaseOne(): PhaseOne | null {
+    return this.#stage?.phaseOne ?? null;
   }
 
   /** This leader is not a voter in the current configuration. Another member must take over. */
@@ -108,7 +98,7 @@ export class Reconfiguration {
    * Enters the proposed configuration if all preconditions are met. Returns the values to propose above it, or null if
    * it must wait.
    */
-  enter(): { firstSlot: Slot; values: ValueBytes[] } | null {
+  enter(): Adopted | null {
     const stage = this.#stage;
     if (
       stage === null ||
@@ -202,29 +192,14 @@ export class Reconfiguration {
   #checkMembers(
     next: Configuration,
     { change, force }: ChangeRequest,
-    { progressOf }: LeaderView,
+    { followers }: LeaderView,
   ): ChangeFailure | null {
-    if (change.type === "promote" && !this.isCaughtUp(progressOf(change.memberId))) return "learnerLags";
-    const { self, sick, configuration } = this.#context;
+    if (change.type === "promote" && !followers.isCaughtUp(change.memberId)) return "learnerLags";
+    const { sick, configuration } = this.#context;
     // Adding or removing a learner risks no quorum. It must stay possible, because it is how a sick voter is replaced.
     const keepsVoters = change.type !== "promote" && next.voters.length === configuration.voters.length;
-    const counts = (voter: MemberId): boolean =>
-      (voter === self || this.#isAlive(progressOf(voter))) && (keepsVoters || !sick.has(voter));
+    const counts = (voter: MemberId): boolean => followers.isAlive(voter) && (keepsVoters || !sick.has(voter));
     return force || isQuorum(next, counts) ? null : "noLiveQuorum";
-  }
-
-  #isAlive(progress: Progress | undefined): boolean {
-    const { nowMs, timeouts } = this.#context;
-    return (
-      progress?.heard === true && progress.linkUp && nowMs - progress.heardAtMs <= timeouts.contactMs(progress.peer)
-    );
-  }
-
-  /** Whether a member is in contact, works, and has caught up well enough to vote (rule 17, learner first). */
-  isCaughtUp(progress: Progress | undefined): boolean {
-    if (progress === undefined || progress.answeredNonce === 0 || !this.#isAlive(progress)) return false;
-    if (this.#context.sick.has(progress.peer) || this.#context.behind.has(progress.peer)) return false;
-    return this.#context.log.chosenThrough - progress.chosenThrough <= MAX_LEARNER_LAG_SLOTS.value;
   }
 
   /**

@@ -30,8 +30,6 @@ export interface Retained {
  *
  * Old entries leave memory in two ways: a snapshot covers them (`truncate`), or they stay only in the log on disk
  * (`evict`).
- *
- * `truncatedThrough <= chosenThrough <= last` and `deletedThrough <= snapshotSlot <= chosenThrough`
  */
 export class ReplicaLog {
   readonly #entries = new Map<number, LogEntry>();
@@ -209,8 +207,14 @@ export class ReplicaLog {
     this.#advance();
   }
 
-  /** `slot` must be chosen. */
+  assertInvariants(): void {
+    assert(this.#deletedThrough <= this.#snapshotSlot, "the disk deletes only what a snapshot covers");
+    assert(this.#snapshotSlot <= this.#chosenThrough, "a snapshot covers only chosen slots");
+    assert(this.#chosenThrough <= this.#last, "the log reaches its last chosen slot");
+  }
+
   #dropThrough(slot: Slot): void {
+    assert(slot <= this.#chosenThrough, "only chosen entries leave memory");
     for (let gone = this.#truncatedThrough + 1; gone <= slot; gone++) {
       this.#chosenBytes -= (this.#entries.get(gone) as LogEntry).value.length;
       this.#entries.delete(gone);

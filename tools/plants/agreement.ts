@@ -108,12 +108,12 @@ export const AGREEMENT: readonly Plant[] = [
       {
         file: "paxos/leader.ts",
         replace: "if (!this.#ready && this.#barrierSlot !== null && chosenThrough >= this.#barrierSlot) this.",
-        by: "if (!this.#ready && this.#barrierSlot !== null && chosenThrough >= this.#base) this.",
+        by: "if (!this.#ready && this.#barrierSlot !== null && chosenThrough >= this.phaseTwo.firstSlot) this.",
       },
       {
         file: "paxos/leader.ts",
         replace: "this.#readsWaitFor !== null && this.#context.log.chosenThrough >= this.#readsWaitFor;",
-        by: "this.#readsWaitFor !== null && this.#context.log.chosenThrough >= this.#base;",
+        by: "this.#readsWaitFor !== null && this.#context.log.chosenThrough >= this.phaseTwo.firstSlot;",
       },
     ],
   },
@@ -156,11 +156,7 @@ export const AGREEMENT: readonly Plant[] = [
         replace: "      if (start > latestStart) {",
         by: "      if (start > latestStart + 1_000_000) {",
       },
-      {
-        file: "paxos/follower-progress.ts",
-        replace: "    return this.from <= slot && slot <= this.through;",
-        by: "    return slot <= this.through;",
-      },
+      { file: "paxos/phase-two.ts", replace: "vote.from <= slot ?", by: "vote.through >= slot ?" },
     ],
   },
   {
@@ -170,11 +166,8 @@ export const AGREEMENT: readonly Plant[] = [
     patches: [
       {
         file: "paxos/leader.ts",
-        replace: `    if (progress === undefined || !ballotsEqual(message.ballot, this.ballot)) return;
-    assert(message.through < this.#nextSlot, "nobody accepts at this ballot what was not proposed");
-    progress.acknowledge(message, this.#context.nowMs);`,
-        by: `    if (progress === undefined) return;
-    progress.acknowledge({ from: message.from, through: Math.min(message.through, this.#nextSlot - 1) as Slot }, this.#context.nowMs);`,
+        replace: "const progress = this.followers.get(from);",
+        by: "const progress = this.followers.get(from); const through = Math.min(message.through, this.phaseTwo.nextSlot - 1) as Slot; message = { ...message, ballot: this.ballot, from: Math.min(message.from, through + 1) as Slot, through };",
       },
     ],
   },
@@ -204,10 +197,10 @@ export const AGREEMENT: readonly Plant[] = [
         by: "    this.#promisedBy.add(from);\n    this.#waitingForSnapshot.add(from);\n",
       },
       {
-        file: "paxos/leader.ts",
+        file: "paxos/replication.ts",
         replace:
-          "through <= progress.through || through > this.#context.log.chosenThrough) return;\n    progress.acknowledge({ from: (through + 1) as Slot, through }, this.#context.nowMs);",
-        by: "through <= progress.through) return;\n    progress.acknowledge({ from: (this.#context.log.chosenThrough + 1) as Slot, through: Math.min(through, this.#nextSlot - 1) as Slot }, this.#context.nowMs);\n    this.countVotes();",
+          "|| through > this.#context.log.chosenThrough) return; progress.acknowledge({ from: (through + 1) as Slot, through }, this.#context.nowMs);",
+        by: ") return; through = Math.min(through, this.#phaseTwo.nextSlot - 1) as Slot; const from = Math.min(this.#context.log.chosenThrough, through) + 1; (this.#leader as any).handleAccepted(peer, { ballot: this.#phaseTwo.ballot, from, through });",
       },
       NO_PROMISE_CHECK,
     ],

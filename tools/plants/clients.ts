@@ -169,7 +169,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A leader accepts any amount of unchosen proposals.",
     patches: [
       {
-        file: "paxos/leader.ts",
+        file: "paxos/backlog.ts",
         replace: "    return pending === 0 ? Infinity : Math.max(0, this.#context.limits.maxUnchosenBytes - pending);",
         by: "    return pending === 0 ? Infinity : Math.max(Infinity, this.#context.limits.maxUnchosenBytes - pending);",
       },

@@ -36,7 +36,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A leader counts its own vote before it is durable.",
     patches: [
       {
-        file: "paxos/leader.ts",
+        file: "paxos/phase-two.ts",
         replace: "    this.#ownAccepts.push({ slot, record });\n",
         by: "    this.#ownAccepts.push({ slot, record });\n    this.#ownThrough = slot;\n",
       },

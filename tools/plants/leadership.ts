@@ -2,8 +2,8 @@ import { LED_COMMAND } from "./led-patches.ts";
 import type { Patch, Plant } from "./plant.ts";
 
 const STAYS_WITHOUT_QUORUM: Patch = {
-  file: "paxos/core.ts",
-  replace: '    if (!leader.inContactWithQuorum()) return this.#stepDown("quorumLost", "later");\n',
+  file: "paxos/pacemaker.ts",
+  replace: '    if (!leader.followers.inContactWithQuorum()) return proposer.stepDown("quorumLost", "later");\n',
   by: "",
 };
 
@@ -33,10 +33,10 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "A leader ignores that its accept was rejected because of a higher promise.",
     patches: [
       {
-        file: "paxos/core.ts",
+        file: "paxos/pacemaker.ts",
         replace:
-          "    if (this.#leader === null || !ballotsEqual(ballot, this.#leader.ballot)) return;\n    // The higher",
-        by: "    if (ballot.round >= 0) return;\n    if (this.#leader === null || !ballotsEqual(ballot, this.#leader.ballot)) return;\n    // The higher",
+          "    if (proposer.leader === null || !ballotsEqual(ballot, proposer.leader.ballot)) return;\n    // The higher",
+        by: "    if (ballot.round >= 0) return;\n    if (proposer.leader === null || !ballotsEqual(ballot, proposer.leader.ballot)) return;\n    // The higher",
       },
     ],
   },
@@ -66,8 +66,8 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "A voter whose disk hangs grants pre-votes, although it could not promise.",
     patches: [
       {
-        file: "paxos/core.ts",
-        replace: "    if (this.#diskStall.isStalled()) return;\n    const chosenStalled",
+        file: "paxos/pacemaker.ts",
+        replace: "    if (diskStall.isStalled()) return;\n    const chosenStalled",
         by: "    const chosenStalled",
       },
     ],
@@ -97,10 +97,10 @@ export const LEADERSHIP: readonly Plant[] = [
         by: "!this.#countsAsGranted(message, round) || message.chosenThrough > this.#context.log.chosenThrough) return false;",
       },
       {
-        file: "paxos/core.ts",
+        file: "paxos/pacemaker.ts",
         replace:
-          "        this.#learner.noteChosen(from, message.chosenThrough);\n        if (this.#leader !== null || this.#phaseOne",
-        by: "        if (this.#leader !== null || this.#phaseOne",
+          "        learner.catchUp.noteChosen(from, message.chosenThrough);\n        if (proposer.leader !== null || proposer.phaseOne",
+        by: "        if (proposer.leader !== null || proposer.phaseOne",
       },
     ],
   },
@@ -110,9 +110,9 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "A member without a leader opens a ballot at once, without asking whether others have a leader (chained).",
     patches: [
       {
-        file: "paxos/core.ts",
-        replace: "    if (this.#election.startPreVote()) this.#campaign();",
-        by: "    this.#election.startPreVote();\n    this.#campaign();",
+        file: "paxos/pacemaker.ts",
+        replace: "    if (election.startPreVote()) proposer.campaign();",
+        by: "    election.startPreVote();\n    proposer.campaign();",
       },
     ],
   },
@@ -123,9 +123,9 @@ export const LEADERSHIP: readonly Plant[] = [
       "A leader counts every member with an open link as reachable, although nothing may come back (one-way links).",
     patches: [
       {
-        file: "paxos/leader.ts",
-        replace: "this.#isMet(voter, (progress) => this.#isInContact(progress)));",
-        by: "this.#isMet(voter, (progress) => progress.linkUp || this.#isInContact(progress)));",
+        file: "paxos/followers.ts",
+        replace: "(voter) => this.inContactWith(voter)",
+        by: "(voter) => this.#peers.get(voter)?.linkUp === true || this.inContactWith(voter)",
       },
     ],
   },
@@ -138,7 +138,7 @@ export const LEADERSHIP: readonly Plant[] = [
       {
         file: "paxos/core.ts",
         replace: "    if (!up) this.#election.linkClosed(peer);",
-        by: "    const lost = !up && peer === this.#election.leader && this.#phaseOne === null && !this.#fenced && isVoter(this.#context.configuration, this.#context.self);\n    if (!up) this.#election.linkClosed(peer);\n    if (lost && this.#leader === null) this.#campaign();",
+        by: "    const lost = !up && peer === this.#election.leader && this.#proposer.phaseOne === null && !this.#context.fenced && isVoter(this.#context.configuration, this.#context.self);\n    if (!up) this.#election.linkClosed(peer);\n    if (lost && this.#leader === null) this.#proposer.campaign();",
       },
     ],
   },
@@ -148,11 +148,11 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "A leader does not step down when its disk hangs.",
     patches: [
       {
-        file: "paxos/core.ts",
-        replace: '    if (this.#diskStall.isStalled()) return this.#stepDown("diskStalled", "later");\n',
+        file: "paxos/pacemaker.ts",
+        replace: '    if (diskStall.isStalled()) return proposer.stepDown("diskStalled", "later");\n',
         by: "",
       },
-      { file: "paxos/core.ts", replace: "if (leader.diskLags) this.#handOver(leader);", by: "" },
+      { file: "paxos/pacemaker.ts", replace: ">= leader.diskLag.deadlineMs", by: ">= Infinity" },
     ],
   },
   {
@@ -228,7 +228,7 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "A leader answers reads without asking a quorum whether it still leads.",
     patches: [
       {
-        file: "paxos/leader.ts",
+        file: "paxos/read-rounds.ts",
         replace: "progress.answeredNonce >= nonce",
         by: "progress.answeredNonce >= Math.min(nonce, 0)",
       },
@@ -241,8 +241,8 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/read-rounds.ts",
-        replace: "this.#rounds.push({ nonce: this.#leader.nonce,",
-        by: "this.#rounds.push({ nonce: this.#leader.nonce - 1,",
+        replace: "this.#rounds.push({ nonce,",
+        by: "this.#rounds.push({ nonce: nonce - 1,",
       },
     ],
   },
@@ -290,7 +290,7 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/leadership-transfer.ts",
-        replace: 'if (!this.#leader.hasAcknowledgedAll(this.target)) return "waiting";',
+        replace: "if (followers.get(target)?.through !== leader.phaseTwo.nextSlot - 1) return false;",
         by: "",
       },
     ],
@@ -299,6 +299,6 @@ export const LEADERSHIP: readonly Plant[] = [
     name: "failed-transfer-blocks-proposals",
     rule: "12",
     mistake: "Proposals that waited for a transfer keep waiting after it has failed.",
-    patches: [{ file: "paxos/leadership-transfer.ts", replace: "      this.#leader.paused = false;\n", by: "" }],
+    patches: [{ file: "paxos/leadership-transfer.ts", replace: "      leader.paused = false;\n", by: "" }],
   },
 ];

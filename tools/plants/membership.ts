@@ -71,9 +71,8 @@ export const MEMBERSHIP: readonly Plant[] = [
       },
       {
         file: "paxos/leader.ts",
-        replace:
-          '    assert(adopted.firstSlot >= this.#nextSlot, "a configuration is entered where the last one ended");\n    this.#nextSlot = adopted.firstSlot;\n    this.#proposeAdopted(adopted.values);',
-        by: "    const proposed = Math.max(0, this.#nextSlot - adopted.firstSlot);\n    this.#nextSlot = Math.max(this.#nextSlot, adopted.firstSlot) as Slot;\n    this.#proposeAdopted(adopted.values.slice(proposed));",
+        replace: "this.phaseTwo.continueAt(adopted.firstSlot); this.#proposeAdopted(adopted.values);",
+        by: "const proposed = Math.max(0, this.phaseTwo.nextSlot - adopted.firstSlot); if (proposed === 0) this.phaseTwo.continueAt(adopted.firstSlot); this.#proposeAdopted(adopted.values.slice(proposed));",
       },
       NO_CONFIGURATION_CHECK,
     ],
@@ -86,9 +85,10 @@ export const MEMBERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/leader.ts",
-        replace: "    const { configuration, self, log } = this.#context;\n    const next = log.chosenThrough + 1;",
-        by: "    const { self, log } = this.#context;\n    const configuration = this.#reconfiguration.next ?? this.#context.configuration;\n    const next = log.chosenThrough + 1;",
+        replace: "if (this.phaseTwo.countVotes()) this.noticeChosen();",
+        by: "const { configuration } = this.#context; this.#context.configuration = this.reconfiguration.next ?? configuration; const chose = this.phaseTwo.countVotes(); this.#context.configuration = configuration; if (chose) this.noticeChosen();",
       },
+
       NO_CONFIGURATION_CHECK,
     ],
   },
@@ -111,10 +111,10 @@ export const MEMBERSHIP: readonly Plant[] = [
       "A member that learns that a slot is chosen does not promise the ballot of its informant (found by the model).",
     patches: [
       {
-        file: "paxos/core.ts",
+        file: "paxos/following.ts",
         replace:
-          "    if (compareBallots(ballot, this.#acceptor.promised) <= 0) return;\n    this.#yieldTo(ballot);\n    this.#acceptor.promise(ballot);",
-        by: "    if (ballot.round >= 0) return;\n    this.#yieldTo(ballot);\n    this.#acceptor.promise(ballot);",
+          "    if (compareBallots(ballot, acceptor.promised) <= 0) return;\n    proposer.yieldTo(ballot);\n    acceptor.promise(ballot);",
+        by: "    if (ballot.round >= 0) return;\n    proposer.yieldTo(ballot);\n    acceptor.promise(ballot);",
       },
     ],
   },
@@ -124,7 +124,7 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "A leader starts a change before the previous one is done.",
     patches: [
       { file: "paxos/reconfiguration.ts", replace: '    if (!this.done) return "changePending";\n', by: "" },
-      { file: "paxos/leader.ts", replace: 'assert(!this.#reconfiguration.pending, "no proposal");', by: "" },
+      { file: "paxos/leader.ts", replace: 'assert(!this.reconfiguration.pending, "no proposal");', by: "" },
       {
         file: "paxos/reconfiguration.ts",
         replace: '    assert(this.#stage === null, "one configuration is entered before the next is proposed");\n',
@@ -175,8 +175,8 @@ export const MEMBERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/core.ts",
-        replace: "    if (this.#fenced) return;\n    switch (message.type) {",
-        by: "    if (this.#fenced || !isMember(this.#context.configuration, this.#context.self)) return;\n    switch (message.type) {",
+        replace: "    if (this.#context.fenced) return;\n    switch (message.type) {",
+        by: "    if (this.#context.fenced || !isMember(this.#context.configuration, this.#context.self)) return;\n    switch (message.type) {",
       },
     ],
   },
@@ -186,19 +186,18 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "A member that knows of its removal still campaigns.",
     patches: [
       {
-        file: "paxos/core.ts",
+        file: "paxos/pacemaker.ts",
         replace: "    if (!isVoter(configuration, self)) {",
         by: "    if (configuration.voters.length === 0) {",
       },
       {
-        file: "paxos/core.ts",
-        replace: "        if (isVoter(this.#context.configuration, this.#context.self)) this.#campaign();",
-        by: "        this.#campaign();",
+        file: "paxos/pacemaker.ts",
+        replace: "        if (isVoter(this.#context.configuration, this.#context.self)) proposer.campaign();",
+        by: "        proposer.campaign();",
       },
       {
-        file: "paxos/core.ts",
-        replace:
-          '    if (!isVoter(this.#context.configuration, this.#context.self)) return this.#loseElection(phaseOne.ballot, "removed");\n',
+        file: "paxos/proposer.ts",
+        replace: 'if (!isVoter(configuration, self)) return this.loseElection("removed");',
         by: "",
       },
     ],
@@ -209,9 +208,9 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "An acceptor ignores candidates that its own configuration does not contain.",
     patches: [
       {
-        file: "paxos/core.ts",
-        replace: "    const raises = compareBallots(message.ballot, this.#acceptor.promised) > 0;\n",
-        by: "    if (!isMember(this.#context.configuration, from)) return;\n    const raises = compareBallots(message.ballot, this.#acceptor.promised) > 0;\n",
+        file: "paxos/following.ts",
+        replace: "    const order = compareBallots(message.ballot, acceptor.promised);\n",
+        by: "    if (!isMember(this.#context.configuration, from)) return;\n    const order = compareBallots(message.ballot, acceptor.promised);\n",
       },
     ],
   },
@@ -233,7 +232,7 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "Phase 2 needs one voter less than phase 1, so their quorums need not overlap.",
     patches: [
       {
-        file: "paxos/leader.ts",
+        file: "paxos/phase-two.ts",
         replace: "    const needed = quorumSize(configuration);",
         by: "    const needed = Math.max(1, quorumSize(configuration) - 1);",
       },

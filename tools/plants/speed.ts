@@ -8,8 +8,8 @@ export const SPEED: readonly Plant[] = [
     mistake: "A candidate waits one election timeout for its promises, however long a sync takes.",
     patches: [
       {
-        file: "paxos/core.ts",
-        replace: "(hasOwnPromise ? this.#election.campaignMs : this.#context.timeouts.diskStallMs)",
+        file: "paxos/pacemaker.ts",
+        replace: "(hasOwnPromise ? this.#parts.election.campaignMs : this.#context.timeouts.diskStallMs)",
         by: "(hasOwnPromise ? 1 : 1) * this.#context.timings.electionTimeoutMs",
       },
     ],
@@ -37,12 +37,12 @@ export const SPEED: readonly Plant[] = [
     mistake: "A leader sends entries again when their acknowledgement is late, although the link has lost nothing.",
     patches: [
       {
-        file: "paxos/leader.ts",
+        file: "paxos/replication.ts",
         replace: "progress.probed(nowMs);",
         by: "progress.probed(nowMs);\n    progress.rewind(this.#resendFrom((through + 1) as Slot));",
       },
       {
-        file: "paxos/leader.ts",
+        file: "paxos/replication.ts",
         replace: "(this.#context.timeouts.contactMs(peer) / 2) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS.value)",
         by: "(peer === this.#context.self ? 0 : 200) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS.value)",
       },

@@ -5,7 +5,7 @@ import { askNewcomer, sendBootstrapRecord } from "../calls/newcomer.ts";
 import type { Fetch } from "../calls/http-call.ts";
 import { allMembers, type Configuration, isVoter, type MemberInfo } from "../../paxos/configuration.ts";
 import { type MemberId, isMemberId, slot } from "../../paxos/ids.ts";
-import type { MemberProgress } from "../../paxos/leader.ts";
+import type { MemberProgress } from "../../paxos/followers.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
 import { healthOf } from "../member/health/verdict.ts";
 import type { Member } from "../member/member.ts";

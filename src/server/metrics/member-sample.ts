@@ -2,7 +2,7 @@ import type { Ledger } from "../../net/ledger/ledger.ts";
 import type { MemberSample, PeerSample } from "./sample.ts";
 import { allMembers, type Configuration, quorumSize } from "../../paxos/configuration.ts";
 import type { Latency } from "../../paxos/interface.ts";
-import type { MemberProgress } from "../../paxos/leader.ts";
+import type { MemberProgress } from "../../paxos/followers.ts";
 import type { Fence } from "../../engine/storage/folder/fence-file.ts";
 import type { MemberFolder } from "../../engine/storage/interface.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";

@@ -9,7 +9,7 @@ import {
   writeMemberId,
 } from "../../../paxos/encoding.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
-import type { MemberProgress } from "../../../paxos/leader.ts";
+import type { MemberProgress } from "../../../paxos/followers.ts";
 import type { ConfigurationChange } from "../../../paxos/configuration-change.ts";
 import { type Problem, readProblem, writeProblem } from "../health/verdict.ts";
 import { readError, writeError } from "../peers/error-codec.ts";

@@ -10,11 +10,11 @@ const PLANTED = new URL("./planted.ts", import.meta.url).href;
 /** A run so small that nothing can be left out. */
 const SMALL = `--size 1 --spares 0 --fault-phase 0.1 --clients 1 --sessions 0 --keys 1 --rate 1 --unhealed whole --without ${["network", ...FAULTS].join()}`;
 /** Every member does this soon after its start. */
-const CAMPAIGN = '    this.#outbox.emit({ type: "campaignStarted", ballot });\n';
+const CAMPAIGN = '    outbox.emit({ type: "campaignStarted", ballot });\n';
 
 /** Adds code at the point where members start to campaign. */
 function atCampaign(planted: string): Patch {
-  return { file: "paxos/core.ts", replace: CAMPAIGN, by: `${CAMPAIGN}    ${planted}\n` };
+  return { file: "paxos/proposer.ts", replace: CAMPAIGN, by: `${CAMPAIGN}    ${planted}\n` };
 }
 
 /** Runs the simulator with patches applied. */

@@ -1,0 +1,306 @@
+import { bound } from "../base/codec/bound.ts";
+import type { Backlog } from "./backlog.ts";
+import { ballotsEqual } from "./ballot.ts";
+import { isQuorum, isVoter } from "./configuration.ts";
+import type { Context } from "./context.ts";
+import type { Progress } from "./follower-progress.ts";
+import type { Followers } from "./followers.ts";
+import type { MemberId, Slot } from "./ids.ts";
+import type { Accept, Accepted, AcceptGap, CatchUp, HeartbeatReply } from "./messages.ts";
+import type { PhaseTwo } from "./phase-two.ts";
+import type { LeaderView, Reconfiguration } from "./reconfiguration.ts";
+import { Thrift } from "./thrift.ts";
+
+const MAX_PROBE_DOUBLINGS = bound("probeDoublings", 4);
+/** Members report their progress only in replies to heartbeats. Without one for too long, they would seem to lag. */
+const MAX_SLOTS_PER_HEARTBEAT = bound("slotsPerHeartbeat", 100);
+
+interface Leadership extends LeaderView {
+  readonly phaseTwo: PhaseTwo;
+  readonly backlog: Backlog;
+  readonly reconfiguration: Reconfiguration;
+}
+
+/**
+ * Decides when a leader sends which accept to whom: flow control, retransmission, thrift and heartbeats. Paxos lets the
+ * network delay, repeat or lose any message, so these decisions affect only speed.
+ */
+export class Replication {
+  readonly #context: Context;
+  readonly #leader: Leadership;
+  readonly #phaseTwo: PhaseTwo;
+  readonly #followers: Followers;
+  readonly #thrift: Thrift;
+  #heartbeatAtMs: number;
+  /** The value of `chosenThrough` in the last heartbeat. */
+  #announcedThrough: Slot = 0 as Slot;
+  /** The value of `chosenThrough` in the last heartbeat or accept. */
+  #toldThrough: Slot = 0 as Slot;
+
+  constructor(context: Context, leader: Leadership) {
+    this.#context = context;
+    this.#leader = leader;
+    this.#phaseTwo = leader.phaseTwo;
+    this.#followers = leader.followers;
+    this.#thrift = new Thrift(context);
+    this.#heartbeatAtMs = context.nowMs;
+    this.trackMembers();
+  }
+
+  /** Call this when a configuration is proposed, entered or done. */
+  trackMembers(): void {
+    this.#followers.track(this.#leader.reconfiguration);
+    this.#thrift.track([...this.#followers.all()]);
+  }
+
+  /**
+   * Sends each member the entries that it lacks, up to the limit of bytes in flight. Runs once after each group of
+   * inputs. Members that need the same entries share one message object, so the transport encodes it once.
+   */
+  pump(): void {
+    if (!this.#isThrifty) this.release();
+    let made: Map<Slot, Accept> | null = null;
+    let needed: Progress[] | null = null;
+    for (const progress of this.#followers.all()) {
+      if (progress.next >= this.#phaseTwo.nextSlot) continue;
+      const isNeeded =
+        !this.#isThrifty || (needed ??= this.#thrift.needed(this.#phaseTwo.ownThrough)).includes(progress);
+      if (isNeeded || progress.next <= this.#thrift.releasedThrough)
+        this.#pumpPeer(progress, (made ??= new Map()), isNeeded);
+    }
+  }
+
+  #maySend(progress: Progress): boolean {
+    switch (progress.state(this.#context)) {
+      case "replicating":
+      case "catchingUp":
+        return progress.hasRoom(this.#context);
+      case "parked":
+        return progress.hasRoom(this.#context) && this.#needsVoteOf(progress.peer);
+      case "disconnected":
+        return false;
+    }
+  }
+
+  #pumpPeer(progress: Progress, made: Map<Slot, Accept>, isNeeded: boolean): void {
+    const { log, outbox, nowMs } = this.#context;
+    while (progress.next < this.#phaseTwo.nextSlot && this.#maySend(progress)) {
+      // The member will fetch the entries that have left memory.
+      if (progress.next <= log.truncatedThrough) progress.rewind((log.chosenThrough + 1) as Slot);
+      const message = made.get(progress.next) ?? this.#phaseTwo.acceptFrom(progress.next);
+      // An accept that was held back is no announcement, because the other followers do not get it.
+      if (isNeeded) this.#toldThrough = message.chosenThrough;
+      if (message.values.length === 0) return;
+      made.set(message.firstSlot, message);
+      outbox.send(progress.peer, message);
+      const bytes = message.values.reduce((sum, value) => sum + value.length, 0);
+      progress.sent((message.firstSlot + message.values.length - 1) as Slot, bytes, nowMs);
+    }
+  }
+
+  /** Whether slots might not be chosen without `member`. */
+  #needsVoteOf(member: MemberId): boolean {
+    const { configuration, log } = this.#context;
+    if (!this.#leader.reconfiguration.done) return true;
+    if (!isVoter(configuration, member)) return false;
+    const keepsUp = ({ linkUp, through }: Progress): boolean => linkUp && through >= log.chosenThrough;
+    if (this.#leader.backlog.stalled) return true;
+    return !isQuorum(configuration, (voter) => voter !== member && this.#followers.satisfies(voter, keepsUp));
+  }
+
+  /**
+   * Whether writes must wait for a voter that lags. While the quorum needs it, it gets every new entry and can apply
+   * none. Twice its budget is the most that its memory must hold (rule 26, bounded work).
+   */
+  get waitsForCatchUp(): boolean {
+    const mostBytes = 2 * this.#context.limits.maxAheadBytes;
+    for (const progress of this.#followers.all()) {
+      const isFull = progress.aheadBytes >= mostBytes && progress.state(this.#context) === "parked";
+      if (isFull && this.#needsVoteOf(progress.peer)) return true;
+    }
+    return false;
+  }
+
+  handleAccepted(progress: Progress, message: Accepted): void {
+    progress.acknowledge(message, this.#context.nowMs);
+    this.#thrift.rank();
+  }
+
+  handleAcceptGap(from: MemberId, message: AcceptGap): void {
+    const progress = this.#followers.get(from);
+    if (progress === undefined || !ballotsEqual(message.ballot, this.#phaseTwo.ballot)) return;
+    progress.hear(this.#context.nowMs);
+    // The member reports the same gap for every later accept. Retransmit only once. If the retransmission is lost, a
+    // probe finds that out.
+    const needless = Math.min(progress.through, this.#context.log.chosenThrough);
+    const lostFrom = Math.max(message.expected, needless + 1) as Slot;
+    const resendFrom = this.#resendFrom(lostFrom);
+    if (progress.next <= lostFrom || progress.rewoundTo === resendFrom) return;
+    progress.rewind(resendFrom);
+  }
+
+  linkChanged(peer: MemberId, up: boolean): void {
+    const progress = this.#followers.get(peer);
+    if (progress === undefined) return;
+    progress.linkUp = up;
+    if (up) {
+      progress.rewind(this.#resendFrom((progress.through + 1) as Slot));
+      progress.probes = 0;
+      this.heartbeat();
+    }
+  }
+
+  /** The first slot from `wanted` on that belongs to this ballot and is still in memory. */
+  #resendFrom(wanted: Slot): Slot {
+    const { log } = this.#context;
+    const held = wanted > log.truncatedThrough ? wanted : log.chosenThrough + 1;
+    return Math.max(held, this.#phaseTwo.firstSlot) as Slot;
+  }
+
+  /**
+   * `peer` already knows everything up to `through` to be chosen. Do not send those slots or wait for the peer to
+   * acknowledge them.
+   */
+  skip(peer: MemberId, through: Slot): void {
+    const progress = this.#followers.get(peer);
+    if (progress === undefined || through <= progress.through || through > this.#context.log.chosenThrough) return;
+    progress.acknowledge({ from: (through + 1) as Slot, through }, this.#context.nowMs);
+  }
+
+  /**
+   * Narrows a request for chosen entries to those that `peer` still lacks and that no accept brings. On a slow link a
+   * heartbeat overtakes many accepts, so the peer asks for entries that are on their way. Then the range is empty, and
+   * starts after them. The peer reports a gap if they do not arrive before the answer.
+   */
+  narrow(peer: MemberId, { fromSlot, gap }: CatchUp): { fromSlot: Slot; through: number } {
+    const progress = this.#followers.get(peer);
+    if (progress === undefined) return { fromSlot, through: Infinity };
+    const lacked = Math.max(fromSlot, progress.chosenThrough + 1) as Slot;
+    if (lacked < progress.streamFrom) return { fromSlot: lacked, through: progress.streamFrom - 1 };
+    if (gap) return { fromSlot: lacked, through: progress.next - 1 };
+    const sentThrough = Math.min(progress.next - 1, this.#announcedThrough);
+    return { fromSlot: Math.max(lacked, sentThrough + 1) as Slot, through: 0 };
+  }
+
+  /** Nothing is held back while writes wait for an election, a transfer or a membership change. */
+  get #isThrifty(): boolean {
+    return this.#context.thrifty && this.#leader.ready && !this.#leader.paused && this.#leader.reconfiguration.done;
+  }
+
+  /** Whether some members get the newest entry only after `release`. */
+  get holdsBack(): boolean {
+    return this.#isThrifty && this.#thrift.releasedThrough < this.#phaseTwo.nextSlot - 1;
+  }
+
+  /**
+   * Whether new commands should wait, so that more of them share a slot. They would wait for this leader's sync anyway,
+   * unless its disk is so slow that slots are chosen without it.
+   */
+  get collects(): boolean {
+    const { firstUnsynced, ownThrough } = this.#phaseTwo;
+    return this.holdsBack && firstUnsynced < Infinity && ownThrough >= this.#context.log.chosenThrough;
+  }
+
+  /** Sends everything that was proposed so far to all members. */
+  release(): void {
+    this.#thrift.release((this.#phaseTwo.nextSlot - 1) as Slot);
+  }
+
+  /** Starts a new round of heartbeats, and returns its nonce. */
+  heartbeat(): number {
+    const { outbox, log, nowMs } = this.#context;
+    // A member that hears of a chosen slot needs its entry.
+    this.release();
+    const nonce = this.#context.nextNonce();
+    this.#heartbeatAtMs = nowMs;
+    this.#leader.backlog.checkStall();
+    this.#announcedThrough = log.chosenThrough;
+    this.#toldThrough = log.chosenThrough;
+    const message = {
+      type: "heartbeat",
+      ballot: this.#phaseTwo.ballot,
+      nonce,
+      chosenThrough: log.chosenThrough,
+    } as const;
+    for (const { peer } of this.#followers.all()) outbox.send(peer, message);
+    return nonce;
+  }
+
+  handleHeartbeatReply(from: MemberId, message: HeartbeatReply): void {
+    const progress = this.#followers.get(from);
+    if (progress === undefined || !ballotsEqual(message.ballot, this.#phaseTwo.ballot)) return;
+    progress.hear(this.#context.nowMs);
+    progress.report(message);
+    this.skip(from, message.chosenThrough);
+  }
+
+  /**
+   * Sends a heartbeat if one is due, announces newly chosen slots, and probes members that acknowledge nothing.
+   */
+  tick(): void {
+    const { nowMs, timings } = this.#context;
+    const due = nowMs - this.#heartbeatAtMs >= timings.heartbeatMs;
+    if (due) this.#leader.reconfiguration.phaseOne?.askAgain();
+    if (due) this.heartbeat();
+    else if (this.#owesAnnouncement) this.#announce();
+    // A write that finds the leader idle has nothing to share a message with, so let the fastest quorum decide it.
+    if (this.#leader.backlog.unchosenBytes === 0) this.#thrift.release(this.#phaseTwo.nextSlot);
+    for (const progress of this.#followers.all()) if (nowMs >= this.#probeAtMs(progress)) this.#probe(progress);
+  }
+
+  /** The next time at which a tick has something to do, if no message arrives first. */
+  get quietUntilMs(): number {
+    const { nowMs, timings, timeouts } = this.#context;
+    if (this.holdsBack || this.#owesAnnouncement || !this.#followers.inContactWithQuorum()) return nowMs;
+    let untilMs = this.#heartbeatAtMs + timings.heartbeatMs;
+    for (const progress of this.#followers.all()) {
+      const silentAtMs = progress.heardAtMs + timeouts.contactMs(progress.peer);
+      if (silentAtMs >= nowMs) untilMs = Math.min(untilMs, silentAtMs);
+      untilMs = Math.min(untilMs, this.#probeAtMs(progress));
+    }
+    return untilMs;
+  }
+
+  /**
+   * A slow link looks like one that has lost something, so a timeout sends no entry again. An empty accept follows the
+   * others instead. It calls no unacknowledged slot chosen, so the member answers with an acknowledgement or a gap.
+   */
+  #probe(progress: Progress): void {
+    const { log, outbox, nowMs } = this.#context;
+    const { peer, next: firstSlot, through } = progress;
+    const chosenThrough = Math.min(through, log.chosenThrough) as Slot;
+    outbox.send(peer, { type: "accept", ballot: this.#phaseTwo.ballot, firstSlot, values: [], chosenThrough });
+    progress.probed(nowMs);
+  }
+
+  /** When to ask what became of unacknowledged entries. The timeout doubles with each probe. */
+  #probeAtMs({ peer, window, linkUp, progressAtMs, probes }: Progress): number {
+    if (window.isEmpty || !linkUp) return Infinity;
+    return (
+      progressAtMs + (this.#context.timeouts.contactMs(peer) / 2) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS.value)
+    );
+  }
+
+  /** The first chosen slot that no message has announced yet; null if there is none. */
+  get unannounced(): Slot | null {
+    return this.#toldThrough < this.#context.log.chosenThrough ? ((this.#toldThrough + 1) as Slot) : null;
+  }
+
+  get #savesHeartbeats(): boolean {
+    return this.#isThrifty && this.#context.log.chosenThrough - this.#announcedThrough < MAX_SLOTS_PER_HEARTBEAT.value;
+  }
+
+  get #owesAnnouncement(): boolean {
+    return (this.#savesHeartbeats ? this.#toldThrough : this.#announcedThrough) < this.#context.log.chosenThrough;
+  }
+
+  /** A thrifty leader uses an accept, which may be empty. If all that was sent is chosen, it gets no reply. */
+  #announce(): void {
+    if (!this.#savesHeartbeats) return void this.heartbeat();
+    this.release();
+    const empty = this.#phaseTwo.acceptFrom(this.#phaseTwo.nextSlot);
+    this.#toldThrough = empty.chosenThrough;
+    for (const { peer, next } of this.#followers.all())
+      if (next >= this.#phaseTwo.nextSlot) this.#context.outbox.send(peer, empty);
+  }
+}
