@@ -68,6 +68,12 @@ export function isQuorum(configuration: Configuration, holds: (voter: MemberId) 
   return count >= quorumSize(configuration);
 }
 
+/** The highest number that a quorum of the voters has reached. */
+export function reachedByQuorum(configuration: Configuration, reachedBy: (voter: MemberId) => number): number {
+  const highestFirst = configuration.voters.map(({ id }) => reachedBy(id)).sort((a, b) => b - a);
+  return highestFirst[quorumSize(configuration) - 1] as number;
+}
+
 export function isVoter(configuration: Configuration, member: MemberId): boolean {
   return configuration.voters.some((voter) => voter.id === member);
 }

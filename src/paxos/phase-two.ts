@@ -1,7 +1,7 @@
 import { assert } from "../base/codec/assert.ts";
 import type { Acceptor } from "./acceptor.ts";
 import { type Ballot, ballotsEqual } from "./ballot.ts";
-import { quorumSize } from "./configuration.ts";
+import { reachedByQuorum } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Accept, Accepted, ValueBytes } from "./messages.ts";
@@ -86,10 +86,7 @@ export class PhaseTwo {
   countVotes(): boolean {
     const { configuration, log } = this.#context;
     const next = log.chosenThrough + 1;
-    const needed = quorumSize(configuration);
-    // With the highest vote first, a quorum has voted at least as far as the last voter that it needs.
-    const ends = configuration.voters.map(({ id }) => this.#votedThrough(id, next)).sort((a, b) => b - a);
-    const through = ends[needed - 1] as number;
+    const through = reachedByQuorum(configuration, (voter) => this.#votedThrough(voter, next));
     if (through < next) return false;
     log.markChosen(next, through);
     return true;

@@ -66,6 +66,11 @@ describe("a message from member 2", () => {
     ],
     ["names a slot that no cluster reaches", { type: "catchUp", fromSlot: slot(2 ** 52), gap: false }, "absurdly high"],
     ["accepts what was never proposed", accepted(10), "never proposed"],
+    [
+      "accepts a range that runs backwards",
+      { type: "accepted", ballot: ballot(5, 1), from: slot(9), through: slot(2) },
+      "backwards",
+    ],
     ["contradicts what is chosen", chosen(commands("other")), "another value is chosen in slot 3"],
     ["has a value that is none", accept(Uint8Array.of(250, 1)), "malformed"],
     [

@@ -82,8 +82,8 @@ export const COORDINATION: readonly Plant[] = [
     patches: [
       {
         file: "engine/member/writes/log-clock.ts",
-        replace: "this.#offsetMs = applied.logTimeMs - this.#awakeMs;",
-        by: "if (this.#offsetMs === 0) this.#offsetMs = applied.logTimeMs - this.#awakeMs;",
+        replace: "this.#offsetMs = applied.logTimeMs - this.#time.awakeMs;",
+        by: "if (this.#offsetMs === 0) this.#offsetMs = applied.logTimeMs - this.#time.awakeMs;",
       },
     ],
   },

@@ -233,8 +233,8 @@ export const MEMBERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/phase-two.ts",
-        replace: "    const needed = quorumSize(configuration);",
-        by: "    const needed = Math.max(1, quorumSize(configuration) - 1);",
+        replace: "reachedByQuorum(configuration, (voter) => this.#votedThrough(voter, next))",
+        by: "configuration.voters.map(({ id }) => this.#votedThrough(id, next)).sort((a, b) => b - a)[Math.max(0, Math.floor(configuration.voters.length / 2) - 1)] as number",
       },
     ],
   },

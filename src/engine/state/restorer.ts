@@ -1,7 +1,7 @@
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { StateMachine } from "../state-machine.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
-import { END, HEADER, readEnd, readPosition } from "./snapshot-format.ts";
+import { END, readEnd, readPosition } from "./snapshot-format.ts";
 import { SnapshotRecords } from "./snapshot-records.ts";
 import type { StateTable } from "./state-table.ts";
 
@@ -14,9 +14,7 @@ export class StateRestorer<S extends ReplicatedState> {
   readonly #state: S;
   readonly #list: readonly StateTable[];
   readonly #HeaderReader: typeof ByteReader;
-  readonly #records = new SnapshotRecords((record) => this.#read(record));
-  #begun = false;
-  #ended = false;
+  readonly #records = new SnapshotRecords((record, isHeader) => this.#read(record, isHeader));
 
   /** A snapshot from outside the cluster may need a `HeaderReader` that checks more. */
   constructor(machine: StateMachine<S>, HeaderReader = ByteReader) {
@@ -32,33 +30,24 @@ export class StateRestorer<S extends ReplicatedState> {
 
   /** Returns the restored state. Call this after pushing all bytes. */
   finish(): S {
-    if (!this.#ended || !this.#records.isComplete) throw new DecodeError("the snapshot is incomplete");
+    this.#records.finish();
     for (const table of this.#list) table.finishRestore?.();
     return this.#state;
   }
 
-  #read(record: Uint8Array): void {
-    if (this.#ended) throw new DecodeError("there are bytes after the snapshot's end");
-    const reader = this.#begun ? new ByteReader(record) : new this.#HeaderReader(record);
+  #read(record: Uint8Array, isHeader: boolean): void {
+    const reader = isHeader ? new this.#HeaderReader(record) : new ByteReader(record);
     const kind = reader.u8();
-    if (!this.#begun) {
-      if (kind !== HEADER) throw new DecodeError("the snapshot has no header");
-      this.#begin(reader);
+    if (isHeader) {
+      this.#state.resumeAt(readPosition(reader, this.#state.machine));
+      for (const table of this.#list) table.readCounters?.(reader);
     } else if (kind === END) {
       readEnd(reader, this.#list);
-      this.#ended = true;
     } else {
       const table = this.#list.find(({ recordKind }) => recordKind === kind);
       if (table === undefined) throw new DecodeError(`unknown record kind ${kind}`);
       table.readRecord(reader);
     }
     reader.end();
-  }
-
-  /** Reads the header. */
-  #begin(reader: ByteReader): void {
-    this.#begun = true;
-    this.#state.resumeAt(readPosition(reader, this.#state.machine));
-    for (const table of this.#list) table.readCounters?.(reader);
   }
 }

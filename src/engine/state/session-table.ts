@@ -173,6 +173,7 @@ export class SessionTable<R extends Result> implements StateTable {
     if (isForgotten(this.#rules, result)) return;
     const session = this.#session;
     assert(session !== null, "a write in a session was let pass before its result is recorded");
+    assert(this.#sequence > session.acknowledged, "a session keeps no result that was acknowledged");
     const recorded = { low, high, result };
     session.record(this.#sequence, recorded);
     this.#addParts(session, partsOf(this.#rules, recorded));
@@ -235,6 +236,7 @@ export class SessionTable<R extends Result> implements StateTable {
   }
 
   #touch(session: Session<R>, logTimeMs: number): void {
+    assert(session.epoch === this.#epoch, "a session that a snapshot shares never changes");
     this.#uses += 1;
     session.lastUse = this.#uses;
     session.lastUseMs = logTimeMs;

@@ -1,6 +1,6 @@
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { MachineIdentity } from "../state-machine.ts";
-import { END, HEADER, readPosition, type StatePosition } from "./snapshot-format.ts";
+import { readPosition, type StatePosition } from "./snapshot-format.ts";
 import { SnapshotRecords } from "./snapshot-records.ts";
 
 /**
@@ -8,10 +8,11 @@ import { SnapshotRecords } from "./snapshot-records.ts";
  * records must be present. The state is not loaded into memory.
  */
 export class SnapshotCheck {
-  readonly #records = new SnapshotRecords((record) => this.#read(record));
+  readonly #records = new SnapshotRecords((record, isHeader) => {
+    if (isHeader) this.#position = readPosition(new ByteReader(record.subarray(1)), this.#machine);
+  });
   readonly #machine: MachineIdentity;
   #position: StatePosition | null = null;
-  #ended = false;
 
   constructor(machine: MachineIdentity) {
     this.#machine = machine;
@@ -24,18 +25,8 @@ export class SnapshotCheck {
 
   /** Throws `DecodeError` unless all bytes were pushed and belong to a state with this checksum. */
   finish(checksum: number): void {
-    if (!this.#ended || !this.#records.isComplete) throw new DecodeError("the snapshot is incomplete");
+    this.#records.finish();
     if (this.#position?.checksum !== checksum)
       throw new DecodeError("the snapshot's checksum does not match the expected state");
-  }
-
-  #read(record: Uint8Array): void {
-    if (this.#ended) throw new DecodeError("there are bytes after the snapshot's end");
-    const kind = record[0];
-    if (this.#position === null) {
-      if (kind !== HEADER) throw new DecodeError("the snapshot has no header");
-      this.#position = readPosition(new ByteReader(record.subarray(1)), this.#machine);
-    }
-    this.#ended = kind === END;
   }
 }

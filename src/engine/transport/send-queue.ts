@@ -1,5 +1,4 @@
 import { assert } from "../../base/codec/assert.ts";
-import { FrameBuffers } from "./frame-buffers.ts";
 import { FIRST, ITEM_HEADER_BYTES, REST, TOTAL_BYTES, WHOLE, itemHeader } from "./frame-format.ts";
 
 const COMPACT_AT = 1_024;
@@ -188,5 +187,29 @@ class Fifo<T> {
       this.#items = this.#items.slice(this.#head);
       this.#head = 0;
     }
+  }
+}
+
+const BUFFER_BYTES = 64 * 1024;
+const MAX_FREE = 4;
+
+/**
+ * Reuses the memory of frames after a socket has sent their bytes. Under load, allocating each frame would put heavy
+ * pressure on the garbage collector.
+ */
+export class FrameBuffers {
+  readonly #free: Buffer[] = [];
+
+  /** Returns `length` uninitialized bytes. Returning them with `give` is optional. */
+  take(length: number): Buffer {
+    if (length > BUFFER_BYTES) return Buffer.allocUnsafeSlow(length);
+    const buffer = this.#free.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES);
+    return buffer.subarray(0, length);
+  }
+
+  /** Takes back memory that is no longer in use. */
+  give(bytes: Buffer): void {
+    if (bytes.buffer.byteLength !== BUFFER_BYTES || this.#free.length >= MAX_FREE) return;
+    this.#free.push(Buffer.from(bytes.buffer));
   }
 }

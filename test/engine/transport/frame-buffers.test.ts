@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { FrameBuffers } from "../../../src/engine/transport/frame-buffers.ts";
+import { FrameBuffers } from "../../../src/engine/transport/send-queue.ts";
 
 describe("frame buffers", () => {
   it("are reused after they are returned, and not before", () => {

@@ -112,7 +112,7 @@ export class Applier {
     return this.#queue.length - this.#done;
   }
 
-  /** Describes the current state, as the header of a snapshot. Only valid between two entries. */
+  /** Describes the current state, as the header of a snapshot. */
   handle(): Omit<SnapshotHandle, "promised"> {
     assert(this.#partial === null, "a snapshot is taken between two entries");
     return { ...this.#handle, checksum: this.#state.checksum };
@@ -173,6 +173,7 @@ export class Applier {
       if (this.#clock.nowMs() >= untilMs) break;
     }
     if (this.#done === this.#queue.length) {
+      assert(this.#waitingBytes === 0, "no bytes wait when no entry does");
       this.#queue = [];
       this.#done = 0;
     }

@@ -34,5 +34,6 @@ export async function replay(
     // The process answers its probes in between.
     while (applier.run()) await new Promise<void>((resolve) => clock.defer(resolve));
   }
+  assert(applier.waiting === 0, "a member starts only after the whole replay");
   return applier;
 }

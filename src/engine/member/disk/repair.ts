@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { isDamage, isNoSpace } from "../../storage/errors.ts";
 import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { Context } from "../context.ts";
@@ -80,6 +81,7 @@ export class Repair {
     if (this.#context.parts.storage.stats().full) return;
     // It also writes a snapshot, which would make a wrong state permanent.
     if (this.#context.doubted) return;
+    assert(this.#running === null, "one repair runs at a time");
     this.#running = this.#attempt()
       .catch((error: unknown) => this.#failed(error))
       .finally(() => (this.#running = null));

@@ -1,5 +1,5 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { isQuorum, quorumSize } from "../../../paxos/configuration.ts";
+import { isQuorum, reachedByQuorum } from "../../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { Fork } from "../../state/commands.ts";
 import type { Fence } from "../../storage/folder/fence-file.ts";
@@ -196,10 +196,8 @@ export class StateGuard {
   /** Counts the voters that agree, and decides whether this member serves. */
   #settle(): void {
     const { core, self, applier, peers, parts } = this.#context;
-    const sameAt = ({ id }: { id: MemberId }): number =>
-      id === self ? applier.slot : (this.#links.get(id)?.sameAt ?? 0);
-    const slots = core.configuration.voters.map(sameAt).sort((a, b) => b - a);
-    this.#confirm(slots[quorumSize(core.configuration) - 1] ?? 0);
+    const sameAt = (id: MemberId): number => (id === self ? applier.slot : (this.#links.get(id)?.sameAt ?? 0));
+    this.#confirm(reachedByQuorum(core.configuration, sameAt));
     const [before, now] = [this.#standing, (this.#standing = this.#judge())];
     // No majority is left whose state this member could take.
     if (this.#wrongBy === "replay" && !this.#isMajority((voter) => this.#standingOf(voter) !== "wrong"))

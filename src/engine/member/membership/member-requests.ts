@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../base/errors/table.ts";
@@ -149,8 +150,9 @@ export class MemberRequests {
   /** The core reports the outcome of a change that this member proposed. */
   changed(outcome: ChangeOutcome): void {
     const done = this.#changes.get(outcome.changeId);
+    assert(done !== undefined, "the core answers each change exactly once");
     this.#changes.delete(outcome.changeId);
-    done?.(outcome.ok ? this.view() : new SynodError(FAILURE_CODES[outcome.failure]));
+    done(outcome.ok ? this.view() : new SynodError(FAILURE_CODES[outcome.failure]));
   }
 
   /** Handles the leader's response to a request. */

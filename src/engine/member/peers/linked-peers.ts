@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Message, OutgoingMessage } from "../../../paxos/messages.ts";
 import type { PeerLinks } from "../member-parts.ts";
@@ -34,6 +35,7 @@ export class LinkedPeers {
   }
 
   open(peer: MemberId): void {
+    assert(this.#versions.has(peer), "only a link that is up is opened");
     this.#open.add(peer);
   }
 

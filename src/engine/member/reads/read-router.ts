@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { atLimit } from "../../../base/limit-reached.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
@@ -61,7 +62,7 @@ export class ReadRouter {
 
   /** Sends the core one request for all reads since the last turn, if there is a leader. */
   route(): void {
-    if (this.#waiting.length === 0 || !this.#knowsLeader) return;
+    if (!this.routable) return;
     const id = this.#nextId;
     this.#nextId += 1;
     this.#asked.set(id, this.#waiting);
@@ -78,11 +79,7 @@ export class ReadRouter {
       this.#waiting = [...reads, ...this.#waiting];
       return;
     }
-    this.#confirm(outcome.slot, reads);
-  }
-
-  #confirm(slot: number, reads: Read[]): void {
-    this.#confirmed.push({ slot, reads });
+    this.#confirmed.push({ slot: outcome.slot, reads });
     // Nearly sorted already: slots only decrease when the leader changes.
     this.#confirmed.sort((a, b) => a.slot - b.slot);
   }
@@ -97,6 +94,7 @@ export class ReadRouter {
   }
 
   #answer(read: Read, error: SynodError | null): void {
+    assert(this.#held > 0, "each read is answered only once");
     this.#held -= 1;
     read.answer(error);
   }

@@ -83,10 +83,6 @@ export class MemberSnapshots {
     return this.#taker.isOverdue;
   }
 
-  get fetching(): boolean {
-    return this.#fetch !== null;
-  }
-
   /** Takes a snapshot as soon as possible. */
   request(): void {
     this.#taker.request();

@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
@@ -48,7 +49,7 @@ export class SnapshotFetch {
   readonly #startedAtMs: number;
   #handle: SnapshotHandle | null = null;
   #size = 0;
-  /** Bytes from the start of the snapshot. `#written <= #offset <= #requested <= #size`. */
+  /** Bytes from the start of the snapshot. */
   #written = 0;
   #offset = 0;
   #requested = 0;
@@ -100,6 +101,7 @@ export class SnapshotFetch {
     const slot = this.#handle?.slot ?? (0 as Slot);
     const offset = this.#requested;
     this.#requested += length;
+    assert(this.#offset <= offset && this.#requested <= this.#size, "a fetch asks only for missing bytes");
     this.#deps.send(this.from, { type: "snapshotRequest", minSlot: this.minSlot, slot, offset, length });
   }
 
@@ -166,6 +168,7 @@ export class SnapshotFetch {
       }
       const part = this.#received.shift() as Uint8Array;
       this.#written += part.length;
+      assert(this.#written <= this.#offset, "only bytes that have arrived are written");
       this.#check.push(part);
       yield part;
     }

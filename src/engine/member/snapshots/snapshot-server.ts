@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
@@ -92,6 +93,7 @@ export class SnapshotServer {
   /** Sends the requested parts, or an empty one if there are none. */
   async #send(to: MemberId, transfer: Transfer): Promise<void> {
     const { reader } = transfer;
+    assert(!transfer.sending, "a transfer has one read at a time, so its parts leave in order");
     transfer.sending = true;
     do {
       if (this.#deps.busy()) await new Promise<void>((resolve) => this.#deps.after(PACE_MS, resolve));

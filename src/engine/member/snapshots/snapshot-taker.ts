@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { DEFAULT_SEGMENT_BYTES } from "../../../base/defaults.ts";
 import type { StateSnapshot } from "../../state/snapshot.ts";
 import type { Context } from "../context.ts";
@@ -104,6 +105,7 @@ export class SnapshotTaker {
   /** Writes the state as it is now. */
   async take(): Promise<void> {
     const { applier, core, state } = this.#context;
+    assert(applier.canSnapshot, "a snapshot holds a loaded state that has reached its configuration");
     state.workSinceSnapshot = 0;
     const handle = { ...applier.handle(), promised: core.ballot };
     const snapshot: StateSnapshot = state.snapshot();

@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
@@ -44,6 +45,7 @@ export class ForwardedWrites {
     let missing = commands.length;
     commands.forEach((command, index) => {
       const done: WriteDone = (outcome) => {
+        assert(missing > 0, "each forwarded write has one outcome");
         missing -= 1;
         this.#add(reply, index, outcome);
         if (missing === 0 || reply.bytes >= MESSAGE_BYTES.value) this.#send(reply);

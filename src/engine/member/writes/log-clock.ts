@@ -1,5 +1,6 @@
 import { type Ballot, ballotsEqual, compareBallots, sortableBytes, ZERO_BALLOT } from "../../../paxos/ballot.ts";
 import type { ReplicatedState } from "../../state/replicated-state.ts";
+import { AwakeTime } from "../awake-time.ts";
 
 /** A reading of log time by the leader of `ballot`. */
 export interface Reading {
@@ -35,9 +36,7 @@ export const MAX_UNLOGGED_MS = 30_000;
  * time lives a little longer than configured, never shorter (rule 25, leases).
  */
 export class LogClock {
-  /** How long this process has been awake, and when that value was last updated. */
-  #awakeMs = 0;
-  #tickedAtMs = 0;
+  readonly #time = new AwakeTime(0, MAX_STEP_MS);
   #ballot = ZERO_BALLOT;
   #ballotBytes: Uint8Array = new Uint8Array();
   /** The awake time at which this member began to read the clock for `#ballot`. */
@@ -61,10 +60,7 @@ export class LogClock {
 
   /** Call this on every tick, whether or not this member is the leader. */
   tick(nowMs: number): void {
-    // A late tick must not turn the clock back, or the time after it would count twice.
-    if (nowMs <= this.#tickedAtMs) return;
-    this.#awakeMs += Math.min(nowMs - this.#tickedAtMs, MAX_STEP_MS);
-    this.#tickedAtMs = nowMs;
+    this.#time.advance(nowMs);
   }
 
   // On every member.
@@ -91,7 +87,7 @@ export class LogClock {
   /** The current log time. */
   read(ballot: Ballot, applied: LogTimeState, nowMs: number): number {
     const timeMs = applied.logTimeMs + this.#unloggedMs(ballot, applied, nowMs);
-    this.#offsetMs = timeMs - this.#awakeMs;
+    this.#offsetMs = timeMs - this.#time.awakeMs;
     return Math.floor(timeMs);
   }
 
@@ -124,7 +120,7 @@ export class LogClock {
     if (this.#isNewTo(applied) || unloggedMs >= this.#limitMs(applied)) return true;
     if (unloggedMs < RESOLUTION_MS) return false;
     const leftMs = applied.nextDeadlineMs() - applied.logTimeMs;
-    return unloggedMs >= Math.min(MAX_UNLOGGED_MS, leftMs / 2, (this.#awakeMs - this.#leadsSinceMs) / 2);
+    return unloggedMs >= Math.min(MAX_UNLOGGED_MS, leftMs / 2, (this.#time.awakeMs - this.#leadsSinceMs) / 2);
   }
 
   #isNewTo(applied: LogTimeState): boolean {
@@ -137,11 +133,11 @@ export class LogClock {
     if (!ballotsEqual(ballot, this.#ballot)) {
       this.#ballot = ballot;
       this.#ballotBytes = sortableBytes(ballot);
-      this.#leadsSinceMs = this.#awakeMs;
+      this.#leadsSinceMs = this.#time.awakeMs;
       this.#confirmedMs = 0;
-      this.#offsetMs = applied.logTimeMs - this.#awakeMs;
+      this.#offsetMs = applied.logTimeMs - this.#time.awakeMs;
     }
-    const aheadMs = this.#offsetMs + this.#awakeMs - applied.logTimeMs;
+    const aheadMs = this.#offsetMs + this.#time.awakeMs - applied.logTimeMs;
     // A leader may apply the readings of earlier leaders only after it has won. Until then, its state has an old time.
     if (aheadMs < 0) this.#offsetMs -= aheadMs;
     return Math.min(Math.max(0, aheadMs), this.#limitMs(applied));

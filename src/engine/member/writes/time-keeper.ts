@@ -1,5 +1,5 @@
 import { ballotsEqual, compareBallots } from "../../../paxos/ballot.ts";
-import { quorumSize } from "../../../paxos/configuration.ts";
+import { reachedByQuorum } from "../../../paxos/configuration.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Context } from "../context.ts";
 import { type Reading, RESOLUTION_MS } from "./log-clock.ts";
@@ -66,10 +66,10 @@ export class TimeKeeper {
   confirmed(from: MemberId, confirmation: Reading): void {
     const { configuration, ballot } = this.#context.core;
     this.#confirmations.set(from, confirmation);
-    const ofQuorum = configuration.voters
-      .flatMap(({ id }) => this.#confirmations.get(id) ?? [])
-      .filter((each) => ballotsEqual(each.ballot, ballot))
-      .toSorted((a, b) => b.timeMs - a.timeMs)[quorumSize(configuration) - 1];
-    if (ofQuorum !== undefined) this.#context.logClock.confirm(ofQuorum);
+    const timeMs = reachedByQuorum(configuration, (voter) => {
+      const last = this.#confirmations.get(voter);
+      return last !== undefined && ballotsEqual(last.ballot, ballot) ? last.timeMs : 0;
+    });
+    this.#context.logClock.confirm({ timeMs, ballot });
   }
 }

@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { Shares } from "../../../base/shares.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../state/weight.ts";
 
@@ -70,6 +71,7 @@ export class WritePacer {
   #count({ weight, party }: PacedWrite, change: number): void {
     const lane = this.#laneOf(weight);
     lane.weight += change;
+    assert(lane.weight >= 0, "a write leaves its lane with the weight that it brought");
     lane.parties.add(party, change);
   }
 

@@ -16,7 +16,6 @@ import { partyOf, WritePacer } from "./write-pacer.ts";
 import type { Context } from "../context.ts";
 import { ANSWERED, type Batch, type Write, type WriteDone, type WriteSource } from "./write.ts";
 import { defaultWriteLimits, type WriteLimits } from "./write-limits.ts";
-import { tooNewError } from "./too-new.ts";
 import type { MemoryGuard } from "../memory/memory-guard.ts";
 import type { SpaceGuard } from "../health/space-guard.ts";
 import { MAX_UNSYNCED_BYTES } from "../health/member-health.ts";
@@ -375,6 +374,7 @@ export class WriteRouter {
   }
 
   #open(writes: readonly Write[], leader: MemberId | null, prefix: number): number {
+    assert(leader !== null || this.#context.mayPropose, "only a leader with a loaded state proposes");
     const id = this.#nextId;
     this.#nextId += 1;
     this.#batches.set(id, {
@@ -402,6 +402,7 @@ export class WriteRouter {
     write.answered = true;
     this.#held -= 1;
     this.#heldBytes -= write.command.length;
+    assert(this.#held > 0 || this.#heldBytes === 0, "no bytes are held when no write is");
     const isUncertain = outcome instanceof SynodError && write.maybeExecuted;
     // The state does not remember these refusals, so another copy of the write may be executed, earlier or later.
     const isUnreliable =
@@ -424,6 +425,7 @@ export class WriteRouter {
   applied(proposalId: number, resultsOfCommands: readonly Result[]): void {
     const batch = this.#close(proposalId);
     if (batch === undefined) return;
+    assert(batch.leader === null, "only a batch that was proposed here has a proposal id");
     const results = this.#context.machine.results.separate?.(resultsOfCommands) ?? resultsOfCommands;
     assert(results.length === batch.writes.length + batch.prefix, "every write has exactly one result");
     this.#lastBatchMs = this.#context.clock.nowMs() - batch.startedAtMs;
@@ -558,4 +560,20 @@ function oldestAt(writes: readonly Write[]): number {
 
 function hasRoomFor(write: Write, pacer: WritePacer): boolean {
   return write.weight === 0 || (pacer.hasRoomFor(write) && write.source?.isCongested() !== true);
+}
+
+/** The error for a command that the state version does not support yet. It names the members to wait for. */
+export function tooNewError({ machine, newestVersion, state, others, peers }: Context): SynodError {
+  if (newestVersion === state.version && newestVersion < machine.versions.newest)
+    return new SynodError(
+      "SYNOD_ERR_UPDATING",
+      "The setting holdStateVersion keeps the cluster's state at an earlier version, which does not support this request. Nothing was changed. Remove that setting first.",
+    );
+  const awaited = others.filter(({ id }) => (peers.versionOf(id) ?? 0) <= state.version);
+  if (awaited.length === 0) return new SynodError("SYNOD_ERR_UPDATING");
+  const names = awaited.map(({ name }) => name).join(", ");
+  return new SynodError(
+    "SYNOD_ERR_UPDATING",
+    `The cluster cannot do this until all members run a release that supports it. Waiting for ${names}: update or start them, or remove them from the cluster. Nothing was changed.`,
+  );
 }

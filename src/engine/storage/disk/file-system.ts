@@ -1,12 +1,13 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { promisify } from "node:util";
 import { close, constants, fdatasync, fstat, ftruncate, open, read, write } from "node:fs";
 import { mkdir, open as openFile, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { readDirect } from "./direct-read.ts";
+import { assert } from "../../../base/codec/assert.ts";
 import { DiskThread } from "./disk-thread.ts";
 import { twoStepWriter } from "./two-step-writer.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { privateMode } from "./private-mode.ts";
-import { whenFilesAreFree } from "./wait-for-files.ts";
 import type { DurableWriter, FileHandle, FileSystem, OpenMode } from "../interface.ts";
 
 const OPEN_FLAGS = { create: "wx+", read: "r", reread: constants.O_RDONLY | constants.O_DIRECT, write: "r+" } as const;
@@ -103,14 +104,10 @@ async function openDirect(path: string): Promise<FileHandle> {
 
 async function openHandle(path: string, mode: OpenMode): Promise<FileHandle> {
   const permissions = mode === "create" ? await privateMode("file", path) : undefined;
-  return new Promise((resolve, reject) => {
-    open(path, OPEN_FLAGS[mode], permissions, (error, fd) =>
-      error === null ? resolve(new NodeFileHandle(fd, mode === "reread")) : reject(error),
-    );
-  });
+  return new NodeFileHandle(await promisify(open)(path, OPEN_FLAGS[mode], permissions), mode === "reread");
 }
 
-/** Uses the callback API of node:fs, which costs less per call than the promise API. */
+/** It holds a plain descriptor, which the disk thread uses too. */
 class NodeFileHandle implements FileHandle {
   readonly fd: number;
   readonly #direct: boolean;
@@ -122,55 +119,89 @@ class NodeFileHandle implements FileHandle {
 
   async write(bytes: Uint8Array, position: number): Promise<void> {
     for (let done = 0; done < bytes.length;) {
-      const written = await this.#writeSome(bytes, done, position + done);
+      const { bytesWritten: written } = await promisify(write)(
+        this.fd,
+        bytes,
+        done,
+        bytes.length - done,
+        position + done,
+      );
       if (written === 0) throw new Error("write() wrote 0 bytes");
       done += written;
     }
   }
 
   async read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
+    assert(into === undefined || into.length >= length, "the memory of a read has room for it");
     const bytes = into?.subarray(0, length) ?? new Uint8Array(length);
     if (this.#direct) return readDirect(this.fd, position, bytes);
     let done = 0;
     while (done < length) {
-      const got = await this.#readSome(bytes, done, position + done);
+      const { bytesRead: got } = await promisify(read)(this.fd, bytes, done, length - done, position + done);
       if (got === 0) break;
       done += got;
     }
     return bytes.subarray(0, done);
   }
 
-  size(): Promise<number> {
-    return new Promise((resolve, reject) => {
-      fstat(this.fd, (error, stats) => (error === null ? resolve(stats.size) : reject(error)));
-    });
+  async size(): Promise<number> {
+    return (await promisify(fstat)(this.fd)).size;
   }
 
   truncate(size: number): Promise<void> {
-    return new Promise((resolve, reject) => ftruncate(this.fd, size, (error) => (error ? reject(error) : resolve())));
+    return promisify(ftruncate)(this.fd, size);
   }
 
   datasync(): Promise<void> {
-    return new Promise((resolve, reject) =>
-      fdatasync(this.fd, (error) => (error === null ? resolve() : reject(error))),
-    );
+    return promisify(fdatasync)(this.fd);
   }
 
   close(): Promise<void> {
-    return new Promise((resolve, reject) => close(this.fd, (error) => (error ? reject(error) : resolve())));
+    return promisify(close)(this.fd);
   }
+}
 
-  #writeSome(bytes: Uint8Array, from: number, position: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      const done = (error: Error | null, count: number): void => (error === null ? resolve(count) : reject(error));
-      write(this.fd, bytes, from, bytes.length - from, position, done);
-    });
-  }
+/** With O_DIRECT, the position, the length and the memory must all be aligned to the blocks of the disk. */
+const BLOCK_BYTES = 4096;
 
-  #readSome(bytes: Uint8Array, from: number, position: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      const done = (error: Error | null, count: number): void => (error === null ? resolve(count) : reject(error));
-      read(this.fd, bytes, from, bytes.length - from, position, done);
-    });
+/** Aligned memory that no read is using. */
+let spare: Uint8Array | null = null;
+
+/** Fills `into` from any position of a file that was opened with O_DIRECT. Returns less only at the end of the file. */
+async function readDirect(fd: number, position: number, into: Uint8Array): Promise<Uint8Array> {
+  const skipped = position % BLOCK_BYTES;
+  const length = Math.ceil((skipped + into.length) / BLOCK_BYTES) * BLOCK_BYTES;
+  const memory = spare !== null && spare.length >= length ? spare : alignedMemory(length);
+  spare = null;
+  const { bytesRead } = await promisify(read)(fd, memory, 0, length, position - skipped);
+  const wanted = memory.subarray(skipped, Math.min(bytesRead, skipped + into.length));
+  into.set(wanted);
+  if (memory.length <= 256 * BLOCK_BYTES) spare = memory;
+  return into.subarray(0, wanted.length);
+}
+
+/** V8 maps whole pages for a resizable buffer, so it begins at the start of a page. */
+function alignedMemory(length: number): Uint8Array {
+  return new Uint8Array(new ArrayBuffer(length, { maxByteLength: length }), 0, length);
+}
+
+/** The pause after an attempt has failed, so slow attempts never overlap. */
+const RETRY_MS = 100;
+/** EMFILE: this process has too many open files. ENFILE: the whole system does. */
+const SHORTAGES: ReadonlySet<string | undefined> = new Set(["EMFILE", "ENFILE"]);
+
+/**
+ * Retries `open` until a file descriptor is available. Running out of descriptors is not a disk fault and clears up as
+ * connections close, so it must not fence a member. `waiting` is called once if `open` has to be retried.
+ */
+export async function whenFilesAreFree<T>(open: () => Promise<T>, waiting: (error: Error) => void): Promise<T> {
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      return await open();
+    } catch (error) {
+      if (!(error instanceof Error) || !SHORTAGES.has((error as NodeJS.ErrnoException).code)) throw error;
+      if (isFirst) waiting(error);
+    }
+    await pause(RETRY_MS);
   }
 }

@@ -241,6 +241,8 @@ export class LogWriter {
     const records = batch.records.length;
     this.#advance(batch);
     this.#durable += records;
+    assert(this.#durable <= this.#appended, "only appended records become durable");
+    assert(!this.#failed, "nothing becomes durable after a failed sync");
     listener.onSync?.({ seconds, records, bytes: batch.bytes.length });
     if (records > 0) listener.onDurable(this.#durable);
     // A probe holds nothing that a mark could protect.
@@ -348,6 +350,7 @@ export class LogWriter {
       earlierSlot: Math.min(segments.highestSlot, repeatsAbove ?? Infinity),
     };
     writeSegmentHeader(writer, { segment, sizeBytes, promised, ownRound, chosenThrough, ...slots });
+    assert(writer.length === SEGMENT_HEADER_BYTES, "a segment header has a fixed size");
     return writer.raw(bytes).take();
   }
 

@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import type { LogRecord } from "../../../paxos/records.ts";
 import { entrySlot } from "./log-summary.ts";
@@ -50,6 +51,7 @@ export class SegmentIndex {
 
   /** Adds the next batch of the segment. */
   add({ records, offset, end }: { records: readonly LogRecord[]; offset: number; end: number }): void {
+    assert(offset >= this.#end, "the batches of a segment do not overlap");
     if (offset !== this.#end) this.#wholeFrom = offset;
     this.#end = end;
     for (const record of records) {

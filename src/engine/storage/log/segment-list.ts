@@ -1,3 +1,4 @@
+import { assert } from "../../../base/codec/assert.ts";
 import { join, segmentName } from "../folder/folder-layout.ts";
 import type { FileSystem } from "../interface.ts";
 import type { SegmentIndex, SlotRun } from "./segment-index.ts";
@@ -80,6 +81,7 @@ export class SegmentList {
   }
 
   add(segment: SegmentEntry): void {
+    assert(segment.segment > (this.#segments.at(-1)?.segment ?? 0), "segments are listed oldest first");
     this.#segments.push(segment);
   }
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { VersionUpgrade } from "../../../../src/engine/member/membership/version-upgrade.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
+import { tooNewError } from "../../../../src/engine/member/writes/write-router.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { decodeCommand } from "../../../../src/store/commands.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
 import { fake } from "../fake.ts";
-import { tooNewError } from "../../../../src/engine/member/writes/too-new.ts";
 import type { Context } from "../../../../src/engine/member/context.ts";
 
 const A = memberIdOf(1);

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { whenFilesAreFree } from "../../../../src/engine/storage/disk/wait-for-files.ts";
+import { whenFilesAreFree } from "../../../../src/engine/storage/disk/file-system.ts";
 
 function failure(code: string): Error {
   return Object.assign(new Error(`${code}: it failed`), { code });
