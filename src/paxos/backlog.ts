@@ -15,7 +15,7 @@ export class Backlog {
   #queuedBytes = 0;
   readonly #unchosenSizes: { slot: Slot; bytes: number }[] = [];
   #unchosenBytes = 0;
-  /** Since when the oldest of these slots has been the next one to be chosen. */
+  /** Since when the oldest proposed slot has been the next one to be chosen. */
   #waitingSinceMs = 0;
   #stalled = false;
 
@@ -74,7 +74,7 @@ export class Backlog {
     return this.#stalled;
   }
 
-  /** The followers are more patient: see `ChosenStall`. */
+  /** Updates `stalled`. The followers wait longer before they replace the leader: see `ChosenStall`. */
   checkStall(): void {
     const { nowMs, timings, timeouts } = this.#context;
     const waitedMs = nowMs - this.#waitingSinceMs;

@@ -1,9 +1,9 @@
 import { type MemberId, NO_MEMBER_ID } from "./ids.ts";
 
 /**
- * A ballot number. Ballots are ordered by round, then by member id. Each one belongs to a single member and to one run
- * of its process, so two proposers never use the same ballot (Paxos Made Simple, section 2.5: disjoint sets of proposal
- * numbers; rule 5a, one boot, one ballot).
+ * The paper's proposal number. Ballots are ordered by round, then by member id. Each one belongs to a single member and
+ * to one run of its process, so two proposers never use the same ballot (Paxos Made Simple, section 2.5: disjoint sets
+ * of proposal numbers; rule 5a, one boot, one ballot).
  */
 export interface Ballot {
   readonly round: number;

@@ -18,7 +18,7 @@ export interface Context {
   /** The members that do not work, and those that lag (rule 9a, health). Only `PaxosCore` sets them. */
   readonly sick: Set<MemberId>;
   readonly behind: Set<MemberId>;
-  /** What the inputs of the same names said last. Only `PaxosCore` sets them. */
+  /** What the latest inputs said about the links, the disk and the state. Only `PaxosCore` sets them. */
   readonly linksDown: Set<MemberId>;
   diskFull: boolean;
   diverged: boolean;

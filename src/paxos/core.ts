@@ -110,7 +110,7 @@ export interface CoreStatus {
  * The core reads no clock, draws no random numbers and does no I/O (rule 27, pure core). The same code runs in a
  * member, in the tests and in the simulator.
  *
- * This class makes no decision of the protocol. It passes each input to the part that does: see README.md.
+ * This class passes each input to the part that handles it, and runs the parts in order: see README.md.
  */
 export class PaxosCore {
   readonly #context: Context;

@@ -59,7 +59,7 @@ export class Election {
   #preVotes: PreVoteRound[] = [];
   /** This member's campaigns that timed out since it last had a leader. */
   #timedOutCampaigns = 0;
-  /** The highest round in any reply. The next campaign uses a higher one. */
+  /** The highest round that a peer has mentioned. The next campaign uses a higher one. */
   #highestSeenRound = 0;
   /** Linked peers whose disk is full. */
   readonly #full = new Set<MemberId>();
@@ -125,7 +125,6 @@ export class Election {
     return this.#preVotes.length > 0;
   }
 
-  /** The highest round that any reply mentioned. */
   get highestSeenRound(): number {
     return this.#highestSeenRound;
   }

@@ -10,9 +10,9 @@ export type FollowerState =
   | "replicating"
   /** It fetches older entries or a snapshot. Meanwhile it gets accepts and votes, but it can apply none of them. */
   | "catchingUp"
-  /** It still catches up, and its accepts have piled up or left the leader's memory. It gets more only to vote. */
+  /** It catches up, and its accepts have piled up or left the leader's memory. It gets more if its vote is needed. */
   | "parked"
-  /** Its link is closed. It gets nothing. */
+  /** Its link is closed. It gets no entries. */
   | "disconnected";
 
 /** What the leader has sent to one other member in this ballot, and heard from it. `PhaseTwo` keeps its votes. */

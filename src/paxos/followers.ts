@@ -57,7 +57,7 @@ export class Followers {
     return progress !== undefined && holds(progress);
   }
 
-  /** A leader without such a quorum steps down (rule 8, quorum-connected leader). */
+  /** A leader that has lost contact with a quorum steps down (rule 8, quorum-connected leader). */
   inContactWithQuorum(): boolean {
     return isQuorum(this.#context.configuration, (voter) => this.inContactWith(voter));
   }

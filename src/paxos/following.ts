@@ -84,8 +84,8 @@ export class Following {
   }
 
   /**
-   * If the chosen value differs from the one that the leader proposed, a higher ballot has overtaken the leader. It
-   * must step down before it learns the value: its next "chosen ≤ c" would be false at its own ballot (rule 3a, when
+   * If this member leads, and a chosen value differs from the one that it proposed, a higher ballot has won. It must
+   * step down before it learns the value: its next "chosen ≤ c" would be false at its own ballot (rule 3a, when
    * chosen).
    */
   handleChosenEntries(from: MemberId, message: ChosenEntries): void {

@@ -101,7 +101,7 @@ export class Leader {
 
   /**
    * Proposes a batch of commands as one slot. During a transfer or a configuration change the batch is queued. A batch
-   * above the size limit is refused.
+   * that does not fit into the backlog is refused.
    *
    * Commands may follow the barrier at once. Entries are applied in slot order, so nothing is answered before the
    * barrier is chosen (rule 3, adopt per slot).

@@ -18,6 +18,9 @@ const MAX_FIRST_ROUND = 2 ** 48;
 /** No cluster reaches this slot. Below it, adding small numbers to a slot never loses precision. */
 const MAX_SLOT = 2 ** 50;
 
+/** Above the largest command that a peer may forward, and low enough for every message that carries the value on. */
+const MAX_VALUE_BYTES = 17 * 1024 * 1024;
+
 /** The part of the receiver's state that is needed to validate a message. */
 export interface Receiver {
   readonly self: MemberId;
@@ -58,6 +61,9 @@ export function faultIn(from: MemberId, message: Message, receiver: Receiver): s
     case "chosenEntries":
       return faultInChosen(message.values, (index) => message.fromSlot + index, receiver);
     case "promise": {
+      // A slot that appears twice could be called chosen with two values.
+      if (message.entries.some(({ slot }, index, all) => slot <= (all[index - 1]?.slot ?? 0)))
+        return "its slots do not rise";
       const chosen = message.entries.filter((entry) => entry.chosen);
       const values = message.entries.map(({ value }) => value);
       return (
@@ -107,6 +113,7 @@ function faultInChosen(
 function faultInValues(values: readonly ValueBytes[]): string | null {
   try {
     for (const bytes of values) {
+      if (bytes.length > MAX_VALUE_BYTES) return "a value is too large";
       const value = checkValue(bytes);
       if (value?.kind === "configuration" && !isConfiguration(value.configuration)) return "a configuration is invalid";
     }

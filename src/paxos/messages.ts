@@ -1,7 +1,7 @@
 import type { Ballot } from "./ballot.ts";
 import type { MemberId, Slot } from "./ids.ts";
 
-/** The encoded value of a slot (see value.ts). It is stored and forwarded without being decoded. */
+/** The encoded value of a slot (see value.ts). It is stored and forwarded without being encoded again. */
 export type ValueBytes = Uint8Array;
 
 /**

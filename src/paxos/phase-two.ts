@@ -66,7 +66,7 @@ export class PhaseTwo {
     return true;
   }
 
-  /** The leader's own vote counts once its record is durable (rule 5, durable first). Returns true if one now is. */
+  /** The leader's own vote counts once its record is durable (rule 5, durable first). Returns true if more count. */
   ownDurable(record: number): boolean {
     let done = 0;
     for (const own of this.#ownAccepts) {
@@ -92,7 +92,7 @@ export class PhaseTwo {
     return true;
   }
 
-  /** `voter` has accepted every slot from `slot` to the result. */
+  /** `voter` has accepted every slot from `slot` to the result. A result below `slot` is no vote. */
   #votedThrough(voter: MemberId, slot: number): number {
     if (voter === this.#context.self) return this.#ownThrough;
     const vote = this.#votes.get(voter);

@@ -22,7 +22,7 @@ type StepDownReason = Extract<PaxosEvent, { type: "steppedDown" }>["reason"];
  * The proposer (Paxos Made Simple, section 2.2). It opens a ballot and runs phase 1. With the promises of a quorum it
  * leads and runs phase 2, until it meets a higher ballot.
  *
- * It is safe to campaign or to give up at any time. `Pacemaker` decides when that is useful.
+ * It is safe to campaign or to give up at any time. `Pacemaker` and `LeadershipTransfer` decide when that is useful.
  */
 export class Proposer {
   readonly #context: Context;

@@ -85,7 +85,7 @@ export class ReplicaLog {
     return this.#last;
   }
 
-  /** Every slot up to this one is chosen and applied. Its value is here, on disk or in the snapshot. */
+  /** Every slot up to this one is known to be chosen. Its value is here, on disk or in the snapshot. */
   get chosenThrough(): Slot {
     return this.#chosenThrough;
   }

@@ -192,9 +192,9 @@ export function needsLogTime(command: Uint8Array): boolean {
   return code === COMMANDS.grantLease.code || code === COMMANDS.renewLease.code;
 }
 
-/** Whether this encoded command renews one lease. */
+/** Whether this encoded command renews one lease: a code and an id of eight bytes. A peer can forward any length. */
 export function isRenewal(command: Uint8Array): boolean {
-  return command[0] === COMMANDS.renewLease.code;
+  return command[0] === COMMANDS.renewLease.code && command.length === 1 + 8;
 }
 
 /** Whether a client may send this encoded command. */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { DEFAULT_LIMITS } from "../../src/engine/transport/limits.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import { faultIn, type Receiver } from "../../src/paxos/message-check.ts";
 import type { Message } from "../../src/paxos/messages.ts";
@@ -72,6 +73,11 @@ describe("a message from member 2", () => {
       "backwards",
     ],
     ["contradicts what is chosen", chosen(commands("other")), "another value is chosen in slot 3"],
+    [
+      "has a value that fits in its accept, but not in a promise",
+      accept(commands("x".repeat(DEFAULT_LIMITS.messageBytes - 90))),
+      "too large",
+    ],
     ["has a value that is none", accept(Uint8Array.of(250, 1)), "malformed"],
     [
       "has a configuration without voters",

@@ -4,6 +4,10 @@ import type { LeaseId } from "../../../src/store/records.ts";
 import { refused, type StoreResult } from "../../../src/store/results.ts";
 import { put } from "../helpers.ts";
 import { WriteWorld } from "../../engine/member/writes/write-world.ts";
+import { COMMANDS } from "../../../src/store/command-table.ts";
+import { joinRenewals } from "../../../src/store/leases/joined-renewals.ts";
+import { separateResults } from "../../../src/store/results.ts";
+import { StoreState } from "../../../src/store/store-state.ts";
 
 const renew = (id: LeaseId): Uint8Array => encodeCommand({ type: "renewLease", id });
 const renewed = (id: LeaseId): StoreResult => ({ type: "leaseRenewed", id, ttlMs: 10_000 });
@@ -74,4 +78,15 @@ describe("the renewals of one turn", () => {
     world.router.route();
     expect(sent(world)).toEqual([[1n, 2n].map((id) => ({ type: "renewLease", id }))]);
   });
+});
+
+const renewalWith = (idBytes: number) => ({
+  command: Uint8Array.of(COMMANDS.renewLease.code, ...Buffer.alloc(idBytes, 1)),
+});
+
+it.each([0, 7, 8, 9, 16])("each renewal gets one result, also beside one whose id has %i bytes", (idBytes) => {
+  const state = new StoreState();
+  const { commands } = joinRenewals([renewalWith(8), renewalWith(idBytes), renewalWith(8)]);
+  expect(separateResults(commands.flatMap((command) => state.begin(1, command) ?? []))).toHaveLength(3);
+  expect(commands).toHaveLength(idBytes === 8 ? 1 : 2);
 });
