@@ -108,7 +108,7 @@ export const PEERS: readonly Plant[] = [
       {
         file: REPLACEMENT,
         replace: "if (voter === undefined)",
-        by: 'if (namesakes.length === 0) return { type: "add" }; if (voter === undefined)',
+        by: 'if (namesakes.length === 0) return { type: "add", ...self }; if (voter === undefined)',
       },
     ],
   },
@@ -117,7 +117,11 @@ export const PEERS: readonly Plant[] = [
     rule: "13a",
     mistake: "The learner of an interrupted replacement is never removed.",
     patches: [
-      { file: REPLACEMENT, replace: "if (learner !== undefined)", by: "if (learner !== undefined && bootstrapped)" },
+      {
+        file: "engine/cluster/join-step.ts",
+        replace: "if (stale !== undefined)",
+        by: "if (stale !== undefined && bootstrapped)",
+      },
     ],
   },
 ];

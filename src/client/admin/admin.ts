@@ -8,6 +8,7 @@ import { type ChangeOptions, MemberClient } from "../../engine/calls/member-clie
 import { membersNamed } from "../../engine/cluster/members-named.ts";
 import { type RetryOptions, retry } from "../../engine/calls/http-retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
+import { nextJoinStep } from "../../engine/cluster/join-step.ts";
 
 /** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */
 const CALL_MS = 35_000;
@@ -126,19 +127,20 @@ export class AdminClient {
    * it was removed.
    */
   async promoteWhenCaughtUp(
-    { id, name }: MemberEntry,
+    { id, name, address }: MemberEntry,
     { waitMs, onBehind, ...options }: CatchUpOptions,
   ): Promise<Members> {
     const untilMs = performance.now() + waitMs;
     for (;;) {
       const known = await this.members();
       const learner = known.members.find((member) => member.id === id);
-      if (learner === undefined && this.isConclusive(known))
+      // The caller has named one learner, so this never touches another.
+      const step = nextJoinStep({ id, name, address, bootstrapped: true }, learner === undefined ? [] : [learner]);
+      if (step.type === "wasRemoved" && this.isConclusive(known))
         throw new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", `${name} was removed before it could be promoted.`);
       if (typeof learner?.behind === "number") onBehind?.(learner.behind);
       // Promoting a voter again is harmless, and resolves when its earlier promotion is done.
-      const promoted =
-        learner?.caughtUp === true || learner?.role === "voter" ? await this.#tryPromote(id, options) : null;
+      const promoted = step.type === "promote" || step.type === "done" ? await this.#tryPromote(id, options) : null;
       if (promoted !== null) return promoted;
       if (performance.now() >= untilMs) {
         if (learner === undefined) throw new SynodError("SYNOD_ERR_NO_LEADER");

@@ -4,6 +4,7 @@ import { isLive, learnersOf, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedMember } from "./observed.ts";
 import { configuredAt, isInitialMember, type Situation } from "./situation.ts";
 import { act, type Step, wait } from "./step.ts";
+import { type JoinStep, nextJoinStep } from "../../engine/cluster/join-step.ts";
 
 /**
  * The next step toward making the member in a pod a voter. It joins as a learner and is promoted once it has caught up
@@ -16,32 +17,31 @@ export function joinStep(
   replaced: ConfiguredMember | null,
 ): Step | null {
   const member = situation.members.get(ordinal);
-  const learner = configuredAt(situation, stable, ordinal).find(({ role }) => role === "learner");
-  if (learner !== undefined)
-    return learner.id === member?.id && member.cluster !== null ? promoteStep(stable, learner, replaced) : null;
-  if (member === undefined || !canJoin(stable, member)) return null;
+  if (member === undefined) return null;
+  const { type } = stepOf(situation, stable, member);
+  if (type === "catchUp") return wait(`Waiting for ${member.name} to catch up with the leader.`);
+  if (type === "promote") return promoteStep(stable, member, replaced);
+  if (type !== "add" || !canJoin(stable, member)) return null;
   if (learnersOf(stable).length >= MAX_MEMBERS)
     return wait(`${member.name} cannot join yet: the cluster already has ${MAX_MEMBERS} learners, the maximum.`);
   return act([addLearner(situation, stable, member)], `Adding ${member.name} as a learner.`);
 }
 
-/** The member belongs to no cluster, and this configuration has never listed it. */
-function canJoin({ members, removed }: ObservedConfiguration, member: ObservedMember): boolean {
-  return (
-    member.cluster === null &&
-    member.fence === null &&
-    !removed.includes(member.id) &&
-    members.every(({ id }) => id !== member.id)
+function stepOf(situation: Situation, stable: ObservedConfiguration, member: ObservedMember): JoinStep {
+  const { id, ordinal, cluster } = member;
+  const address = memberAddress(situation.observed.cluster, ordinal);
+  return nextJoinStep(
+    { id, name: podName(situation.name, ordinal), address, bootstrapped: cluster !== null },
+    configuredAt(situation, stable, ordinal).map((each) => ({ ...each, caughtUp: each.caughtUp && isLive(each) })),
   );
 }
 
-function promoteStep(
-  stable: ObservedConfiguration,
-  learner: ConfiguredMember,
-  replaced: ConfiguredMember | null,
-): Step {
-  if (learner.caughtUp !== true || !isLive(learner))
-    return wait(`Waiting for ${learner.name} to catch up with the leader.`);
+/** The member is not fenced, and this configuration has never listed it. */
+function canJoin({ members, removed }: ObservedConfiguration, member: ObservedMember): boolean {
+  return member.fence === null && !removed.includes(member.id) && members.every(({ id }) => id !== member.id);
+}
+
+function promoteStep(stable: ObservedConfiguration, learner: ObservedMember, replaced: ConfiguredMember | null): Step {
   // No quorum check is needed: `stable` has a live majority, and adding a live voter preserves that majority.
   if (replaced === null && votersOf(stable).length >= MAX_MEMBERS)
     return wait(`${learner.name} cannot vote yet: the cluster already has ${MAX_MEMBERS} voters, the maximum.`);
@@ -78,7 +78,7 @@ export function retryInterruptedJoin(situation: Situation): Step | null {
   const uninformed = [...members.values()].find(
     (member) =>
       member.ordinal < desired &&
-      member.cluster === null &&
+      stepOf(situation, stable, member).type === "add" &&
       member.fence === null &&
       !isInitialMember(situation, member.id) &&
       stable.members.some(({ id }) => id === member.id),
@@ -93,15 +93,15 @@ export function retryInterruptedJoin(situation: Situation): Step | null {
  * the new member needs.
  */
 export function removeStaleLearner(situation: Situation): Step | null {
-  const { stable, members, name, clusterId } = situation;
+  const { stable, members } = situation;
   if (stable === null) return null;
-  for (const learner of learnersOf(stable)) {
-    const member = [...members.values()].find(({ ordinal }) => podName(name, ordinal) === learner.name);
-    if (member === undefined || member.id === learner.id || (member.cluster !== null && member.cluster !== clusterId))
-      continue;
+  for (const member of members.values()) {
+    const step = stepOf(situation, stable, member);
+    if (step.type !== "removeStale" || (member.cluster !== null && member.cluster !== situation.clusterId)) continue;
+    const name = podName(situation.name, member.ordinal);
     return act(
-      [{ type: "removeMember", id: learner.id, name: learner.name, configuration: stable.slot }],
-      `Removing the learner ${learner.name} (${learner.id}), because its pod now runs another member.`,
+      [{ type: "removeMember", id: step.id, name, configuration: stable.slot }],
+      `Removing the learner ${name} (${step.id}), because its pod now runs another member.`,
     );
   }
   return null;

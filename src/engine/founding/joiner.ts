@@ -19,6 +19,7 @@ import { lastHeard, planReplacement } from "./replacement.ts";
 import { beginCluster } from "../cluster/begin-cluster.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
 import { type Pace, Rounds } from "./rounds.ts";
+import { type JoinCalls, takeJoinStep } from "../cluster/join-step.ts";
 
 const NO_LEADER =
   "The cluster exists, but no leader answers. Start its other members. If most of them have lost their data, use synod recover.";
@@ -27,12 +28,8 @@ const NEEDS_RESERVATION =
 const LOST_DATA = "This member has lost its data, and replaces its old self. Check that its folder survives restarts.";
 
 /** The calls to a listed member. Each has a timeout, and proves the cluster key if there is one. */
-export interface PeerCalls {
+export interface PeerCalls extends JoinCalls {
   status(): Promise<Report>;
-  members(): Promise<Members>;
-  add(address: string, plan: { id: string; configuration: number }): Promise<unknown>;
-  promote(id: string, plan: { replaces: string; configuration: number }): Promise<unknown>;
-  remove(id: string, plan: { configuration: number }): Promise<unknown>;
 }
 
 export interface JoinerParts extends Pace {
@@ -227,17 +224,14 @@ export class Joiner {
     const silentMs = (id: string): number => nowMs - (this.#heardAtMs.get(id) ?? nowMs);
     const step = planReplacement({ self, bootstrapped, hasKey, members, silentMs });
     if (step.type === "wait") return step.reason;
+    if (step.type === "catchUp") return "It is catching up as a learner.";
     if (step.type === "done") this.#done = true;
-    if (step.type === "remove") await led.via.remove(step.old, { configuration });
     if (step.type === "add") {
       if (!this.#askedToJoin) this.#parts.onProgress("warn", LOST_DATA);
       this.#askedToJoin = true;
-      await led.via.add(self.address, { id: self.id, configuration });
     }
-    if (step.type === "replace") {
-      await led.via.promote(self.id, { replaces: step.old, configuration });
-      this.#parts.onProgress("info", `replaced its old self, ${step.old}`);
-    }
+    await takeJoinStep(led.via, step, { plannedFrom: configuration });
+    if (step.type === "promote") this.#parts.onProgress("info", `replaced its old self, ${step.replaces}`);
     return null;
   }
 

@@ -1,14 +1,12 @@
 import type { MemberEntry, Members } from "../cluster/types.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import { includesQuorum } from "./founding.ts";
+import { type JoinStep, nextJoinStep } from "../cluster/join-step.ts";
 
 /** The least silence of an old id. On slow links the leader's own measure of contact lasts longer, and counts too. */
 export const SILENT_MS = 5_000;
 
-export type Step =
-  | { readonly type: "wait"; readonly reason: string }
-  | { readonly type: "add" | "done" }
-  | { readonly type: "remove" | "replace"; readonly old: string };
+export type Step = JoinStep | { readonly type: "wait"; readonly reason: string };
 
 export interface Situation {
   readonly self: MemberInfo;
@@ -33,11 +31,7 @@ export function planReplacement(situation: Situation): Step {
     return wait(`The cluster has no voter named ${self.name}. To add it, run: synod member add ${self.address}`);
   const reason = objection(situation, namesakes);
   if (reason !== null) return wait(reason);
-  // A disk that was lost during an earlier replacement has left this learner behind.
-  const learner = namesakes.find(({ role }) => role === "learner");
-  if (learner !== undefined) return { type: "remove", old: learner.id };
-  if (!bootstrapped) return { type: "add" };
-  return own?.caughtUp === true ? { type: "replace", old: voter.id } : wait("It is catching up as a learner.");
+  return nextJoinStep({ ...self, bootstrapped, replaces: voter.id }, members);
 }
 
 function objection({ self, hasKey, members, silentMs }: Situation, namesakes: readonly MemberEntry[]): string | null {

@@ -1,12 +1,11 @@
-import type { MemberEntry, Status } from "../cluster/types.ts";
-import { memberId } from "../../paxos/ids.ts";
+import type { Members, Status } from "../cluster/types.ts";
 import type { RestoreNote } from "../storage/folder/restore-note.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { PROBATION_MS } from "./former-peers.ts";
 import { type Answer, includesQuorum, type Report, survey } from "./founding.ts";
 import type { Peer } from "./peer-list.ts";
 import { type Pace, Rounds } from "./rounds.ts";
-import type { Membership } from "../cluster/membership.ts";
+import { type JoinCalls, nextJoinStep, takeJoinStep } from "../cluster/join-step.ts";
 
 const ONE_STATE =
   "Only one member may bring the state. Empty the other folders, and add their members. Or empty all folders, and restore or import with --peers.";
@@ -17,7 +16,7 @@ export interface GathererParts extends Pace {
   /** The addresses of the other members that the start command lists. */
   readonly listed: readonly string[];
   /** Of this member. */
-  readonly membership: Pick<Membership, "members" | "add" | "promote" | "remove">;
+  readonly membership: JoinCalls;
   own(): Report;
   ask(address: string): Promise<Report>;
   /** Starts the member that was held. */
@@ -88,17 +87,16 @@ export class Gatherer {
   async #round(): Promise<string | null> {
     if (this.holds) return this.#release(this.#parts.begin);
     if (this.#others.length === 0) return this.#watchBystanders();
-    const { members, configuration, pending } = await this.#parts.membership.members();
-    if (pending !== false) return "It needs a leader that has completed the last change of members.";
+    const list = await this.#parts.membership.members();
+    if (list.pending !== false) return "It needs a leader that has completed the last change of members.";
     const lacking = this.#others.filter(
-      (peer) => !members.some((one) => one.name === peer.name && one.role === "voter"),
+      (peer) => !list.members.some((one) => one.name === peer.name && one.role === "voter"),
     );
     if (lacking.length === 0) return this.#finish();
     const { answers, missing } = await survey(lacking, this.#parts.ask);
     const reasons = [...missing];
     for (const answer of answers) {
-      const learner = members.find((one) => one.name === answer.name);
-      const reason = this.#objection(answer) ?? (await this.#advance(answer, learner, configuration));
+      const reason = this.#objection(answer) ?? (await this.#advance(answer, list));
       if (reason === null) return null;
       reasons.push(reason);
     }
@@ -183,17 +181,11 @@ export class Gatherer {
   }
 
   /** Takes one step toward a vote for this member, or returns why it cannot. */
-  async #advance(
-    { name, address, report }: Answer,
-    learner: MemberEntry | undefined,
-    plannedFrom: number,
-  ): Promise<string | null> {
-    const { membership } = this.#parts;
-    // A learner with another id has lost its disk.
-    if (learner !== undefined && learner.id !== report.id) await membership.remove(learner.id, { plannedFrom });
-    else if (report.cluster === null) await membership.add({ address, id: memberId(report.id) }, { plannedFrom });
-    else if (learner?.caughtUp === true) await membership.promote(learner.id, { plannedFrom });
-    else return learner === undefined ? `${name} was removed. Empty its folder.` : `${name} is catching up.`;
+  async #advance({ name, address, report }: Answer, { members, configuration }: Members): Promise<string | null> {
+    const step = nextJoinStep({ id: report.id, name, address, bootstrapped: report.cluster !== null }, members);
+    if (step.type === "wasRemoved") return `${name} was removed. Empty its folder.`;
+    if (step.type === "catchUp") return `${name} is catching up.`;
+    await takeJoinStep(this.#parts.membership, step, { plannedFrom: configuration });
     return null;
   }
 }

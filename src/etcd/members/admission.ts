@@ -1,9 +1,11 @@
 import type { Fetch } from "../../engine/calls/http-call.ts";
 import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
-import { isMemberId, type MemberId } from "../../paxos/ids.ts";
+import { isMemberId } from "../../paxos/ids.ts";
 import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
+import { type Newcomer, nextJoinStep, takeJoinStep } from "../../engine/cluster/join-step.ts";
+import type { MemberInfo } from "../../paxos/configuration.ts";
 
 export interface AdmissionParts {
   readonly roster: Roster;
@@ -23,11 +25,17 @@ export function awaitsAdmission({ votes, autoPromote, clientUrls, etcdId, member
  * repeated, so the next leader resumes. The cluster calls the newcomer, so no stranger can ask to join.
  */
 export async function admit(parts: AdmissionParts, listed: Listed): Promise<void> {
-  const { roster, membership } = parts;
+  const { info, clientUrls } = listed;
   // A member that has published its URLs has applied the log.
-  if (listed.info !== null && listed.clientUrls.length > 0) return void (await membership.promote(listed.info.id, {}));
-  const newcomer = await findNewcomer(parts, listed);
-  if (newcomer === null) return;
+  const caughtUp = info !== null && clientUrls.length > 0;
+  const newcomer = caughtUp ? { ...info, bootstrapped: true } : await findNewcomer(parts, listed);
+  if (!newcomer.bootstrapped) await claimReservation(parts.roster, listed, newcomer);
+  const step = nextJoinStep(newcomer, info === null ? [] : [{ ...info, role: "learner", caughtUp }]);
+  await takeJoinStep(parts.membership, step, {});
+}
+
+/** A reservation serves only one member id. Throws if the newcomer may not have it. */
+async function claimReservation(roster: Roster, listed: Listed, newcomer: MemberInfo): Promise<void> {
   await roster.edit((entries) => {
     const entry = entries.find(({ etcdId }) => etcdId === listed.etcdId);
     if (entry?.peerUrls.some((url) => addressOf(url) === newcomer.address) !== true)
@@ -42,20 +50,16 @@ export async function admit(parts: AdmissionParts, listed: Listed): Promise<void
       );
     return withEntry(entries, { ...entry, memberId: newcomer.id });
   });
-  await membership.add(newcomer, {});
 }
 
-/** The empty process at one of the reserved addresses. Throws if no address answers. */
-async function findNewcomer(
-  parts: AdmissionParts,
-  { peerUrls, memberId }: Listed,
-): Promise<{ readonly address: string; readonly id: MemberId } | null> {
+/** The process at one of the reserved addresses. Throws if no address answers. */
+async function findNewcomer(parts: AdmissionParts, { peerUrls, memberId }: Listed): Promise<Newcomer & MemberInfo> {
   const ask = async (address: string) => ({ address, status: await clientOf(parts, address).status() });
   const { address, status } = await Promise.any(peerUrls.flatMap((url) => addressOf(url) ?? []).map(ask)).catch(
     ({ errors }: AggregateError) => Promise.reject(errors[0]),
   );
   const { id, name, cluster, fence, founding } = status;
-  if (id === memberId && cluster !== null) return null;
+  if (id === memberId && cluster !== null) return { id: memberId, name, address, bootstrapped: true };
   // Any other process may be about to found a cluster of its own.
   const onlyJoins = founding !== undefined && (founding.existing || founding.calledBy !== undefined);
   if (typeof id !== "string" || !isMemberId(id) || cluster !== null || fence !== null || !onlyJoins)
@@ -64,7 +68,7 @@ async function findNewcomer(
   const others = parsePeers(founding.peers).filter((peer) => peer.name !== name);
   if (memberId === null && others.length > 0 && !(await includesMember(parts, others)))
     throw new Error(`The process at ${address} has no member of this cluster in its --initial-cluster.`);
-  return { address, id };
+  return { id, name, address, bootstrapped: false };
 }
 
 /** A host can have several names, so an unknown address is asked who listens there. */

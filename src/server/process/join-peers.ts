@@ -116,8 +116,8 @@ function peerCalls(url: string, { fetch, signal, service }: JoinParts): PeerCall
       return status;
     },
     members: () => within(QUESTION_MS).members(),
-    add: (address, plan) => within(CHANGE_MS).add(address, plan),
-    promote: (id, plan) => within(CHANGE_MS).promote(id, plan),
-    remove: (id, plan) => within(CHANGE_MS).remove(id, plan),
+    add: ({ address, id }, plan) => within(CHANGE_MS).add(address, { id, configuration: plan.plannedFrom }),
+    promote: (id, { replaces, plannedFrom }) => within(CHANGE_MS).promote(id, { replaces, configuration: plannedFrom }),
+    remove: (id, plan) => within(CHANGE_MS).remove(id, { configuration: plan.plannedFrom }),
   };
 }

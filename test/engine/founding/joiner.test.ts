@@ -32,6 +32,8 @@ async function play(
   const events: string[] = [];
   const note = (event: string) => async () => void events.push(event);
   const members = [OLD_SELF, { ...VOTER, ...memberInfo(2) }, { ...VOTER, ...memberInfo(3), ...third }];
+  const list = { configuration: 0, pending, members, removed: [], added: "" };
+  const change = (event: string) => () => note(event)().then(() => list);
   const joiner: Joiner = new Joiner({
     self: memberInfo(1),
     peers: PEERS,
@@ -51,10 +53,10 @@ async function play(
           ...rounds[0]?.[name],
         };
       },
-      members: async () => ({ configuration: 0, pending, members, removed: [] }),
-      add: note("add"),
-      promote: note("promote"),
-      remove: note("remove"),
+      members: async () => list,
+      add: change("add"),
+      promote: change("promote"),
+      remove: change("remove"),
     }),
     drawClusterId: () => "new",
     nowMs: () => 0,

@@ -1,6 +1,6 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { MembersView } from "../../../engine/member/membership/member-request-codec.ts";
-import { memberId, slot } from "../../../paxos/ids.ts";
+import { slot } from "../../../paxos/ids.ts";
 import type { PeerCalls } from "../../../engine/founding/joiner.ts";
 import { MembershipService } from "../../../engine/membership/membership-service.ts";
 import type { Host, Surroundings } from "./host.ts";
@@ -27,11 +27,9 @@ export function simulatedCalls(site: Surroundings, from: Host, to: string): Peer
   return {
     status: () => call(site, from, to, (host) => host.status()),
     members: () => ask((via) => via.members()),
-    add: (address, { id, configuration }) =>
-      ask((via) => via.add({ address, id: memberId(id) }, { plannedFrom: configuration })),
-    promote: (id, { replaces, configuration }) =>
-      ask((via) => via.promote(id, { replaces, plannedFrom: configuration })),
-    remove: (id, { configuration }) => ask((via) => via.remove(id, { plannedFrom: configuration })),
+    add: (newcomer, plan) => ask((via) => via.add(newcomer, plan)),
+    promote: (id, plan) => ask((via) => via.promote(id, plan)),
+    remove: (id, plan) => ask((via) => via.remove(id, plan)),
   };
 }
 

@@ -4,6 +4,7 @@ import { LastCopyDeleted, NoProgress, WriteVanished } from "../violations.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Site } from "./site.ts";
+import { nextJoinStep, takeJoinStep } from "../../../engine/cluster/join-step.ts";
 
 const ROUND_MS = 1_000;
 const RECOVERY_MS = 60_000;
@@ -115,21 +116,17 @@ function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader
 }
 
 /** One step of `synod member add` or `replace`, for a host that cannot get in by itself. */
-async function admit(site: Site, leader: Host, host: Host): Promise<unknown> {
-  const { id, name, address } = host.self;
-  const {
-    configuration: { voters, learners },
-    configurationSlot,
-  } = leader.member.membersView();
-  const [voter, learner] = [voters, learners].map((members) => members.find((each) => each.name === name));
-  if (voter?.id === id || (voter !== undefined && host.flags.onlyFounds !== true)) return;
-  if (learner !== undefined && learner.id !== id) return site.membership(leader).remove(learner.id, {});
-  if (host.onDisk !== null)
-    return site.membership(leader).promote(id, voter === undefined ? {} : { replaces: voter.id });
-  if (host.flags.onlyFounds === true && !host.flags.existing) {
+async function admit(site: Site, leader: Host, host: Host): Promise<void> {
+  const { configuration, configurationSlot } = leader.member.membersView();
+  const voter = configuration.voters.find(({ name }) => name === host.name);
+  if (voter?.id === host.self.id || (voter !== undefined && host.flags.onlyFounds !== true)) return;
+  // This person is impatient, so the leader must refuse a learner that lags.
+  const learners = configuration.learners.map((learner) => ({ ...learner, role: "learner" as const, caughtUp: true }));
+  const step = nextJoinStep({ ...host.self, bootstrapped: host.onDisk !== null, replaces: voter?.id }, learners);
+  if (step.type === "add" && host.flags.onlyFounds === true && !host.flags.existing) {
     host.kill("gets --initial-cluster-state=existing");
     host.flags = { ...host.flags, existing: true };
     return;
   }
-  return site.membership(leader).add({ address, id }, { plannedFrom: configurationSlot });
+  return takeJoinStep(site.membership(leader), step, { plannedFrom: configurationSlot });
 }

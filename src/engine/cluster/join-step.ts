@@ -1,0 +1,47 @@
+import { memberId } from "../../paxos/ids.ts";
+import type { ChangePlan, Membership } from "./membership.ts";
+import type { MemberEntry, MemberStatus } from "./types.ts";
+
+/** The process that runs under this name now, and is to become a voter. */
+export interface Newcomer extends MemberStatus {
+  /** Whether it has its bootstrap record. */
+  readonly bootstrapped: boolean;
+  /** The id of the voter whose place it takes. */
+  readonly replaces?: string | undefined;
+}
+
+export type JoinStep =
+  | { readonly type: "removeStale"; readonly id: string }
+  | { readonly type: "add"; readonly id: string; readonly address: string }
+  | { readonly type: "promote"; readonly id: string; readonly replaces?: string }
+  | { readonly type: "catchUp" | "done" | "wasRemoved" };
+
+/**
+ * The next step of every join (rule 17, learner first). It needs no memory, so anybody can resume a join. The caller
+ * decides who may join. `wasRemoved` is certain only if `members` is newer than the newcomer's record.
+ */
+export function nextJoinStep(
+  { id, name, address, bootstrapped, replaces }: Newcomer,
+  members: readonly Pick<MemberEntry, "id" | "name" | "role" | "caughtUp">[],
+): JoinStep {
+  // A learner that has lost its disk never catches up, and it holds the name.
+  const stale = members.find((member) => member.role === "learner" && member.name === name && member.id !== id);
+  if (stale !== undefined) return { type: "removeStale", id: stale.id };
+  // If the member is listed already, this only sends its record again.
+  if (!bootstrapped) return { type: "add", id, address };
+  const own = members.find((member) => member.id === id);
+  if (own === undefined) return { type: "wasRemoved" };
+  if (own.role === "voter") return { type: "done" };
+  if (own.caughtUp !== true) return { type: "catchUp" };
+  return { type: "promote", id, ...(replaces !== undefined && { replaces }) };
+}
+
+export type JoinCalls = Pick<Membership, "members" | "add" | "promote" | "remove">;
+
+/** Makes the change of members that the step asks for, if there is one. */
+export async function takeJoinStep(via: JoinCalls, step: JoinStep, plan: ChangePlan): Promise<void> {
+  if (step.type === "removeStale") await via.remove(step.id, plan);
+  if (step.type === "add") await via.add({ address: step.address, id: memberId(step.id) }, plan);
+  if (step.type === "promote")
+    await via.promote(step.id, { ...plan, ...(step.replaces && { replaces: step.replaces }) });
+}
