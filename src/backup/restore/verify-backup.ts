@@ -10,11 +10,11 @@ import { STORE, type StoreState } from "../../store/store-state.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import { replay } from "../../engine/member/apply/replay.ts";
 import type { MemberObserver, PeerLinks } from "../../engine/member/member-parts.ts";
-import { DeferredListener } from "../../server/process/open-folder.ts";
 import { restoreBackup } from "./restore-backup.ts";
 import { openIdle } from "./sole-member.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { drawNonceSeed } from "../../server/process/nonce-seed.ts";
+import { DiskRelay } from "../../engine/member/disk/disk-relay.ts";
 
 const NAME = "scratch";
 /** The member writes only a few entries, so it need not reserve much space for its log. */
@@ -81,7 +81,7 @@ async function withMember(
   { fileSystem, folder }: VerifyOptions,
   use: (member: StoreMember) => Promise<void>,
 ): Promise<void> {
-  const disk = new DeferredListener();
+  const disk = new DiskRelay();
   const storage = await openIdle({ fileSystem, folder, storage: STORAGE }, NAME, disk);
   try {
     const { bootstrap } = storage;
@@ -95,11 +95,7 @@ async function withMember(
       nonceSeed: drawNonceSeed(),
       observer: NO_OBSERVER,
     });
-    disk.attach({
-      onDurable: (record) => member.durable(record),
-      onSyncFailed: (error) => member.syncFailed(error),
-      onDiskFull: (full) => member.diskSpace(full),
-    });
+    disk.attach(member);
     await use(member).finally(() => member.stop());
   } finally {
     await storage.close();

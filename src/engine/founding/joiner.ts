@@ -91,7 +91,7 @@ export class Joiner {
     const mismatch = configuration === undefined || onlyFounds ? null : describeMismatch(self.id, peers, configuration);
     const record = this.#parts.record();
     const founders = record?.configurationSlot === 0 ? record.configuration.voters : [];
-    const [caller] = record === null ? this.calls : [];
+    const [caller] = record === null ? this.#calls : [];
     return {
       founding: {
         peers: formatPeers(peers),
@@ -139,18 +139,18 @@ export class Joiner {
     if (reason !== null) this.#parts.stopServing(reason);
   }
 
-  get calls(): Call[] {
+  get #calls(): Call[] {
     return [...this.#callers.values()].filter(({ cluster }) => cluster !== this.#abandoned);
   }
 
   get wasCalled(): boolean {
-    return this.calls.length > 0;
+    return this.#calls.length > 0;
   }
 
   /** The listed members, and the former peers that have proved the key. */
   #known(): Peer[] {
     const { peers, hasKey } = this.#parts;
-    const callers = hasKey ? this.calls.map(({ name, from }) => ({ name, address: from })) : [];
+    const callers = hasKey ? this.#calls.map(({ name, from }) => ({ name, address: from })) : [];
     return [...peers, ...callers.filter(({ address }) => !peers.some((peer) => peer.address === address))];
   }
 

@@ -6,17 +6,16 @@ import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { FileSystem, MemberFolder } from "../../engine/storage/interface.ts";
-import { Joiner, type PeerCalls } from "../../engine/founding/joiner.ts";
-import { ownEntry } from "../../engine/founding/peer-list.ts";
+import type { PeerCalls } from "../../engine/founding/joiner.ts";
 import type { MemberService } from "../service/member-service.ts";
 import type { Fence } from "../../engine/storage/folder/fence-file.ts";
 import type { Probation } from "./probation.ts";
 import type { Settings } from "./settings.ts";
 import { waitReporter } from "./wait-reporter.ts";
 import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
-import { Gatherer } from "../../engine/founding/restore-gatherer.ts";
 import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
 import { requireMachine } from "../../engine/calls/attempt.ts";
+import { MemberStart, type StartParts } from "../../engine/founding/member-start.ts";
 
 /** A change takes several syncs. A limit below the peer's own would hide its answer, and report a false failure. */
 const CHANGE_MS = 35_000;
@@ -25,13 +24,9 @@ const CHANGE_MS = 35_000;
 const LISTEN_MS = DEFAULT_LIMITS.backoffMaxMs + 200;
 
 /** How a plugin changes the founding of a cluster. */
-export interface FoundingRules {
-  /** The list serves only to found a cluster. To join one, the member waits until the leader admits it. */
-  readonly onlyFounds?: boolean;
+export interface FoundingRules extends Pick<StartParts, "onlyFounds" | "ignoredPeers"> {
   /** Only members with the same token found a cluster. */
   readonly clusterToken?: string | undefined;
-  /** Where a second cluster may run. Default: the other listed addresses. */
-  readonly ignoredPeers?: readonly string[] | undefined;
 }
 
 export interface JoinParts {
@@ -45,46 +40,20 @@ export interface JoinParts {
   readonly log: Logger;
   readonly signal: AbortSignal;
   readonly probation: Probation;
-  fence(fence: Fence): void;
+  reportFence(fence: Fence): void;
 }
 
-/** Null unless this member brings the state of a new cluster. */
-export function createGatherer(parts: JoinParts): Gatherer | null {
-  const { options, settings, fileSystem, folder, note, service, log, signal } = parts;
-  const record = folder.bootstrap;
-  if (note === null || record === null) return null;
-  const others = settings.peers?.filter(({ name }) => name !== folder.identity.name) ?? [];
-  return new Gatherer({
-    note,
-    record,
-    listed: options.ignoredPeers ?? others.map(({ address }) => address),
-    membership: service.membership,
-    own: () => service.status(),
-    ask: (address) => peerCalls(`http://${address}`, parts).status(),
-    begin: () => service.bootstrap(record, folder.identity.id),
-    wasStopped: parts.probation.isRenewed,
-    stopServing: (reason) => parts.fence({ kind: "usurper", reason }),
-    wallMs: Date.now,
-    save: (next) => saveNote(fileSystem, options.data, next),
-    forget: () => removeNote(fileSystem, options.data),
-    isActive: () => !signal.aborted && service.fence === null && service.member?.left !== true,
-    pause: (ms) => pause(ms, undefined, { signal }).catch(() => {}),
-    onWait: waitReporter(log),
-  });
-}
-
-/** Gives a `Joiner` the real disk, network and clock. Null for a member without a list of peers. */
-export function createJoiner(parts: JoinParts): Joiner | null {
-  const { settings, folder, service, log, signal } = parts;
+/** Gives a `MemberStart` the real disk, network and clock. */
+export function createStart(parts: JoinParts): MemberStart {
+  const { settings, fileSystem, folder, note, service, log, signal, reportFence } = parts;
   const { peers, existing } = settings;
-  if (peers === null) return null;
-  const { id, name } = folder.identity;
-  const { onlyFounds = false, clusterToken } = parts.options;
+  const { data, onlyFounds = false, clusterToken, ignoredPeers } = parts.options;
   // Such a lone founder may list an address that leads nowhere, because nobody dials it.
-  const alone = onlyFounds && peers.length === 1 ? { status: async () => service.status() } : {};
-  return new Joiner({
-    self: { id, ...ownEntry(peers, name) },
+  const alone = onlyFounds && peers?.length === 1 ? { status: async () => service.status() } : {};
+  return new MemberStart({
+    identity: folder.identity,
     peers,
+    ignoredPeers,
     existing,
     onlyFounds,
     ...(clusterToken === undefined ? {} : { tokenHash: hash("sha256", clusterToken) }),
@@ -92,10 +61,18 @@ export function createJoiner(parts: JoinParts): Joiner | null {
     // No peer can remember a port that the kernel has just picked.
     listenMs: "port" in settings.address && settings.address.port === 0 ? 0 : LISTEN_MS,
     wasStopped: () => parts.probation.isRenewed,
-    stopServing: (reason) => parts.fence({ kind: "usurper", reason }),
+    note,
+    save: (next) => saveNote(fileSystem, data, next),
+    forget: () => removeNote(fileSystem, data),
     record: () => folder.bootstrap,
-    accept: (record) => service.bootstrap(record, id),
-    wantsVote: () => !signal.aborted && service.status().role === "learner",
+    accept: (record) => service.bootstrap(record, folder.identity.id),
+    beginIfBootstrapped: () => service.beginIfBootstrapped(),
+    member: () => service.member,
+    membership: service.membership,
+    own: () => service.status(),
+    isFenced: () => service.fence !== null,
+    reportFence,
+    signal,
     call: (address) => ({ ...peerCalls(`http://${address}`, parts), ...alone }),
     drawClusterId,
     nowMs: () => systemClock.nowMs(),

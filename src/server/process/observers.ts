@@ -1,9 +1,8 @@
 import type { Logger } from "pino";
 import { allMembers } from "../../paxos/configuration.ts";
-import type { StorageListener } from "../../engine/storage/interface.ts";
-import type { Member } from "../../engine/member/member.ts";
 import type { MemberObserver } from "../../engine/member/member-parts.ts";
 import type { MemberService } from "../service/member-service.ts";
+import type { SyncObserver } from "../../engine/member/disk/disk-relay.ts";
 
 /** Reports the member's events to the log, the metrics and the event stream. */
 export function memberObserver(service: MemberService, log: Logger): Omit<MemberObserver, "fenced"> {
@@ -59,20 +58,17 @@ export function memberObserver(service: MemberService, log: Logger): Omit<Member
   };
 }
 
-/** Reports the storage's events to the member, the log and the metrics. */
-export function storageListener(member: Member, service: MemberService, log: Logger): StorageListener {
+/** Reports the storage's syncs to the log and the metrics. */
+export function syncObserver(service: MemberService, log: Logger): SyncObserver {
   return {
-    onDurable: (record) => member.durable(record),
     onSyncFailed: (error) => {
       log.error({ err: error }, "the disk failed");
       service.memberMetrics.syncFailed();
-      member.syncFailed(error);
     },
     onSyncRetry: (error) => {
       log.warn({ err: error }, "a sync of the log failed; writing the same records to a new segment");
       service.memberMetrics.syncFailed();
     },
-    onDiskFull: (full) => member.diskSpace(full),
     onSync: (sample) => service.memberMetrics.synced(sample),
   };
 }

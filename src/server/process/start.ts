@@ -34,15 +34,15 @@ import { LimitReports } from "../metrics/limit-reports.ts";
 import { monitorFolder } from "./folder-monitor.ts";
 import { followAccess } from "./reload-tls-and-access.ts";
 import { followKeys } from "./reload-cluster-keys.ts";
-import type { Joiner } from "../../engine/founding/joiner.ts";
-import { createGatherer, createJoiner, type JoinParts } from "./join-peers.ts";
+import type { MemberStart } from "../../engine/founding/member-start.ts";
+import { createStart, type JoinParts } from "./join-peers.ts";
 import { monitorList } from "./peer-list-monitor.ts";
 import { LogOutput } from "./log-output.ts";
 import { Ledger } from "../../net/ledger/ledger.ts";
 import { connectionLimit, openFilesLimit } from "./open-files.ts";
-import { DeferredListener, type Folder, openFolder, requireOwnFolder } from "./open-folder.ts";
+import { type Folder, openFolder, requireOwnFolder } from "./open-folder.ts";
 import { createListener, createTransport, fetchForPeers } from "./peer-transport.ts";
-import { memberObserver, storageListener } from "./observers.ts";
+import { memberObserver, syncObserver } from "./observers.ts";
 import { WAITS } from "../../engine/member/request-timeouts.ts";
 import type { RestartCause } from "./run.ts";
 import { readSettings } from "./settings.ts";
@@ -51,11 +51,11 @@ import { VERSION } from "./version.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { drawNonceSeed } from "./nonce-seed.ts";
 import { loadNote, type RestoreNote } from "../../engine/storage/folder/restore-note.ts";
-import type { Gatherer } from "../../engine/founding/restore-gatherer.ts";
 import type { HelloFrame } from "../../engine/transport/hello.ts";
 import type { MemberOptions } from "./options.ts";
 import type { AttachedPlugin, FolderParts, Plugin, PluginHost } from "./plugin.ts";
 import type { Cancel } from "../../base/time/clock.ts";
+import { DiskRelay } from "../../engine/member/disk/disk-relay.ts";
 
 /** How long a stopping process waits until its last log lines are written. */
 const LOG_FLUSH_MS = 500;
@@ -96,7 +96,7 @@ export async function startMember<S extends MemberService>(
   const names = new NameLookup();
   // Every HTTP call to another member must use this, so that it is as safe as a link.
   const fetch = fetchForPeers(settings, plugin?.peerTls ?? null, names);
-  const disk = new DeferredListener();
+  const disk = new DiskRelay();
   const parts = { options, machine, plugin, settings, output, log, limits, pinned, fileSystem, names, fetch, disk };
   return limits.within(async () => {
     let folder: Folder | undefined;
@@ -127,7 +127,7 @@ interface ProcessParts<S> extends FolderParts {
   readonly folder: Folder;
   readonly note: RestoreNote | null;
   readonly probation: Probation;
-  readonly disk: DeferredListener;
+  readonly disk: DiskRelay;
 }
 
 /** The parts of one member's process. `start` and `#stop` show the order in which they start and stop. */
@@ -145,10 +145,9 @@ class MemberProcess<S extends MemberService> {
   readonly #api: Api;
   readonly #plugin: AttachedPlugin | undefined;
   readonly #joining = new AbortController();
-  readonly #gatherer: Gatherer | null;
+  readonly #start: MemberStart;
   /** Until the member is bootstrapped, it is null or only listens. */
   #transport: Transport | null = null;
-  #joiner: Joiner | null;
   readonly #monitors: Cancel[] = [];
   #stopCollecting: () => void = () => {};
   #stopping: Promise<void> | null = null;
@@ -175,9 +174,8 @@ class MemberProcess<S extends MemberService> {
     this.#plugin = parts.plugin?.attach(this.#pluginHost());
     this.#api = this.#createApi();
     this.#api.server.on("connection", (socket) => parts.limits.adopt(socket));
-    this.#joiner = createJoiner(this.#joinParts());
-    this.#gatherer = createGatherer(this.#joinParts());
-    void parts.pinned.lost.then(({ message }) => this.#fence({ kind: "disk", reason: message }));
+    this.#start = createStart(this.#joinParts());
+    void parts.pinned.lost.then(({ message }) => this.#start.fence({ kind: "disk", reason: message }));
   }
 
   async start(): Promise<RunningMember<S>> {
@@ -191,7 +189,6 @@ class MemberProcess<S extends MemberService> {
       this.#listenForFormerPeers();
       await this.#plugin?.listen();
       await this.#beginUnlessFenced();
-      await this.#discover();
     } catch (error) {
       this.#stopCollecting();
       await this.#plugin?.close();
@@ -202,7 +199,7 @@ class MemberProcess<S extends MemberService> {
     }
     this.#log.info({ url, memberId: folder.identity.id, cluster: folder.bootstrap?.cluster ?? null }, "listening");
     this.#startMonitors();
-    void (this.#gatherer ?? this.#joiner)?.run();
+    void this.#start.run();
     this.#plugin?.started();
     return {
       url,
@@ -234,27 +231,16 @@ class MemberProcess<S extends MemberService> {
 
   #listenForFormerPeers(): void {
     const { folder, settings, probation } = this.#parts;
-    if (this.#joiner === null || (folder.bootstrap !== null && !probation.isRenewed) || this.#transport !== null)
+    if (settings.peers === null || (folder.bootstrap !== null && !probation.isRenewed) || this.#transport !== null)
       return;
     this.#transport = createListener(folder.identity, settings.keys, (frame) => this.#onCall(frame));
     this.#transport.start();
-    void this.#joiner.listen();
+    void this.#start.listen();
   }
 
   #onCall({ hello, dialled, route }: HelloFrame): void {
     if (dialled === null) return;
-    const configuration = this.#service.replaying ? null : this.#service.configuration;
-    this.#joiner?.called({ cluster: hello.cluster, name: hello.memberName, dialled, ...route }, configuration);
-  }
-
-  /** The member listens first. So its peers can ask for its name, and it never registers unless it can run. */
-  async #discover(): Promise<void> {
-    const { folder, settings } = this.#parts;
-    const peers = folder.bootstrap === null && !("fence" in folder) ? await this.#plugin?.discover() : null;
-    if (!peers) return;
-    const calls = this.#joiner?.calls ?? [];
-    this.#joiner = createJoiner({ ...this.#joinParts(), settings: { ...settings, peers } });
-    for (const call of calls) this.#joiner?.called(call, null);
+    this.#start.called({ cluster: hello.cluster, name: hello.memberName, dialled, ...route });
   }
 
   #joinParts(): JoinParts {
@@ -264,7 +250,7 @@ class MemberProcess<S extends MemberService> {
       options,
       service: this.#service,
       signal: this.#joining.signal,
-      fence: (fence) => this.#fence(fence),
+      reportFence: (fence) => this.#reportFence(fence),
     };
   }
 
@@ -303,7 +289,7 @@ class MemberProcess<S extends MemberService> {
   }
 
   #serviceParts(): ServiceParts {
-    const { folder, note, settings, fileSystem, options, fetch, limits } = this.#parts;
+    const { folder, settings, fileSystem, options, fetch, limits } = this.#parts;
     return {
       machine: this.#parts.machine,
       storage: folder,
@@ -318,11 +304,7 @@ class MemberProcess<S extends MemberService> {
       fetch,
       limits,
       pluginStatus: () => this.#plugin?.status,
-      joining: () =>
-        this.#gatherer?.status() ?? {
-          ...this.#joiner?.status(this.#service.member?.status().configuration),
-          ...(note !== null && folder.bootstrap === null && { restoring: note.source }),
-        },
+      joining: () => this.#start.status(),
       begin: (bootstrap) => this.#beginMember(bootstrap),
       askMembers: async (peer) => fetchMembers(fetch, await this.#addresses.find(peer)),
       movePeer: (peer, address) => {
@@ -357,11 +339,8 @@ class MemberProcess<S extends MemberService> {
       maxConnections: this.#maxConnections(),
       signal: this.#joining.signal,
       ownAddress: () => this.#ownAddress(),
-      lookedForCluster: async () => {
-        await this.#joiner?.listen();
-        await this.#gatherer?.askOnce();
-      },
-      expectsCluster: () => this.#parts.settings.existing || this.#joiner?.wasCalled === true,
+      lookedForCluster: () => this.#start.lookForCluster(),
+      expectsCluster: () => this.#start.expectsCluster,
     };
   }
 
@@ -394,10 +373,8 @@ class MemberProcess<S extends MemberService> {
   async #beginUnlessFenced(): Promise<void> {
     const { folder } = this.#parts;
     if ("fence" in folder) return this.#reportFence(folder.fence);
-    if (this.#parts.probation.isRenewed) await this.#joiner?.listen();
-    if (this.#gatherer?.holds === true || this.#service.fence !== null) return;
     try {
-      await this.#service.beginIfBootstrapped();
+      await this.#start.begin();
     } catch (error) {
       const fence = fenceOf(error);
       if (fence === null) throw error;
@@ -446,7 +423,7 @@ class MemberProcess<S extends MemberService> {
       memory: settings.memory,
       ...(options.snapshotBytes === undefined ? {} : { snapshotBytes: options.snapshotBytes }),
     });
-    disk.attach(storageListener(member, this.#service, this.#log));
+    disk.attach(member, syncObserver(this.#service, this.#log));
     const transport = createTransport({
       storage,
       bootstrap,
@@ -467,12 +444,6 @@ class MemberProcess<S extends MemberService> {
     this.#transport = transport;
     transport.start();
     return { member, links: () => transport.links() };
-  }
-
-  /** Also works before the member has begun. */
-  #fence(fence: Fence): void {
-    if (this.#service.member !== null) this.#service.member.fence(fence);
-    else if (this.#service.fence === null) this.#reportFence(fence);
   }
 
   /** Reports that the member no longer votes, and saves a permanent fence in the data folder. */

@@ -38,6 +38,7 @@ import { ProcessClock } from "./process-clock.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
 import type { ComputerChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
+import { DiskRelay } from "../../engine/member/disk/disk-relay.ts";
 
 /** Runs a computer in a simulated lifetime, and decides what becomes of a fenced member. */
 export interface ComputerOwner {
@@ -253,6 +254,7 @@ export class Computer<M extends Member = Member> {
     assert(bootstrap !== null, "only a computer that was asked to join runs a process");
     const clock = (this.#processClock = this.#clockOf(boot));
     const machine = program.loadMachine();
+    const relay = new DiskRelay();
     const storage = await openStorage({
       machine,
       fileSystem: this.#disk.fileSystem(),
@@ -262,10 +264,10 @@ export class Computer<M extends Member = Member> {
         onDurable: (record) =>
           this.whenAwake(boot, () => {
             if (!this.#disk.wasRestored) checker.durable(this.number, record);
-            this.#member?.durable(record);
+            relay.onDurable(record);
           }),
-        onSyncFailed: (error) => this.whenAwake(boot, () => this.#member?.syncFailed(error)),
-        onDiskFull: (full) => this.whenAwake(boot, () => this.#member?.diskSpace(full)),
+        onSyncFailed: (error) => this.whenAwake(boot, () => relay.onSyncFailed(error)),
+        onDiskFull: (full) => this.whenAwake(boot, () => relay.onDiskFull(full)),
       },
       options: {
         segmentBytes,
@@ -311,6 +313,7 @@ export class Computer<M extends Member = Member> {
       nonceSeed: this.#random.below(2 ** 40),
       observer: this.#observer(),
     });
+    relay.attach(this.#member);
     this.#options.network().open(this.number);
     world.expectPromises();
   }

@@ -2,8 +2,8 @@ import { SynodError } from "../../../base/errors/synod-error.ts";
 import { checkNamed } from "../../../engine/member/membership/bootstrap-check.ts";
 import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { Report } from "../../../engine/founding/founding.ts";
-import { Gatherer } from "../../../engine/founding/restore-gatherer.ts";
-import { Joiner, type JoinerParts, type PeerCalls } from "../../../engine/founding/joiner.ts";
+import { MemberStart } from "../../../engine/founding/member-start.ts";
+import type { JoinerParts, PeerCalls } from "../../../engine/founding/joiner.ts";
 import type { Peer } from "../../../engine/founding/peer-list.ts";
 import { type FolderContents, readFolder } from "../../../engine/member/disk/read-folder.ts";
 import { DEFAULT_LIMITS } from "../../../engine/transport/limits.ts";
@@ -48,7 +48,7 @@ export interface Surroundings {
 
 const STOP_MS = 10_000;
 
-/** One member id, its folder and its process. It connects the real parts as `server/process/start.ts` does. */
+/** One member id, its folder and its process. It gives the real `MemberStart` a simulated world. */
 export class Host implements ComputerOwner {
   readonly computer: StoreComputer;
   flags: Flags;
@@ -64,8 +64,7 @@ export class Host implements ComputerOwner {
   /** The fences that the faults of this disk justify. */
   readonly excuses = new Set<FenceKind>();
   #record: BootstrapRecord | null = null;
-  #joiner: Joiner | null = null;
-  #gatherer: Gatherer | null = null;
+  #start: MemberStart | null = null;
   #firstCallers: readonly StoreMember[] = [];
   readonly #site: Surroundings;
 
@@ -89,7 +88,7 @@ export class Host implements ComputerOwner {
   }
 
   get running(): boolean {
-    return this.#joiner !== null;
+    return this.#start !== null;
   }
 
   get member(): StoreMember {
@@ -107,14 +106,13 @@ export class Host implements ComputerOwner {
   }
 
   status(): Report & { readonly waiting?: string } {
-    const joining = this.#gatherer?.status() ?? this.#joiner?.status();
     return {
       ...this.self,
       cluster: this.#record?.cluster ?? null,
       origin: this.#record?.origin,
       fence: this.fence,
       ...(this.computer.member && { configuration: this.member.status().configuration }),
-      ...joining,
+      ...this.#start?.status(),
     };
   }
 
@@ -124,26 +122,31 @@ export class Host implements ComputerOwner {
     site.tell(`${this.label} starts`);
     this.#record = this.onDisk;
     this.#firstCallers = this.#callers.map(({ member }) => member);
-    this.#joiner = this.#createJoiner();
-    this.#gatherer = this.note === null ? null : this.#createGatherer(this.note);
-    if (this.#wasStopped) void this.#joiner.listen().then(() => this.#beginUnlessHeld());
-    else this.#beginUnlessHeld();
+    this.#start = this.#createStart();
+    void this.#start.begin();
     this.later(() => this.#answerDials())(DEFAULT_LIMITS.backoffMaxMs * site.world.random.next());
     site.world.expectPromises();
-    void (this.#gatherer ?? this.#joiner).run();
+    void this.#start.run();
   }
 
-  #createJoiner(): Joiner {
+  #createStart(): MemberStart {
     const site = this.#site;
-    return new Joiner({
+    return new MemberStart({
       ...this.flags,
-      self: this.self,
+      identity: this.self,
       listenMs: DEFAULT_LIMITS.backoffMaxMs,
       record: () => this.#record,
       accept: (record) => this.accept(record),
-      wantsVote: () => this.fence === null && (this.computer.member?.status().role ?? "learner") === "learner",
       wasStopped: () => this.#wasStopped,
-      stopServing: (reason) => this.#stopServing({ kind: "usurper", reason }),
+      note: this.note,
+      save: async (next) => void (this.note = next),
+      forget: async () => void (this.note = null),
+      beginIfBootstrapped: async () => this.#begin(),
+      member: () => this.computer.member,
+      membership: site.membership(this),
+      own: () => this.status(),
+      isFenced: () => this.fence !== null,
+      reportFence: (fence) => this.fenced(fence),
       call: (address) => site.calls(this, address),
       drawClusterId: () => site.drawClusterId(),
       nowMs: () => site.world.nowMs,
@@ -152,37 +155,6 @@ export class Host implements ComputerOwner {
       onWait: (reason) => site.log(`${this.label} waits. ${reason}`),
       onProgress: (_level, message) => site.log(`${this.label} ${message}`),
     });
-  }
-
-  #createGatherer(note: RestoreNote): Gatherer {
-    const site = this.#site;
-    return new Gatherer({
-      note,
-      record: this.record,
-      listed: this.flags.peers.filter(({ name }) => name !== this.name).map(({ address }) => address),
-      membership: site.membership(this),
-      own: () => this.status(),
-      ask: (address) => site.calls(this, address).status(),
-      begin: async () => this.#begin(),
-      wasStopped: this.#wasStopped,
-      stopServing: (reason) => this.#stopServing({ kind: "usurper", reason }),
-      wallMs: () => site.wallMs,
-      save: async (next) => void (this.note = next),
-      forget: async () => void (this.note = null),
-      isActive: () => this.fence === null,
-      pause: (ms) => this.sleep(ms),
-      onWait: (reason) => site.log(`${this.label} waits. ${reason}`),
-    });
-  }
-
-  #stopServing(fence: Fence): void {
-    this.#wasStopped = true;
-    if (this.computer.member !== null) this.visit((member) => member.fence(fence));
-    else if (this.fence === null) this.fenced(fence);
-  }
-
-  #beginUnlessHeld(): void {
-    if (this.#gatherer?.holds !== true && this.fence === null) this.#begin();
   }
 
   #begin(): void {
@@ -196,6 +168,7 @@ export class Host implements ComputerOwner {
   async accept(record: BootstrapRecord): Promise<void> {
     const site = this.#site;
     checkNamed(record, this.self);
+    if (record === this.#record) return this.#begin();
     await this.sleep(site.delayMs());
     if (this.#record !== null) return;
     if (this.onDisk !== null && this.onDisk.cluster !== record.cluster)
@@ -230,13 +203,13 @@ export class Host implements ComputerOwner {
   /** Stands in for the dialers of the former peers, at their slowest. */
   #answerDials(): void {
     const { member } = this.computer;
-    const configuration = member?.status().configuration ?? null;
     for (const caller of this.#callers) {
       const { id: dialled, address: to } = this.#dialledBy(caller) as MemberInfo;
       const { cluster } = caller.record;
-      const usurps = configuration !== null && cluster !== this.record.cluster && cluster === this.#site.current?.id;
+      const usurps = member !== null && cluster !== this.record.cluster && cluster === this.#site.current?.id;
       if (usurps) this.excuses.add("usurper");
-      this.#joiner?.called({ cluster, name: caller.name, dialled, from: caller.flags.address, to }, configuration);
+      const call = { cluster, name: caller.name, dialled, from: caller.flags.address, to };
+      this.computer.whenAwake(this.computer.boot, () => this.#start?.called(call));
       if (usurps && this.fence === null)
         this.#site.world.fail(new ClusterReplaced(`${this.label} still serves, although ${caller.label} has called`));
     }
@@ -247,6 +220,7 @@ export class Host implements ComputerOwner {
   fenced(fence: Fence): void {
     const site = this.#site;
     this.fence = fence;
+    this.#wasStopped ||= fence.kind === "usurper";
     site.tell(`${this.label} is fenced as ${fence.kind}: ${fence.reason}`);
     site.count(`fence ${fence.kind}`);
     if (!this.excuses.has(fence.kind))
@@ -258,7 +232,7 @@ export class Host implements ComputerOwner {
 
   kill(how = "is killed"): void {
     this.#site.tell(`${this.label} ${how}`);
-    this.#joiner = null;
+    this.#start = null;
     this.fence = null;
     this.computer.kill();
   }
@@ -333,11 +307,11 @@ export class Host implements ComputerOwner {
   /** Returns a function that schedules `task`, but only for the process that runs now. */
   later(task: () => void): (ms: number) => void {
     const { world } = this.#site;
-    const joiner = this.#joiner;
+    const start = this.#start;
     return (ms) =>
       world.after(ms, () => {
         world.expectPromises();
-        if (joiner !== null && joiner === this.#joiner) task();
+        if (start !== null && start === this.#start) task();
       });
   }
 }

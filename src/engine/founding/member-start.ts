@@ -1,0 +1,124 @@
+import type { Status } from "../cluster/types.ts";
+import type { Member } from "../member/member.ts";
+import type { Fence } from "../storage/folder/fence-file.ts";
+import type { RestoreNote } from "../storage/folder/restore-note.ts";
+import type { Identity } from "../storage/interface.ts";
+import type { Call } from "./former-peers.ts";
+import { Joiner, type JoinerParts } from "./joiner.ts";
+import { ownEntry, type Peer } from "./peer-list.ts";
+import { Gatherer, type GathererParts } from "./restore-gatherer.ts";
+
+/** The flags, disk, network and clock of a process, real or simulated. */
+export interface StartParts
+  extends
+    Omit<JoinerParts, "self" | "peers" | "wantsVote" | "stopServing">,
+    Pick<GathererParts, "membership" | "own" | "save" | "forget"> {
+  readonly identity: Pick<Identity, "id" | "name">;
+  /** Null for a member without a list of peers. */
+  readonly peers: readonly Peer[] | null;
+  /** Where a second cluster may run. Default: the other listed addresses. */
+  readonly ignoredPeers?: readonly string[] | undefined;
+  readonly note: RestoreNote | null;
+  /** Null until the log is replayed. */
+  member(): Member | null;
+  isFenced(): boolean;
+  /** Aborts when the process begins to stop. */
+  readonly signal?: AbortSignal;
+  wasStopped(): boolean;
+  /** Replays the log and creates the member, if the folder has a bootstrap record. */
+  beginIfBootstrapped(): Promise<void>;
+  /** Records a fence that comes before the member exists. */
+  reportFence(fence: Fence): void;
+}
+
+/**
+ * Takes a process from its open folder to a vote: it decides when the member begins, and whether it founds, joins or
+ * gathers a cluster. Real and simulated processes both call `begin`, and then `run`.
+ */
+export class MemberStart {
+  readonly #parts: StartParts;
+  /** Null without a list of peers. */
+  readonly #joiner: Joiner | null;
+  /** Null unless this member brings the state of a new cluster. */
+  readonly #gatherer: Gatherer | null;
+
+  constructor(parts: StartParts) {
+    this.#parts = parts;
+    const { identity, peers, note, member, isFenced, signal } = parts;
+    const record = parts.record();
+    const isActive = (): boolean => signal?.aborted !== true && !isFenced() && member()?.left !== true;
+    const stopServing = (reason: string): void => this.fence({ kind: "usurper", reason });
+    this.#joiner =
+      peers &&
+      new Joiner({
+        ...parts,
+        self: { id: identity.id, ...ownEntry(peers, identity.name) },
+        peers,
+        wantsVote: () => isActive() && (member()?.status().role ?? "learner") === "learner",
+        stopServing,
+      });
+    const others = peers?.filter(({ name }) => name !== identity.name) ?? [];
+    this.#gatherer =
+      note &&
+      record &&
+      new Gatherer({
+        ...parts,
+        note,
+        record,
+        listed: parts.ignoredPeers ?? others.map(({ address }) => address),
+        ask: (address) => parts.call(address).status(),
+        begin: () => parts.accept(record),
+        wasStopped: parts.wasStopped(),
+        isActive,
+        stopServing,
+      });
+  }
+
+  /** Begins the member of an earlier boot, unless it may be a second cluster. */
+  async begin(): Promise<void> {
+    if (this.#parts.wasStopped()) await this.listen();
+    if (this.#gatherer?.holds !== true && !this.#parts.isFenced()) await this.#parts.beginIfBootstrapped();
+  }
+
+  /** Founds, joins or gathers the cluster. Resolves when nothing is left to do. */
+  async run(): Promise<void> {
+    await (this.#gatherer ?? this.#joiner)?.run();
+  }
+
+  /** See `Joiner.listen`. */
+  async listen(): Promise<void> {
+    await this.#joiner?.listen();
+  }
+
+  /** Resolves once former peers have had time to call, and a restored member has asked its peers. */
+  async lookForCluster(): Promise<void> {
+    await this.listen();
+    await this.#gatherer?.askOnce();
+  }
+
+  get expectsCluster(): boolean {
+    return this.#parts.existing || this.#joiner?.wasCalled === true;
+  }
+
+  /** A member has dialed this one. */
+  called(call: Call): void {
+    this.#joiner?.called(call, this.#parts.member()?.status().configuration ?? null);
+  }
+
+  /** Also works before the member has begun. */
+  fence(fence: Fence): void {
+    const member = this.#parts.member();
+    if (member !== null) member.fence(fence);
+    else if (!this.#parts.isFenced()) this.#parts.reportFence(fence);
+  }
+
+  status(): Pick<Status, "founding" | "restoring" | "waiting" | "mismatch"> {
+    const { member, note } = this.#parts;
+    return (
+      this.#gatherer?.status() ?? {
+        ...this.#joiner?.status(member()?.status().configuration),
+        ...(note !== null && this.#parts.record() === null && { restoring: note.source }),
+      }
+    );
+  }
+}
