@@ -67,8 +67,8 @@ export class Checker {
     { readonly ballot: Ballot; readonly from: number; readonly through: number }
   >();
 
-  constructor(configuration: Configuration) {
-    this.#decisions = new Decisions(configuration);
+  constructor(configuration: Configuration, inheritedSlots = 0) {
+    this.#decisions = new Decisions(configuration, inheritedSlots);
   }
 
   /** All slots up to here are decided. */

@@ -32,20 +32,23 @@ export class Decisions {
   readonly #configurations: ConfigurationInForce[];
   /** Slot → ballot → voters. A vote remains valid even if the disk that holds it is lost. */
   readonly #votes = new Map<number, Map<number, Votes>>();
-  /** The value of slot n is at index n - 1. */
+  /** The values above the inherited slots, in order. */
   readonly #decided: ValueBytes[] = [];
+  readonly #inherited: number;
 
-  constructor(bootstrap: Configuration) {
+  /** A restored or recovered cluster begins above `inherited` slots, which another cluster has decided. */
+  constructor(bootstrap: Configuration, inherited: number) {
+    this.#inherited = inherited;
     this.#configurations = [{ slot: 0, configuration: bootstrap }];
   }
 
   /** All slots up to here are decided. */
   get through(): number {
-    return this.#decided.length;
+    return this.#inherited + this.#decided.length;
   }
 
   decided(slot: number): ValueBytes | undefined {
-    return this.#decided[slot - 1];
+    return this.#decided[slot - this.#inherited - 1];
   }
 
   /** All configurations that were ever in force, starting with the bootstrap configuration. */
@@ -65,6 +68,7 @@ export class Decisions {
 
   /** The disk of `member` holds `value` in `slot` at `ballot`. Returns the entries that this decides. */
   vote(member: number, { slot, ballot, value }: { slot: number; ballot: Ballot; value: ValueBytes }): DecidedEntry[] {
+    if (slot <= this.#inherited) throw new Violation(`member ${member} voted in the inherited slot ${slot}`);
     let ballots = this.#votes.get(slot);
     if (ballots === undefined) this.#votes.set(slot, (ballots = new Map()));
     const name = ballotNumber(ballot);

@@ -70,10 +70,10 @@ export class SafetyChecker {
     configuration: Configuration,
     limits: Pick<Limits, "maxMessageBytes" | "maxUnchosenBytes">,
     log: (line: string) => void,
-    silentMs = Infinity,
+    { silentMs = Infinity, inheritedSlots = 0 } = {},
   ) {
     this.#silentMs = silentMs;
-    this.#checker = new Checker(configuration);
+    this.#checker = new Checker(configuration, inheritedSlots);
     this.#limits = limits;
     this.#log = log;
   }

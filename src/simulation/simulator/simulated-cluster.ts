@@ -59,7 +59,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
     this.bounds = boundsFor(plan);
     const configuration = scenarioConfiguration(plan.size);
     const bootstrap = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };
-    this.checker = new SafetyChecker(configuration, plan.limits, log, this.bounds.silentMs);
+    this.checker = new SafetyChecker(configuration, plan.limits, log, { silentMs: this.bounds.silentMs });
     const { limits, segmentBytes, snapshotBytes, snapshotPartBytes } = plan;
     // Faults added later draw from their own stream, so that older seeds still lead to the same run.
     const laterRandom = new SeededRandom(familyOf(options.seed) ^ 0x1b873593);

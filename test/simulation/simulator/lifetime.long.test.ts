@@ -21,7 +21,7 @@ it(
       for (const what of answer.report.reached.keys()) reached.add(what);
     }
     const expected = Object.entries({
-      offer: ["founded", "recovered", "restored"],
+      beginning: ["founded", "recovered", "restored"],
       fence: ["corrupt", "copied", "forked", "usurper"],
       outcome: ["fork", "inherited-lease"],
       effect: ["repaired"],

@@ -45,7 +45,7 @@ export class Cluster {
   /** Null again once the cluster is whole. */
   forgotten: Gap | null = null;
   readonly #site: Surroundings;
-  /** The checker of Paxos needs the whole log, and disks that keep their promises. */
+  /** The checker of Paxos needs disks that keep their promises. */
   #paxos: SafetyChecker | null;
   #linearizable = true;
   #sent = 0;
@@ -54,7 +54,9 @@ export class Cluster {
     this.#site = site;
     this.id = cluster;
     this.name = `cluster ${Number(cluster)}`;
-    this.#paxos = origin.how === "founded" ? new SafetyChecker(configuration, DEFAULT_LIMITS, site.log) : null;
+    // Even an empty state begins with a snapshot at slot 1.
+    const inheritedSlots = origin.how === "founded" ? 0 : Math.max(1, origin.ancestors[0]?.slot ?? 0);
+    this.#paxos = new SafetyChecker(configuration, DEFAULT_LIMITS, site.log, { inheritedSlots });
     const computers = () =>
       this.hosts.length > 0 ? this.hosts.map(({ computer }) => computer) : site.spares.slice(-1);
     this.clients = new Clients({ world: site.world, computers, plan: LOAD, prefix: `${this.name}/` });
