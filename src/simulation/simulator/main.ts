@@ -6,7 +6,6 @@ import { SEED_TIMEOUT, SeedThread, usualLimitMs } from "./command/seed-thread.ts
 import { shrink } from "./command/shrink.ts";
 import { Tally } from "./command/tally.ts";
 import type { SearchFailure } from "./command/thread.ts";
-import type { TimeByPart } from "./command/time-profile.ts";
 import { traceEnd } from "./command/trace-end.ts";
 import type { PlanOverrides } from "./plan.ts";
 import type { SimulationReport } from "./simulation.ts";
@@ -59,7 +58,7 @@ async function searchSeeds({
   const tally = new Tally();
   // Shows progress even while no seed finishes.
   const timer = setInterval(() => progress.show(tally), SECOND_MS);
-  const { failure, time, cpuMs } = await search({
+  const { failure } = await search({
     from,
     seeds: maxSeeds,
     untilMs: maxMs,
@@ -71,7 +70,7 @@ async function searchSeeds({
   });
   clearInterval(timer);
   progress.end();
-  if (tally.seeds > 0) printTotals(tally, elapsedMs(), time, cpuMs);
+  if (tally.seeds > 0) printTotals(tally, elapsedMs());
   if (failure !== null) return explainFailure(failure, overrides, limitMs);
   print(
     tally.seeds === 0
@@ -81,11 +80,11 @@ async function searchSeeds({
   return 0;
 }
 
-function printTotals(tally: Tally, realMs: number, time: TimeByPart, cpuMs: number): void {
+function printTotals(tally: Tally, realMs: number): void {
   tally.summary(realMs).forEach(print);
-  // A thread that crashed does not report its processor time.
-  if (cpuMs > 0) print(`per second of processor time: ${(tally.simulatedMs / cpuMs).toFixed(0)} simulated seconds`);
-  if (time.size > 0) print(`processor time by part: ${describeTime(time)}`);
+  const { user, system } = process.cpuUsage();
+  const cpuMs = (user + system) / 1_000;
+  print(`per second of processor time: ${(tally.simulatedMs / cpuMs).toFixed(0)} simulated seconds`);
 }
 
 /** Shrinks the failing run and prints the end of its trace. */
@@ -128,12 +127,4 @@ async function shrinkRun(thread: SeedThread, seed: number, overrides: PlanOverri
 
 function describe({ size, simulatedMs, events, messages, operations, acknowledged }: SimulationReport): string {
   return `${size} members, ${(simulatedMs / 1_000).toFixed(1)} s, ${events} events, ${messages} messages, ${operations} operations, ${acknowledged} acknowledged writes`;
-}
-
-function describeTime(time: TimeByPart): string {
-  const total = [...time.values()].reduce((sum, us) => sum + us, 0);
-  return [...time]
-    .sort(([, a], [, b]) => b - a)
-    .map(([part, us]) => `${part} ${((100 * us) / total).toFixed(0)} %`)
-    .join(", ");
 }

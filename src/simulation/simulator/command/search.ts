@@ -1,8 +1,7 @@
 import { LAST_SEED, type PlanOverrides } from "../plan.ts";
 import { SeedThread, usualLimitMs } from "./seed-thread.ts";
 import { Tally } from "./tally.ts";
-import type { SearchFailure, SeedAnswer, ThreadTime } from "./thread.ts";
-import type { TimeByPart } from "./time-profile.ts";
+import type { SearchFailure, SeedAnswer } from "./thread.ts";
 
 export interface SearchOptions {
   readonly from: number;
@@ -22,37 +21,29 @@ export interface SearchResult {
   readonly tally: Tally;
   /** The lowest failing seed among those that were run. */
   readonly failure: SearchFailure | null;
-  readonly time: TimeByPart;
-  /** Processor time of all threads, in milliseconds. */
-  readonly cpuMs: number;
 }
 
 /** Runs seeds in several threads until one fails, or until the number of seeds or the time is used up. */
 export async function search(options: SearchOptions): Promise<SearchResult> {
   const { from, seeds, untilMs, tally = new Tally() } = options;
-  const time = new Map<string, number>();
   let failure: SearchFailure | null = null;
-  let cpuMs = 0;
   let next = from;
   const nextSeed = (): number | null => {
     const hasTime = options.nowMs() < untilMs;
     return failure === null && next < from + seeds && next <= LAST_SEED && hasTime ? next++ : null;
   };
-  const take = (answer: SeedAnswer | ThreadTime): void => {
-    if (answer.type === "time") {
-      cpuMs += answer.cpuMs;
-      for (const [part, us] of answer.time) time.set(part, (time.get(part) ?? 0) + us);
-    } else if (answer.type === "failed") failure = failure === null || answer.seed < failure.seed ? answer : failure;
+  const take = (answer: SeedAnswer): void => {
+    if (answer.type === "failed") failure = failure === null || answer.seed < failure.seed ? answer : failure;
     else tally.add(answer.report);
   };
   await Promise.all(Array.from({ length: options.jobs }, () => runThread(options, nextSeed, take)));
-  return { tally, failure, time, cpuMs };
+  return { tally, failure };
 }
 
 async function runThread(
   { overrides, limitMs = usualLimitMs(overrides) }: SearchOptions,
   nextSeed: () => number | null,
-  take: (answer: SeedAnswer | ThreadTime) => void,
+  take: (answer: SeedAnswer) => void,
 ): Promise<void> {
   const thread = new SeedThread({ limitMs });
   for (let seed = nextSeed(); seed !== null; seed = nextSeed()) take(await thread.run(seed, overrides));

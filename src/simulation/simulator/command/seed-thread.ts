@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
 import type { PlanOverrides } from "../plan.ts";
-import type { SearchFailure, ThreadMessage, SeedAnswer, ThreadTime } from "./thread.ts";
+import type { SearchFailure, ThreadMessage, SeedAnswer } from "./thread.ts";
 
 const THREAD = new URL(`./thread${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`, import.meta.url);
 const SEED_MS = 60_000;
@@ -31,7 +31,7 @@ export class SeedThread {
   #seed = 0;
   #timer: NodeJS.Timeout | undefined;
   /** Resolves the current request. */
-  #answer: ((answer: SeedAnswer | ThreadTime) => void) | null = null;
+  #answer: ((answer: SeedAnswer | null) => void) | null = null;
   /** Why the thread is ending, if known before it has ended. */
   #cause: SearchFailure | null = null;
   /** A late error that killed the thread after it had already reported its result. */
@@ -65,11 +65,8 @@ export class SeedThread {
     }, limitMs);
   }
 
-  /**
-   * Ends the thread. Returns its processor time, or the failure that ended it after its last result, or null if no
-   * thread ran.
-   */
-  async stop(): Promise<SeedAnswer | ThreadTime | null> {
+  /** Ends the thread. Returns the failure that ended it after its last result, if there was one. */
+  async stop(): Promise<SeedAnswer | null> {
     const answer = this.#worker === null ? this.#late : await this.#ask(null);
     await this.#worker?.terminate();
     return answer;
@@ -80,7 +77,7 @@ export class SeedThread {
     return late;
   }
 
-  #ask(task: object | null): Promise<SeedAnswer | ThreadTime> {
+  #ask(task: object | null): Promise<SeedAnswer | null> {
     return new Promise((resolve) => {
       this.#answer = resolve;
       this.#worker?.postMessage(task);
@@ -92,7 +89,7 @@ export class SeedThread {
     worker.on("message", (message: ThreadMessage) => {
       if (message.type === "line") this.#options.onLine?.(message.line);
       else if (message.type === "begins") this.#limit(worker);
-      else this.#give(message);
+      else this.#give(message.type === "idle" ? null : message);
     });
     worker.on("error", (error: unknown) => (this.#cause ??= { type: "failed", seed: this.#seed, ...nameOf(error) }));
     // All messages that the thread sent before it ended have arrived by now.
@@ -111,7 +108,7 @@ export class SeedThread {
     return worker;
   }
 
-  #give(answer: SeedAnswer | ThreadTime): void {
+  #give(answer: SeedAnswer | null): void {
     const give = this.#answer;
     this.#answer = null;
     give?.(answer);

@@ -4,7 +4,6 @@ import { drainPromises } from "../drain-promises.ts";
 import { simulateLifetime } from "../lifetime/simulation.ts";
 import { simulateStore, type SimulationReport } from "../simulation.ts";
 import { NotLinearizable } from "../violations.ts";
-import { type TimeByPart, TimeProfile } from "./time-profile.ts";
 
 export interface Task {
   readonly seed: number;
@@ -27,18 +26,11 @@ export type SeedAnswer =
   | { readonly type: "passed"; readonly seed: number; readonly report: SimulationReport }
   | SearchFailure;
 
-/** Where the thread spent its time, and its total processor time in milliseconds. */
-export interface ThreadTime {
-  readonly type: "time";
-  readonly time: TimeByPart;
-  readonly cpuMs: number;
-}
-
 /** Messages from the thread. "begins" is sent before each seed, and each line belongs to that seed's trace. */
 export type ThreadMessage =
   | SeedAnswer
-  | ThreadTime
   | { readonly type: "begins" }
+  | { readonly type: "idle" }
   | { readonly type: "line"; readonly line: string };
 
 async function runSeed({ seed, overrides }: Task, log: ((line: string) => void) | undefined): Promise<SeedAnswer> {
@@ -58,25 +50,16 @@ async function runSeed({ seed, overrides }: Task, log: ((line: string) => void) 
   }
 }
 
-/** Processor time of this thread so far, in milliseconds. */
-function cpuMs(): number {
-  const { user, system } = process.threadCpuUsage();
-  return (user + system) / 1_000;
-}
-
-// The main program of a search thread: runs one task after another, then reports where the time went.
+// The main program of a search thread: runs one task after another.
 if (!isMainThread && parentPort !== null) {
   const deps = parentPort;
   // Members constantly create errors as ordinary responses, and nobody reads their stack traces.
   Error.stackTraceLimit = 0;
-  const profile = new TimeProfile();
-  const beginMs = cpuMs();
   const send = (message: ThreadMessage): void => deps.postMessage(message);
   const log = (line: string): void => send({ type: "line", line });
   deps.on("message", (task: Task | null) => {
-    if (task === null) return send({ type: "time", time: profile.end(), cpuMs: cpuMs() - beginMs });
+    if (task === null) return send({ type: "idle" });
     send({ type: "begins" });
-    profile.next();
     void runSeed(task, task.traced ? log : undefined).then((answer) => {
       // Node reports an unhandled rejection at the end of the event loop's turn. Sending the result after that ensures
       // that the rejection is attributed to this seed.

@@ -70,7 +70,7 @@ it("reports a seed that runs out of memory, and how to replay it", async () => {
 });
 
 it("stops a seed that exceeds its time limit, however slowly its thread starts, and prints its trace so far", async () => {
-  const start = "  const beginMs = cpuMs();\n";
+  const start = "  Error.stackTraceLimit = 0;\n";
   const slowStart = {
     file: "simulation/simulator/command/thread.ts",
     replace: start,
