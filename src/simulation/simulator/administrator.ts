@@ -52,7 +52,6 @@ const SMALL_CLUSTER = 3;
 export class Administrator {
   readonly #parts: AdministratorParts;
   readonly #random: SeededRandom;
-  /** Unanswered requests: one, or two from operators who are unaware of each other. */
   readonly #open = new Set<ConfigurationChange>();
   #stopped = false;
 
@@ -154,7 +153,7 @@ export class Administrator {
     const leaving = change.type === "remove" ? change.memberId : change.type === "promote" ? change.replaces : null;
     const coming = change.type === "promote" ? [change.memberId] : [];
     const next = [...voters.map(({ id }) => id).filter((voter) => voter !== leaving), ...coming];
-    const working = next.filter((voter) => !this.#computerOf(voter).damaged).length;
+    const working = next.filter((voter) => !this.#computerOf(voter).disk.damaged).length;
     return working > next.length / 2;
   }
 
@@ -179,17 +178,11 @@ export class Administrator {
     if (computer === undefined || computer.member === null) return again();
     this.#parts.log(`operator asks ${computer.number}: ${describe(change)}`);
     const { member } = computer;
-    let answered = false;
-    const answer = (outcome: MemberAnswer | null): void => {
-      if (answered) return;
-      answered = true;
-      stopWatching();
+    const done = (outcome: MemberAnswer | null): void => {
       if (outcome === null || (outcome instanceof SynodError && OUTCOME_UNKNOWN.has(outcome.code))) return again();
       ended(outcome);
     };
-    const stopWatching = computer.whenEnded(() => answer(null));
-    this.#parts.world.after(TIMEOUT_MS, () => answer(null));
-    computer.whenAwake(computer.boot, () =>
+    computer.request(TIMEOUT_MS, null, done, (answer) =>
       member.requestMembers({ type: "change", change, plannedFrom: null, force: false }, answer),
     );
   }

@@ -6,18 +6,19 @@ import { LastSeen } from "../linearizability/last-seen.ts";
 import type { Operation, Outcome, Request } from "../linearizability/operation.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
-import { encodeCommand, type RetryToken } from "../../store/commands.ts";
+import { encodeCommand, NO_RETRY, type RetryToken } from "../../store/commands.ts";
 import { keyFromText } from "../../store/key.ts";
 import type { Result } from "../../store/results.ts";
-import type { Query, QueryResult } from "../../store/queries.ts";
+import type { QueryResult } from "../../store/queries.ts";
 import { Coordinator } from "./coordination/coordinator.ts";
 import { Journal } from "./coordination/journal.ts";
 import { Tenant } from "./coordination/tenant.ts";
 import { type Watch, Watcher, type WatchReader, type WatchRequest } from "./coordination/watcher.ts";
 import type { Plan } from "./plan.ts";
-import { SessionWriter, type SessionWriterDeps } from "./session-writer.ts";
+import { SessionWriter } from "./session-writer.ts";
 import type { World } from "./world.ts";
 import type { StoreComputer } from "./store-program.ts";
+import type { ClientDeps } from "./client-deps.ts";
 
 export interface ClientOptions {
   readonly world: World;
@@ -36,7 +37,6 @@ const PROBE_MS = 500;
 const MAX_BURST = 30;
 /** Marks a long value in the history. Only the command carries its padding, which consists of zeros. */
 const LONG = "~";
-const NO_RETRY: RetryToken = { kind: "none" };
 const NO_RESULT = { unreachable: null, noAnswer: null } as const;
 const decoder = new TextDecoder();
 
@@ -108,11 +108,8 @@ export class Clients {
   /** Starts this many additional clients that write under sessions. */
   startSessions(count: number, random: SeededRandom): void {
     const deps = {
-      random,
+      ...this.#depsFor(random),
       meanPauseMs: this.#options.plan.sessionPauseMs,
-      stopped: () => this.#stopped,
-      after: (ms: number, task: () => void) => this.#whenActive(ms, task),
-      send: this.#senderFor(random),
       write: (retry: RetryToken, done: () => void) =>
         this.#writeOnce(random.pick(this.#options.computers()), retry, done),
     };
@@ -121,45 +118,12 @@ export class Clients {
 
   /** Starts this many additional clients that have an identity, and change etcd's users. */
   startTenants(count: number, random: SeededRandom): void {
-    const deps = {
-      random,
-      journal: this.journal,
-      nowMs: () => this.#world.nowMs,
-      stopped: () => this.#stopped,
-      after: (ms: number, task: () => void) => this.#whenActive(ms, task),
-      send: this.#senderFor(random),
-      fail: (violation: Violation) => this.#world.fail(violation),
-    };
-    for (; count > 0; count--) new Tenant(deps, count);
-  }
-
-  /** Sends a command to a random member, once. */
-  #senderFor(random: SeededRandom): SessionWriterDeps["send"] {
-    return (command, done) =>
-      this.#ask<Result | SynodError | null>(random.pick(this.#options.computers()), NO_RESULT, done, (member, answer) =>
-        member.write(command, answer),
-      );
+    for (; count > 0; count--) new Tenant(this.#depsFor(random), count);
   }
 
   /** Starts this many additional clients that use transactions, leases and a lock. */
   startCoordinators(count: number, random: SeededRandom): void {
-    const deps = {
-      random,
-      journal: this.journal,
-      nowMs: () => this.#world.nowMs,
-      stopped: () => this.#stopped,
-      after: (ms: number, task: () => void) => this.#whenActive(ms, task),
-      write: (command: Uint8Array, done: (result: Result | null) => void) => {
-        this.#ask<Result | null>(random.pick(this.#options.computers()), NO_RESULT, done, (member, answer) =>
-          member.write(command, (outcome) => answer(acceptedOrNull(outcome))),
-        );
-      },
-      read: (query: Query, done: (result: QueryResult | null) => void) => {
-        this.#ask<QueryResult | null>(random.pick(this.#options.computers()), NO_RESULT, done, (member, answer) =>
-          member.read((error) => answer(error === null ? member.state.answer(query) : null)),
-        );
-      },
-    };
+    const deps = this.#depsFor(random);
     for (; count > 0; count--) {
       new Coordinator(deps, count);
       new Watcher(
@@ -167,6 +131,26 @@ export class Clients {
         this.journal.watched,
       );
     }
+  }
+
+  #depsFor(random: SeededRandom): ClientDeps {
+    const someComputer = (): StoreComputer => random.pick(this.#options.computers());
+    return {
+      random,
+      journal: this.journal,
+      nowMs: () => this.#world.nowMs,
+      stopped: () => this.#stopped,
+      after: (ms, task) => this.#whenActive(ms, task),
+      send: (command, done) =>
+        this.#ask<Result | SynodError | null>(someComputer(), NO_RESULT, done, (member, answer) =>
+          member.write(command, answer),
+        ),
+      read: (query, done) =>
+        this.#ask<QueryResult | null>(someComputer(), NO_RESULT, done, (member, answer) =>
+          member.read((error) => answer(error === null ? member.state.answer(query) : null)),
+        ),
+      fail: (violation) => this.#world.fail(violation),
+    };
   }
 
   #watch(
@@ -372,18 +356,9 @@ export class Clients {
   ): void {
     const { member, boot } = computer;
     if (member === null) return void this.#world.after(NOTICE_MS, () => done(unreachable));
-    let answered = false;
-    const answer = (outcome: T): void => {
-      if (answered) return;
-      answered = true;
-      stopWatching();
-      done(outcome);
-    };
-    const stopWatching = computer.whenEnded(() => answer(noAnswer));
-    this.#world.after(this.#options.plan.timeoutMs, () => answer(noAnswer));
     const asked = { computer, boot };
     this.#unanswered.add(asked);
-    computer.whenAwake(boot, () =>
+    computer.request(this.#options.plan.timeoutMs, noAnswer, done, (answer) =>
       ask(member, (outcome) => {
         this.#unanswered.delete(asked);
         answer(outcome);
@@ -394,10 +369,6 @@ export class Clients {
   #nowNs(): number {
     return Math.round(this.#world.nowMs * NS_PER_MS);
   }
-}
-
-function acceptedOrNull(outcome: Result | SynodError): Result | null {
-  return outcome instanceof SynodError || outcome.type === "refused" ? null : outcome;
 }
 
 function commandOf(request: Exclude<Request, { op: "read" }>, retry: RetryToken, longValueBytes = 300): Uint8Array {

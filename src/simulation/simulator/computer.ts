@@ -1,5 +1,4 @@
-import { InvariantError } from "../../base/codec/assert.ts";
-import { assert } from "../../base/codec/assert.ts";
+import { assert, InvariantError } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
 import type { Member } from "../../engine/member/member.ts";
@@ -201,14 +200,6 @@ export class Computer<M extends Member = Member> {
     return this.#retired;
   }
 
-  /**
-   * Whether the disk was lost, damaged or restored from an old copy. That may cost the cluster this member, but nothing
-   * more.
-   */
-  get damaged(): boolean {
-    return this.#disk.damaged;
-  }
-
   get boot(): number {
     return this.#boot;
   }
@@ -233,7 +224,7 @@ export class Computer<M extends Member = Member> {
     if (this.owner !== null && fence !== null) return this.owner.fenced(fence);
     const code = error instanceof Error && "code" in error ? error.code : null;
     const noticed = code === "SYNOD_ERR_CORRUPT" || code === "SYNOD_ERR_FENCED";
-    if (!TRANSIENT_ERRORS.has(code) && !(noticed && this.damaged)) return world.fail(error);
+    if (!TRANSIENT_ERRORS.has(code) && !(noticed && this.#disk.damaged)) return world.fail(error);
     checker.warning(this.number, "failed to start", error);
     this.kill();
     if (noticed) this.#retired = true;
@@ -364,7 +355,7 @@ export class Computer<M extends Member = Member> {
       diskSpace: () => {},
       damaged: (error) => {
         checker.warning(this.number, "found damage", error);
-        if (!this.damaged) world.fail(new Violation(`member ${this.number} found damage on an honest disk`));
+        if (!this.#disk.damaged) world.fail(new Violation(`member ${this.number} found damage on an honest disk`));
       },
       repaired: () => checker.countEffect("repaired"),
       warning: (message, error) => {
@@ -426,36 +417,35 @@ export class Computer<M extends Member = Member> {
     return () => this.#whenEnded.delete(task);
   }
 
+  /** Sends a request to the running member. `done` gets its answer, or `noAnswer` after a timeout or the process's end. */
+  request<T>(
+    timeoutMs: number,
+    noAnswer: T,
+    done: (outcome: T) => void,
+    send: (answer: (outcome: T) => void) => void,
+  ): void {
+    let answered = false;
+    const answer = (outcome: T): void => {
+      if (answered) return;
+      answered = true;
+      stopWatching();
+      done(outcome);
+    };
+    const stopWatching = this.whenEnded(() => answer(noAnswer));
+    this.#options.world.after(timeoutMs, () => answer(noAnswer));
+    this.whenAwake(this.#boot, () => send(answer));
+  }
+
   /** Replaces the disk with an empty one. */
   loseDisk(): void {
     this.kill();
     this.#disk.lose();
   }
 
-  /** A copy of the disk as it is now. */
-  copyDisk(): SimulatedDisk {
-    return this.#disk.copy();
-  }
-
   /** Replaces the disk with an earlier copy of it, as a restored backup would. */
   restoreVolume(copy: SimulatedDisk): void {
     this.kill();
     this.#disk.restoreVolume(copy);
-  }
-
-  /** The next sync fails, once. */
-  failSync(): void {
-    this.#disk.failSync();
-  }
-
-  /** The disk is neither slow nor hung anymore. */
-  recoverDisk(): void {
-    this.#disk.recover();
-  }
-
-  /** While the disk is full, no file can grow. */
-  set full(full: boolean) {
-    this.#disk.full = full;
   }
 
   /** Corrupts something on the disk. */

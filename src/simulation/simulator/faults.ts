@@ -172,7 +172,7 @@ export class Faults {
   /** Another process keeps taking the space that the member frees. */
   #keepFull(computer: Computer): void {
     if (this.#brokenDisk !== computer) return;
-    computer.full = true;
+    computer.disk.full = true;
     this.#world.after(TAKE_ROOM_MS, () => this.#keepFull(computer));
   }
 
@@ -228,8 +228,8 @@ export class Faults {
     this.#hung.clear();
     this.#parts.network().heal();
     for (const computer of this.#computers) {
-      computer.full = false;
-      computer.recoverDisk();
+      computer.disk.full = false;
+      computer.disk.recover();
       computer.resume();
       if (computer.member !== null && computer.member.fenceNow !== null) computer.kill();
       if (!computer.running && computer.joined && !computer.retired) computer.start();
@@ -365,10 +365,10 @@ export class Faults {
         this.hang(computer);
         return this.#endLater(random, () => this.#hung.delete(computer));
       case "fullDisk":
-        computer.full = true;
-        return this.#endLater(random, () => (computer.full = false));
+        computer.disk.full = true;
+        return this.#endLater(random, () => (computer.disk.full = false));
       case "failedSync":
-        return computer.failSync();
+        return computer.disk.failSync();
       case "restoredDisk":
         return this.#restoreVolumeLater(computer, random);
       case "bitFlip":
@@ -389,7 +389,7 @@ export class Faults {
    * member.
    */
   #restoreVolumeLater(computer: Computer, random: SeededRandom): void {
-    const copy = computer.copyDisk();
+    const copy = computer.disk.copy();
     this.#world.after(RESTORE_AGE_MS * (0.5 + random.next()), () => {
       if (this.#healed || computer.retired || !this.#mayLose(computer)) return;
       this.#parts.log(`the volume of ${computer.number} is restored from an old copy`);

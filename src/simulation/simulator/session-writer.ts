@@ -1,17 +1,10 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { encodeCommand, type RetryToken } from "../../store/commands.ts";
-import type { Result } from "../../store/results.ts";
+import type { ClientDeps } from "./client-deps.ts";
 
-export interface SessionWriterDeps {
-  readonly random: SeededRandom;
+export interface SessionWriterDeps extends Pick<ClientDeps, "random" | "stopped" | "after" | "send"> {
   /** Mean pause between two writes. */
   readonly meanPauseMs: number;
-  readonly stopped: () => boolean;
-  /** Runs a task after `ms`, or later if all clients are paused at that point. */
-  after(ms: number, task: () => void): void;
-  /** Sends a command to some member, once. The outcome is null if no response came. */
-  send(command: Uint8Array, done: (outcome: Result | SynodError | null) => void): void;
   /** Starts a write through some member. It is retried with the same token until its outcome is known. */
   write(retry: RetryToken, done: () => void): void;
 }

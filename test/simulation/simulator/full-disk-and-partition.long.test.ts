@@ -62,7 +62,7 @@ async function cluster(leader: number, full: number, paths: readonly Path[]) {
   expect(computerOf(leader).member?.leads).toBe(true);
   network.cut(paths);
   const takeRoom = (): void => {
-    computerOf(full).full = true;
+    computerOf(full).disk.full = true;
     world.after(TAKE_ROOM_MS, takeRoom);
   };
   takeRoom();

@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { drawClimate } from "../climate.ts";
 import { SHAPES, type Shape } from "../partitions.ts";
-import { FAULTS, type Fault, LAST_SEED, type PlanOverrides, type Spell, SPELLS } from "../plan.ts";
+import { FAULTS, type Fault, LAST_SEED, type PlanOverrides, SPELLS } from "../plan.ts";
 
 export interface Flags {
   readonly seed?: number;
@@ -15,24 +15,15 @@ export interface Flags {
   readonly overrides: PlanOverrides;
 }
 
-type Raw = Omit<Flags, "overrides" | "limitMs"> & {
-  readonly limit?: number;
-  readonly lifetimes?: boolean;
-  readonly size?: number;
-  readonly spares?: number;
-  readonly faultPhase?: number;
-  readonly clients?: number;
-  readonly sessions?: number;
-  readonly coordinators?: number;
-  readonly tenants?: number;
-  readonly keys?: number;
-  readonly rate?: number;
-  readonly longValue?: number;
-  readonly climate?: string;
-  readonly spell?: Spell;
-  readonly unhealed?: Shape;
-  readonly without?: PlanOverrides["without"];
-};
+/** Commander names an option after its flag. Four flags differ from their override. */
+type Raw = Omit<Flags, "overrides" | "limitMs"> &
+  Omit<PlanOverrides, "faultPhaseMs" | "perSecond" | "longValueBytes" | "unhealedPartition"> & {
+    readonly limit?: number;
+    readonly faultPhase?: number;
+    readonly rate?: number;
+    readonly longValue?: number;
+    readonly unhealed?: Shape;
+  };
 
 const MAX_MEMBERS = 9;
 const MS = 1_000;
@@ -50,49 +41,19 @@ export function readFlags(argv: readonly string[]): Flags {
       .helpGroup("Options:")
       .conflicts(planned.map((option) => option.attributeName())),
   );
-  const {
-    seed,
-    seeds,
-    from,
-    minutes,
-    jobs,
-    limit,
-    lifetimes,
-    size,
-    spares,
-    faultPhase,
-    clients,
-    sessions,
-    coordinators,
-    tenants,
-    keys,
-    rate,
-    longValue,
-    climate,
-    spell,
-    unhealed,
-    without,
-  } = command.parse(argv).opts<Raw>();
+  const { seed, seeds, from, minutes, jobs, limit, ...plan } = command.parse(argv).opts<Raw>();
+  const { faultPhase, rate, longValue, unhealed, ...sameName } = plan;
+  const { size, spares } = plan;
   if (minutes === undefined && from + seeds - 1 > LAST_SEED)
     command.error(`error: ${seeds} seeds starting at ${from} would go beyond the highest seed, ${LAST_SEED}`);
   if ((size ?? 1) + (spares ?? 0) > MAX_MEMBERS)
     command.error(`error: ${size} members and ${spares} spare computers are more than ${MAX_MEMBERS} computers`);
   const overrides = defined({
-    lifetimes,
-    size,
-    spares,
+    ...sameName,
     faultPhaseMs: faultPhase === undefined ? undefined : faultPhase * MS,
-    clients,
-    sessions,
-    coordinators,
-    tenants,
-    keys,
     perSecond: rate,
     longValueBytes: longValue,
-    climate,
-    spell,
     unhealedPartition: unhealed,
-    without,
   });
   return {
     seeds,
@@ -145,44 +106,18 @@ function addPlanOptions(command: Command): void {
       parseClimate,
     )
     .addOption(new Option("--spell <fault>", "lasting fault at the end of the run").choices(SPELLS))
-    .option("--unhealed <shape>", `partition that remains while a quorum heals: ${SHAPES.join(", ")}`, parseShape)
+    .addOption(new Option("--unhealed <shape>", "partition that remains while a quorum heals").choices(SHAPES))
     .option("--without <faults>", `faults to leave out, from: ${["network", ...FAULTS].join(",")}`, parseFaults);
 }
 
 /** The command that replays a seed with these overrides. */
-export function replayCommand(
-  seed: number,
-  {
-    lifetimes,
-    size,
-    spares,
-    faultPhaseMs,
-    clients,
-    sessions,
-    coordinators,
-    tenants,
-    keys,
-    perSecond,
-    longValueBytes,
-    climate,
-    spell,
-    unhealedPartition,
-    without,
-  }: PlanOverrides,
-): string {
+export function replayCommand(seed: number, overrides: PlanOverrides): string {
+  const { lifetimes, faultPhaseMs, perSecond, longValueBytes, unhealedPartition, without, ...sameName } = overrides;
   const flags = defined({
-    size,
-    spares,
+    ...sameName,
     "fault-phase": faultPhaseMs === undefined ? undefined : faultPhaseMs / MS,
-    clients,
-    sessions,
-    coordinators,
-    tenants,
-    keys,
     rate: perSecond,
     "long-value": longValueBytes,
-    climate,
-    spell,
     unhealed: unhealedPartition,
     without: without === undefined || without.length === 0 ? undefined : without.join(),
   });
@@ -233,12 +168,6 @@ function parseSize(text: string): number {
   const value = parseCount(text);
   if (value > MAX_MEMBERS) throw new InvalidArgumentError(`It must be at most ${MAX_MEMBERS}.`);
   return value;
-}
-
-function parseShape(text: string): Shape {
-  const shape = SHAPES.find((known) => known === text);
-  if (shape === undefined) throw new InvalidArgumentError(`It must be one of ${SHAPES.join(", ")}.`);
-  return shape;
 }
 
 function parseClimate(text: string): string {

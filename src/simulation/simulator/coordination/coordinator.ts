@@ -1,4 +1,3 @@
-import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import { type Command, encodeCommand, type RetryToken, NO_RETRY } from "../../../store/commands.ts";
 import { ALL_KEYS, keysWithPrefix, oneKey } from "../../../store/key-range.ts";
 import { keyFromText } from "../../../store/key.ts";
@@ -6,19 +5,8 @@ import type { Query, QueryResult } from "../../../store/queries.ts";
 import { type LeaseId, NO_LEASE, type RangeItem } from "../../../store/records.ts";
 import type { Result } from "../../../store/results.ts";
 import type { Compare, Operation, Transaction } from "../../../store/transactions/transaction.ts";
-import type { Journal } from "./journal.ts";
-
-export interface CoordinatorDeps {
-  readonly random: SeededRandom;
-  readonly journal: Journal;
-  nowMs(): number;
-  stopped(): boolean;
-  after(ms: number, task: () => void): void;
-  /** Sends a command to some member. Null if it was refused or its outcome is unknown. */
-  write(command: Uint8Array, done: (result: Result | null) => void): void;
-  /** Asks some member for a linearizable read. */
-  read(query: Query, done: (result: QueryResult | null) => void): void;
-}
+import type { ClientDeps } from "../client-deps.ts";
+import { SynodError } from "../../../base/errors/synod-error.ts";
 
 const KEYS = 4;
 const LOCK = "lock/";
@@ -43,11 +31,11 @@ interface Session {
  * lease. Most sessions end without cleaning up. The others revoke their lease, and the next one reuses its id.
  */
 export class Coordinator {
-  readonly #deps: CoordinatorDeps;
+  readonly #deps: ClientDeps;
   readonly #number: number;
   #count = 0;
 
-  constructor(deps: CoordinatorDeps, number: number) {
+  constructor(deps: ClientDeps, number: number) {
     this.#deps = deps;
     this.#number = number;
     this.#pause(() => this.#live());
@@ -142,7 +130,8 @@ export class Coordinator {
     const sentMs = nowMs();
     const isRepeatable = !("retry" in command) || command.retry.kind !== "none";
     const attempt = (left: number): void => {
-      this.#deps.write(bytes, (result) => {
+      this.#deps.send(bytes, (outcome) => {
+        const result = outcome instanceof SynodError || outcome?.type === "refused" ? null : outcome;
         if (result === null && isRepeatable && left > 0) return after(50 * random.next(), () => attempt(left - 1));
         if (result !== null) {
           journal.acknowledged.push({ command: bytes, result, sentMs });
@@ -168,9 +157,9 @@ export class Coordinator {
   }
 
   #compact(done: () => void): void {
-    const { journal, random, write } = this.#deps;
+    const { journal, random, send } = this.#deps;
     const revision = Math.max(1, journal.newest - random.below(200));
-    write(encodeCommand({ type: "compact", revision, retry: NO_RETRY }), done);
+    send(encodeCommand({ type: "compact", revision, retry: NO_RETRY }), done);
   }
 
   #drawKey(): Uint8Array {

@@ -1,27 +1,14 @@
 import { utf8 } from "../../../base/codec/utf8.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import { Violation } from "../../scenario/violation.ts";
 import { encodeCommand, NO_RETRY, type RetryToken } from "../../../store/commands.ts";
 import { ALARM_KINDS } from "../../../store/alarms.ts";
 import { encodeOwner } from "../../../store/owners/owner.ts";
-import type { Result } from "../../../store/results.ts";
 import { withCaller } from "../../../store/etcd-users/caller.ts";
 import type { UserChange } from "../../../store/etcd-users/user-change.ts";
 import { ROOT } from "../../../store/etcd-users/user-table.ts";
-import type { Journal } from "./journal.ts";
 import { NO_MARK } from "../../../store/archive-table.ts";
-
-export interface TenantDeps {
-  readonly random: SeededRandom;
-  readonly journal: Journal;
-  nowMs(): number;
-  stopped(): boolean;
-  after(ms: number, task: () => void): void;
-  /** Sends a command to some member, once. The outcome is null if no response came. */
-  send(command: Uint8Array, done: (outcome: Result | SynodError | null) => void): void;
-  fail(violation: Violation): void;
-}
+import type { ClientDeps } from "../client-deps.ts";
 
 const MEAN_PAUSE_MS = 60;
 const RETRIES = 5;
@@ -38,12 +25,12 @@ const ROLES = [ROOT, "writer"];
  * idempotency keys as all other tenants. It records every result.
  */
 export class Tenant {
-  readonly #deps: TenantDeps;
+  readonly #deps: ClientDeps;
   readonly #number: number;
   readonly #owner: Uint8Array;
   #count = 0;
 
-  constructor(deps: TenantDeps, number: number) {
+  constructor(deps: ClientDeps, number: number) {
     this.#deps = deps;
     this.#number = number;
     const quotas = [{ prefix: utf8(PREFIX), maxBytes: QUOTA_BYTES }];

@@ -1,9 +1,9 @@
 import type { SynodError } from "../../../base/errors/synod-error.ts";
 import type { StoreMember } from "../../../store/member/store-member.ts";
-import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import { ALL_KEYS, keysWithPrefix } from "../../../store/key-range.ts";
 import { keyFromText } from "../../../store/key.ts";
 import type { Change } from "../../../store/records.ts";
+import type { ClientDeps } from "../client-deps.ts";
 
 export type WatchRequest = Parameters<StoreMember["watch"]>[0];
 export type WatchReader = Parameters<StoreMember["watch"]>[1];
@@ -21,10 +21,7 @@ export interface Watched extends Pick<WatchRequest, "start" | "end"> {
   readonly changes: Change[];
 }
 
-export interface WatcherDeps {
-  readonly random: SeededRandom;
-  stopped(): boolean;
-  after(ms: number, task: () => void): void;
+export interface WatcherDeps extends ClientDeps {
   /** Begins a watch on some member. `lost` is called if that fails, or if the member's process ends. */
   watch(request: WatchRequest, reader: WatchReader, begun: (watch: Watch) => void, lost: () => void): void;
 }

@@ -183,7 +183,7 @@ describe("slow is not down: all members stay ready", () => {
   it("with full disks", async () => {
     const cluster = new SimulatedCluster(3);
     const [leader] = await cluster.elect();
-    for (const computer of cluster.computers) computer.full = true;
+    for (const computer of cluster.computers) computer.disk.full = true;
     for (let count = 0; count < 100 && !memberOf(leader).diskFull; count++) await cluster.put(leader, 50_000);
     await cluster.pass(3_000);
     expect(await cluster.put(leader)).toBe("SYNOD_ERR_NO_SPACE");
