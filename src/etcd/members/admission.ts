@@ -5,7 +5,6 @@ import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
 import { type Newcomer, nextJoinStep, takeJoinStep } from "../../engine/cluster/join-step.ts";
-import type { MemberInfo } from "../../paxos/configuration.ts";
 
 export interface AdmissionParts {
   readonly roster: Roster;
@@ -35,7 +34,7 @@ export async function admit(parts: AdmissionParts, listed: Listed): Promise<void
 }
 
 /** A reservation serves only one member id. Throws if the newcomer may not have it. */
-async function claimReservation(roster: Roster, listed: Listed, newcomer: MemberInfo): Promise<void> {
+async function claimReservation(roster: Roster, listed: Listed, newcomer: Newcomer): Promise<void> {
   await roster.edit((entries) => {
     const entry = entries.find(({ etcdId }) => etcdId === listed.etcdId);
     if (entry?.peerUrls.some((url) => addressOf(url) === newcomer.address) !== true)
@@ -53,13 +52,13 @@ async function claimReservation(roster: Roster, listed: Listed, newcomer: Member
 }
 
 /** The process at one of the reserved addresses. Throws if no address answers. */
-async function findNewcomer(parts: AdmissionParts, { peerUrls, memberId }: Listed): Promise<Newcomer & MemberInfo> {
+async function findNewcomer(parts: AdmissionParts, { peerUrls, memberId }: Listed): Promise<Newcomer> {
   const ask = async (address: string) => ({ address, status: await clientOf(parts, address).status() });
   const { address, status } = await Promise.any(peerUrls.flatMap((url) => addressOf(url) ?? []).map(ask)).catch(
     ({ errors }: AggregateError) => Promise.reject(errors[0]),
   );
   const { id, name, cluster, fence, founding } = status;
-  if (id === memberId && cluster !== null) return { id: memberId, name, address, bootstrapped: true };
+  if (id === memberId && cluster !== null) return { id, name, address, bootstrapped: true };
   // Any other process may be about to found a cluster of its own.
   const onlyJoins = founding !== undefined && (founding.existing || founding.calledBy !== undefined);
   if (typeof id !== "string" || !isMemberId(id) || cluster !== null || fence !== null || !onlyJoins)

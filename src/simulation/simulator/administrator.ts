@@ -153,7 +153,7 @@ export class Administrator {
     const leaving = change.type === "remove" ? change.memberId : change.type === "promote" ? change.replaces : null;
     const coming = change.type === "promote" ? [change.memberId] : [];
     const next = [...voters.map(({ id }) => id).filter((voter) => voter !== leaving), ...coming];
-    const working = next.filter((voter) => !this.#computerOf(voter).disk.damaged).length;
+    const working = next.filter((voter) => !this.#computerOf(voter).damaged).length;
     return working > next.length / 2;
   }
 
@@ -182,7 +182,7 @@ export class Administrator {
       if (outcome === null || (outcome instanceof SynodError && OUTCOME_UNKNOWN.has(outcome.code))) return again();
       ended(outcome);
     };
-    computer.request(TIMEOUT_MS, null, done, (answer) =>
+    computer.request<MemberAnswer | null>(TIMEOUT_MS, null, done, (answer) =>
       member.requestMembers({ type: "change", change, plannedFrom: null, force: false }, answer),
     );
   }

@@ -200,6 +200,11 @@ export class Computer<M extends Member = Member> {
     return this.#retired;
   }
 
+  /** See `ComputerDisk.damaged`. */
+  get damaged(): boolean {
+    return this.#disk.damaged;
+  }
+
   get boot(): number {
     return this.#boot;
   }
@@ -224,7 +229,7 @@ export class Computer<M extends Member = Member> {
     if (this.owner !== null && fence !== null) return this.owner.fenced(fence);
     const code = error instanceof Error && "code" in error ? error.code : null;
     const noticed = code === "SYNOD_ERR_CORRUPT" || code === "SYNOD_ERR_FENCED";
-    if (!TRANSIENT_ERRORS.has(code) && !(noticed && this.#disk.damaged)) return world.fail(error);
+    if (!TRANSIENT_ERRORS.has(code) && !(noticed && this.damaged)) return world.fail(error);
     checker.warning(this.number, "failed to start", error);
     this.kill();
     if (noticed) this.#retired = true;
@@ -355,7 +360,7 @@ export class Computer<M extends Member = Member> {
       diskSpace: () => {},
       damaged: (error) => {
         checker.warning(this.number, "found damage", error);
-        if (!this.#disk.damaged) world.fail(new Violation(`member ${this.number} found damage on an honest disk`));
+        if (!this.damaged) world.fail(new Violation(`member ${this.number} found damage on an honest disk`));
       },
       repaired: () => checker.countEffect("repaired"),
       warning: (message, error) => {

@@ -17,8 +17,8 @@ import { type LinkStatus, newCounters } from "../../../src/engine/transport/link
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import type { MemberInfo } from "../../../src/paxos/configuration.ts";
 import { drawNonceSeed } from "../../../src/server/process/nonce-seed.ts";
-import { memberObserver, storageListener } from "../../../src/server/process/observers.ts";
-import { DeferredListener } from "../../../src/server/process/open-folder.ts";
+import { memberObserver, syncObserver } from "../../../src/server/process/observers.ts";
+import { DiskRelay } from "../../../src/engine/member/disk/disk-relay.ts";
 import { VERSION } from "../../../src/server/process/version.ts";
 import type { ServiceParts } from "../../../src/server/service/member-service.ts";
 import { StoreService } from "../../../src/server/service/store-service.ts";
@@ -64,7 +64,7 @@ async function openMember(
   all: ReadonlyMap<string, StoreService>,
 ): Promise<FastMember> {
   const files = { fileSystem: instantFiles(clock), folder: join(folder, memberName) };
-  const listener = new DeferredListener();
+  const listener = new DiskRelay();
   const storage = await openStorage({ ...files, memberName, listener, options: { timers: clock } });
   const links: PeerLinks = {
     send(to, bytes) {
@@ -87,7 +87,7 @@ async function openMember(
       thrifty: true,
       memory: MEMORY,
     });
-    listener.attach(storageListener(member, service, log));
+    listener.attach(member, syncObserver(service, log));
     return { member, links: () => member.peers.filter(({ id }) => id !== member.self).map(linkTo) };
   };
   const service = new StoreService({ ...WITHOUT_PROCESS, storage, files, begin }, { ms: DEFAULT_KEEP_HISTORY_MS });

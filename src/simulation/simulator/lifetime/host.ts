@@ -209,7 +209,8 @@ export class Host implements ComputerOwner {
       const usurps = member !== null && cluster !== this.record.cluster && cluster === this.#site.current?.id;
       if (usurps) this.excuses.add("usurper");
       const call = { cluster, name: caller.name, dialled, from: caller.flags.address, to };
-      this.computer.whenAwake(this.computer.boot, () => this.#start?.called(call));
+      if (member === null) this.#start?.called(call);
+      else this.visit(() => this.#start?.called(call));
       if (usurps && this.fence === null)
         this.#site.world.fail(new ClusterReplaced(`${this.label} still serves, although ${caller.label} has called`));
     }
