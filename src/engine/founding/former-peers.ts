@@ -25,6 +25,11 @@ export function describeCaller({ name, cluster }: Call): string {
   return `${name} of cluster ${cluster}`;
 }
 
+/** A clock that was set back gives a negative age. */
+export function isOnProbation(clusterAgeMs: number): boolean {
+  return Math.abs(clusterAgeMs) < PROBATION_MS;
+}
+
 export function isStillAlone(configuration: Configuration): boolean {
   return allMembers(configuration).length === 1 && configuration.removed.length === 0;
 }
@@ -37,7 +42,7 @@ export function reasonToStop(
   wallMs: number,
   wasStopped = false,
 ): string | null {
-  const isYoung = wasStopped || Math.abs(ageMs(origin, wallMs)) < PROBATION_MS;
+  const isYoung = wasStopped || isOnProbation(ageMs(origin, wallMs));
   // A snapshot of etcd names no cluster, so an import may descend from any caller.
   const isAncestor = origin.how === "imported" || origin.ancestors.some((one) => one.cluster === call.cluster);
   if (!isStillAlone(configuration) || !isYoung || call.cluster === cluster || isAncestor) return null;

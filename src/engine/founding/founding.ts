@@ -1,7 +1,7 @@
 import type { MemberStatus, Status } from "../cluster/types.ts";
 import { asSentence } from "../../base/errors/synod-error.ts";
-import { isQuorum } from "../../paxos/configuration.ts";
-import { type MemberId, memberId } from "../../paxos/ids.ts";
+import { majorityOf } from "../../paxos/configuration.ts";
+import { isMemberId, type MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { formatPeers, type Peer } from "./peer-list.ts";
 import { firstRecord } from "../cluster/begin-cluster.ts";
@@ -26,8 +26,9 @@ export async function survey(peers: readonly Peer[], ask: (address: string) => P
   const askOne = async (peer: Peer): Promise<Answer | string> => {
     try {
       const report = await ask(peer.address);
-      if (report.name === peer.name) return { ...peer, report };
-      return `The process at ${peer.address} is not named ${peer.name}.`;
+      if (report.name !== peer.name) return `The process at ${peer.address} is not named ${peer.name}.`;
+      const hasValidIds = [report, ...(report.founding?.founders ?? [])].every(({ id }) => isMemberId(id));
+      return hasValidIds ? { ...peer, report } : `${peer.name} reports an invalid member id.`;
     } catch (error) {
       return `It cannot ask ${peer.name}: ${asSentence((error as Error).message)}`;
     }
@@ -54,9 +55,8 @@ export function votersOf(answers: readonly Answer[]): MemberStatus[] {
 }
 
 /** Whether `some` include a quorum of the voters that a peer has reported. */
-export function includesQuorum(some: readonly { readonly id: string }[], reported: readonly MemberStatus[]): boolean {
-  const voters = reported.map((voter) => ({ ...voter, id: memberId(voter.id) }));
-  return isQuorum({ voters, learners: [], removed: [] }, (voter) => some.some(({ id }) => id === voter));
+export function includesQuorum(some: readonly { id: string }[], voters: readonly { id: string }[]): boolean {
+  return voters.filter((voter) => some.some(({ id }) => id === voter.id)).length >= majorityOf(voters.length);
 }
 
 /**

@@ -20,6 +20,7 @@ import { beginCluster } from "../cluster/begin-cluster.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
 import { type Pace, Rounds } from "./rounds.ts";
 import { type JoinCalls, takeJoinStep } from "../cluster/join-step.ts";
+import { assert } from "../../base/codec/assert.ts";
 
 const NO_LEADER =
   "The cluster exists, but no leader answers. Start its other members. If most of them have lost their data, use synod recover.";
@@ -82,6 +83,8 @@ export class Joiner {
   #done = false;
 
   constructor(parts: JoinerParts) {
+    const names = parts.peers.map(({ name }) => name);
+    assert(names.join() === names.toSorted().join(), "the peers are sorted, so all agree on the founder");
     this.#parts = parts;
   }
 
@@ -202,6 +205,8 @@ export class Joiner {
   }
 
   async #accept(record: BootstrapRecord): Promise<null> {
+    assert(this.#parts.record() === null, "only an empty member takes a founding record");
+    assert((this.#accepting ?? record) === record, "a member never turns to a second record");
     this.#accepting = record;
     await this.#parts.accept(record);
     this.#parts.onProgress("info", `founded the new cluster ${record.cluster}`);
@@ -230,6 +235,7 @@ export class Joiner {
       if (!this.#askedToJoin) this.#parts.onProgress("warn", LOST_DATA);
       this.#askedToJoin = true;
     }
+    assert(this.#parts.onlyFounds !== true, "a member that only founds never changes the members");
     await takeJoinStep(led.via, step, { plannedFrom: configuration });
     if (step.type === "promote") this.#parts.onProgress("info", `replaced its old self, ${step.replaces}`);
     return null;

@@ -1,11 +1,12 @@
 import type { Members, Status } from "../cluster/types.ts";
 import type { RestoreNote } from "../storage/folder/restore-note.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import { PROBATION_MS } from "./former-peers.ts";
+import { isOnProbation } from "./former-peers.ts";
 import { type Answer, includesQuorum, type Report, survey } from "./founding.ts";
 import type { Peer } from "./peer-list.ts";
 import { type Pace, Rounds } from "./rounds.ts";
 import { type JoinCalls, nextJoinStep, takeJoinStep } from "../cluster/join-step.ts";
+import { assert } from "../../base/codec/assert.ts";
 
 const ONE_STATE =
   "Only one member may bring the state. Empty the other folders, and add their members. Or empty all folders, and restore or import with --peers.";
@@ -132,7 +133,7 @@ export class Gatherer {
 
   /** A bystander that was out of reach may have begun from a state too. The limits are those of a lone founder. */
   async #watchBystanders(): Promise<null> {
-    const isYoung = Math.abs(this.#parts.wallMs() - (this.#releasedAtMs ?? 0)) < PROBATION_MS;
+    const isYoung = isOnProbation(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));
     if (this.#bystanders.length === 0 || !isYoung) return this.#finish();
     const rival = (await this.#findStrangers()).find((report) => this.#isTwin(report));
     const { members, removed, pending } = await this.#parts.membership.members();
@@ -182,6 +183,7 @@ export class Gatherer {
 
   /** Takes one step toward a vote for this member, or returns why it cannot. */
   async #advance({ name, address, report }: Answer, { members, configuration }: Members): Promise<string | null> {
+    assert(!this.holds, "a member that is held gives its state to nobody");
     const step = nextJoinStep({ id: report.id, name, address, bootstrapped: report.cluster !== null }, members);
     if (step.type === "wasRemoved") return `${name} was removed. Empty its folder.`;
     if (step.type === "catchUp") return `${name} is catching up.`;

@@ -1,3 +1,5 @@
+import { assert } from "../../base/codec/assert.ts";
+
 /** The pause between rounds doubles while nothing changes. It only limits the load: no timeout depends on it. */
 const MIN_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 1_000;
@@ -11,13 +13,16 @@ export interface Pace {
 /** Repeats a round, one at a time. A round returns why the member waits, or null after a step. */
 export class Rounds {
   #waiting: string | null = null;
+  #running = false;
 
   get status(): { readonly waiting?: string } {
     return this.#waiting === null ? {} : { waiting: this.#waiting };
   }
 
-  /** Never rejects. */
+  /** A round that fails is repeated. */
   async run(pace: Pace, goesOn: () => boolean, round: () => Promise<string | null>): Promise<void> {
+    assert(!this.#running, "rounds never overlap");
+    this.#running = true;
     let pauseMs = MIN_PAUSE_MS;
     while (goesOn()) {
       const reason = await round().catch((error: Error) => `Its last attempt failed: ${error.message}`);
@@ -27,6 +32,7 @@ export class Rounds {
       if (reason !== null) pace.onWait(reason);
       await pace.pause(pauseMs);
     }
+    this.#running = false;
     this.#waiting = null;
   }
 }

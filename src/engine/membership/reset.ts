@@ -2,9 +2,10 @@ import type { MemberEntry, ResetOptions, Members } from "../cluster/types.ts";
 import type { Fetch } from "../calls/http-call.ts";
 import { MemberClient } from "../calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { type Configuration, majorityOf, type MemberInfo } from "../../paxos/configuration.ts";
+import type { Configuration, MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import { type Fence, keptForkError } from "../storage/folder/fence-file.ts";
+import { includesQuorum } from "../founding/founding.ts";
 
 /** Longer than the member's own timeout for asking its leader. */
 const MEMBERS_TIMEOUT_MS = 3_000;
@@ -77,7 +78,7 @@ async function requireOtherCopies({ self, knownMembers, askMembers }: ResetDeps)
 function servesWithout({ pending, members }: MemberList, self: MemberId): boolean {
   const voters = members.filter(({ role }) => role === "voter");
   const ready = voters.filter(({ id, health }) => id !== self && health?.ready === true);
-  return pending === false && ready.length >= majorityOf(voters.length);
+  return pending === false && includesQuorum(ready, voters);
 }
 
 /** Asks the member at `address` (host:port) for the list of members. Null if there is no response in time. */

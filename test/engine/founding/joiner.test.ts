@@ -74,6 +74,8 @@ async function play(
 
 it.each([
   ["does not answer at its listed address", { 1: { id: memberIdOf(9) } }],
+  ["2 reports an invalid member id", { 2: { id: "x" } }],
+  ["3 reports an invalid member id", { 3: { founding: { ...FOUNDING, founders: [{ ...memberInfo(2), id: "x" }] } } }],
   ["The process at 2:1 is not named 2", { 2: { name: "3" } }],
   ["2 is fenced, and may hold data", { 2: { fence: { kind: "corrupt" as const, reason: "damaged" } } }],
   ["2 expects a restored cluster", { 2: { restoring: "backup" } }],
