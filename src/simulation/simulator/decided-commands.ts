@@ -3,7 +3,7 @@ import { COMMANDS, traitsOf } from "../../store/command-table.ts";
 import type { DecidedLog } from "./coordination/check-journal.ts";
 
 /** The commands of a run, in the order of the log. */
-export function* commandsOf(log: DecidedLog): Generator<Uint8Array> {
+function* commandsOf(log: DecidedLog): Generator<Uint8Array> {
   for (let slot = 1; slot <= log.through; slot++) {
     const bytes = log.decided(slot);
     const value = bytes === undefined ? null : decodeValue(bytes);
