@@ -16,11 +16,8 @@ it("a flag has the same short form and the same kind of value in every command",
   const differing = [...Map.groupBy(forms.keys(), (flags) => forms.get(flags)).values()].filter(
     ({ length }) => length > 1,
   );
-  // These two words mean the same everywhere, and each command says what they refer to.
-  expect(differing).toEqual([
-    ["--from <revision>", "--from <member>"],
-    ["--follow", "--follow <urls>"],
-  ]);
+  // This word means the same everywhere, and each command says what it refers to.
+  expect(differing).toEqual([["--from <revision>", "--from <member>"]]);
 });
 
 it("a bare duration means seconds, unless the flag's name has a unit", () => {

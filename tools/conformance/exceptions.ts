@@ -39,6 +39,13 @@ export const LEFT_OUT: readonly Entry[] = [
   },
   {
     suite: "e2e",
+    reason: "They found a cluster with discovery. synod refuses that, and needs --initial-cluster.",
+    tests: `TestClusterOf1UsingV3Discovery_1endpoint TestClusterOf1UsingV3Discovery_3endpoints
+      TestClusterOf3UsingV3Discovery_1endpoint TestClusterOf3UsingV3Discovery_3endpoints
+      TestTLSClusterOf5UsingV3Discovery_1endpoint TestTLSClusterOf5UsingV3Discovery_3endpoints`,
+  },
+  {
+    suite: "e2e",
     reason: "They expect the words of etcd's log.",
     tests: `TestCompactHashCheckDetectCorruptionInterrupt* TestBootstrapDefragFlag TestSnapshotCatchupEntriesFlag
       TestEtcdDeprecatedFlags TestConnectionRejectMessage TestV2DeprecationNotYet TestV2DeprecationEnforceDefaultValue`,

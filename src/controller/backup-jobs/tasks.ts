@@ -18,7 +18,7 @@ import { risksOf } from "../../backup/restore/risks.ts";
 import { type PointFlags, pointOf } from "../../backup/restore/point-flags.ts";
 import { type RestoreOptions, restoreMember } from "../../backup/restore/restore-member.ts";
 import { refuseStaleRestore } from "../../backup/restore/stale-restore.ts";
-import { restoreSnapshot } from "../../etcd/import/import-snapshot.ts";
+import { restoreSnapshot } from "../../etcd/snapshot/import-snapshot.ts";
 import { type KeysTask, serveKeys } from "./key-server.ts";
 
 /** A report must fit into a termination message. */

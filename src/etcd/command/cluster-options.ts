@@ -7,7 +7,6 @@ import type { NodeOptions } from "../process/start-node.ts";
 import { DEFAULT_PEER_URL } from "../defaults.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import { BOOTSTRAP_FILE, join } from "../../engine/storage/folder/folder-layout.ts";
-import { readDiscovery } from "./discovery-options.ts";
 import type { Given } from "./given.ts";
 import { dialAddress } from "./urls.ts";
 
@@ -30,9 +29,8 @@ export function clusterOptions(given: Given, name: string, data: string): Partia
     peers: [...members].map(([peer, urls]) => `${peer}=${dialAddress(urls)}`).join(),
     ...(hasCluster && { ignoredPeers: otherAddresses(given) }),
     existing,
-    discovery: existing ? undefined : readDiscovery(given, name, peerUrls),
     forceNewCluster: given.has("force-new-cluster") ? forceNewCluster : undefined,
-    clusterToken: given.text("discovery-token") ?? given.text("initial-cluster-token") ?? "etcd-cluster",
+    clusterToken: given.text("initial-cluster-token") ?? "etcd-cluster",
     peerUrls,
     maxLearners,
     strictReconfigCheck: given.boolean("strict-reconfig-check"),

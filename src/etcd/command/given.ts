@@ -47,12 +47,6 @@ export class Given {
     return this.boolean(name) ?? this.entries.has(name);
   }
 
-  /** Throws `SYNOD_ERR_BAD_REQUEST` if the first option of a pair comes without the second. */
-  checkNeeds(pairs: readonly (readonly [OptionName, OptionName])[]): void {
-    for (const [option, needed] of pairs)
-      if (this.has(option) && !this.has(needed)) throw badRequest(`--${option} needs --${needed}.`);
-  }
-
   text(name: OptionName): string | undefined {
     return this.entries.get(name)?.value.toString();
   }

@@ -6,8 +6,7 @@ const OWN_LOG = "synod takes snapshots and trims its log by size.";
 const OWN_LINKS = "Timeouts between members follow the measured round trips.";
 const OWN_CHECKS = "Members always verify checksums and compare their states.";
 const OWN_PACE = "synod paces compactions by itself.";
-const NO_V2_DISCOVERY = "synod has no v2 discovery, like etcd 3.7. Use --discovery-token.";
-const SHORT_CONNECTIONS = "Discovery keeps no connection open while it waits.";
+const NO_DISCOVERY = "synod has no discovery. List all members in --initial-cluster.";
 const NO_SELF_CALLS = "The gateway runs inside the member, so it needs no certificate of its own.";
 const NO_TRACES = "synod sends no traces.";
 const IN_METRICS = "The metrics show slow requests.";
@@ -148,24 +147,25 @@ export const OPTIONS = {
   "distributed-tracing-sampling-rate": needless("integer", NO_TRACES),
 
   // Discovery
-  "discovery-srv": honoured("text", "Finds the members of a new cluster in the SRV records of this domain."),
-  "discovery-srv-name": honoured("text", "A suffix for the service name in those records."),
-  "discovery-endpoints": honoured("text", "Finds the members of a new cluster through this etcd or synod."),
-  "discovery-token": honoured("text", "The name under which the members register there."),
-  "discovery-cert": honoured("text", "The client certificate for the discovery service."),
-  "discovery-key": honoured("text", "The private key of that certificate."),
-  "discovery-cacert": honoured("text", "The service needs a certificate from a CA in this file."),
-  "discovery-user": honoured("text", "The user at the service, as NAME or NAME:PASSWORD."),
-  "discovery-password": honoured("text", "The password of that user."),
-  "discovery-insecure-transport": honoured("boolean", "With false, all endpoints use TLS. Default: true."),
-  "discovery-insecure-skip-tls-verify": honoured("boolean", "Uses TLS, but accepts any certificate of the service."),
-  "discovery-request-timeout": honoured("duration", "The timeout of a request to the service. Default: 5s."),
-  "discovery-dial-timeout": honoured("duration", "Extends that timeout, for connecting. Default: 2s."),
-  "discovery-keepalive-time": needless("duration", SHORT_CONNECTIONS),
-  "discovery-keepalive-timeout": needless("duration", SHORT_CONNECTIONS),
-  discovery: refused("text", NO_V2_DISCOVERY),
-  "discovery-proxy": refused("text", NO_V2_DISCOVERY),
-  "discovery-fallback": needless("text", NO_V2_DISCOVERY),
+  "discovery-srv": refused("text", NO_DISCOVERY),
+  "discovery-srv-name": refused("text", NO_DISCOVERY),
+  "discovery-endpoints": refused("text", NO_DISCOVERY),
+  "discovery-token": refused("text", NO_DISCOVERY),
+  "discovery-cert": refused("text", NO_DISCOVERY),
+  "discovery-key": refused("text", NO_DISCOVERY),
+  "discovery-cacert": refused("text", NO_DISCOVERY),
+  "discovery-user": refused("text", NO_DISCOVERY),
+  "discovery-password": refused("text", NO_DISCOVERY),
+  "discovery-insecure-transport": refused("boolean", NO_DISCOVERY, ["true"]),
+  "discovery-insecure-skip-tls-verify": refused("boolean", NO_DISCOVERY),
+  "discovery-request-timeout": refused("duration", NO_DISCOVERY),
+  "discovery-dial-timeout": refused("duration", NO_DISCOVERY),
+  "discovery-keepalive-time": refused("duration", NO_DISCOVERY),
+  "discovery-keepalive-timeout": refused("duration", NO_DISCOVERY),
+  discovery: refused("text", NO_DISCOVERY),
+  "discovery-proxy": refused("text", NO_DISCOVERY),
+  // etcd's sample file sets this one, although it uses no discovery.
+  "discovery-fallback": needless("text", NO_DISCOVERY),
 
   // Only in older releases of etcd
   "enable-v2": needless("boolean", NO_V2),

@@ -33,7 +33,8 @@ export function peerOptions(given: Given): Partial<NodeOptions> {
 }
 
 function checkCombination(given: Given): void {
-  given.checkNeeds(NEEDS);
+  for (const [option, needed] of NEEDS)
+    if (given.has(option) && !given.has(needed)) throw badRequest(`--${option} needs --${needed}.`);
   if (given.has("peer-cert-allowed-cn") && given.has("peer-cert-allowed-hostname"))
     throw badRequest("Give either --peer-cert-allowed-cn or --peer-cert-allowed-hostname, not both.");
   if (given.has("peer-auto-tls") && given.has("peer-cert-file"))
@@ -50,8 +51,6 @@ function readPeerTls(given: Given): NodeOptions["peerTls"] {
       commonNames: given.list("peer-cert-allowed-cn"),
       hostnames: given.list("peer-cert-allowed-hostname"),
     }),
-    // An attacker who forges an SRV record can also get a public certificate for the host in it.
-    serverName: given.has("peer-trusted-ca-file") ? undefined : given.text("discovery-srv"),
     anyAddress: given.boolean("peer-skip-client-san-verification"),
   });
 }

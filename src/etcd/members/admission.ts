@@ -60,7 +60,7 @@ async function findNewcomer(
   const onlyJoins = founding !== undefined && (founding.existing || founding.calledBy !== undefined);
   if (typeof id !== "string" || !isMemberId(id) || cluster !== null || fence !== null || !onlyJoins)
     throw new Error(`The process at ${address} needs an empty folder and --initial-cluster-state=existing.`);
-  // An old reservation may name an address that another cluster uses now. With discovery, the list says nothing.
+  // An old reservation may name an address that another cluster uses now.
   const others = parsePeers(founding.peers).filter((peer) => peer.name !== name);
   if (memberId === null && others.length > 0 && !(await includesMember(parts, others)))
     throw new Error(`The process at ${address} has no member of this cluster in its --initial-cluster.`);

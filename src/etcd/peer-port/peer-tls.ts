@@ -24,8 +24,6 @@ export interface PeerTlsOptions {
   readonly allowed?: AllowedNames;
   /** Accepts a certificate from a caller whose address it does not name. */
   readonly anyAddress?: boolean;
-  /** The name that the certificate of a dialed peer needs. Default: its host. */
-  readonly serverName?: string;
   /** Each host:port is the name of a socket file. Callers have no address then. */
   readonly unixPeers?: boolean;
 }
@@ -88,14 +86,13 @@ export class PeerTls {
 
   /** The settings for the next connection to a peer. */
   dialTls(host: string): DialTls {
-    const { serverName = host } = this.#options;
     return {
-      servername: serverNameOf(serverName),
+      servername: serverNameOf(host),
       secureContext: this.#loaded.dialContext,
       // `#refusalOfServer` makes these checks, with etcd's rules for names.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
-      refusalOf: (socket) => this.#refusalOfServer(socket, serverName),
+      refusalOf: (socket) => this.#refusalOfServer(socket, host),
     };
   }
 

@@ -5,8 +5,7 @@ import { RosterKeeper } from "./roster-keeper.ts";
 import { followPeerPort, peerPortOptions } from "./peer-port.ts";
 import type { EtcdEndpoint } from "./etcd-endpoint.ts";
 import { keepEtcdOut, refuseEtcdData, refuseFolderAboveData } from "./etcd-data.ts";
-import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
-import { discoverPeers } from "./discover-peers.ts";
+import { ownEntry } from "../../engine/founding/peer-list.ts";
 import { recoverOnce, rememberFlag } from "./recover-once.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { MemberOptions } from "../../server/process/options.ts";
@@ -97,11 +96,6 @@ class AttachedEtcd implements AttachedPlugin {
       joining: () => asEtcd && host.expectsCluster() && this.#keeper.isJoining,
     });
     await this.#endpoint.listen(data);
-  }
-
-  async discover(): Promise<readonly Peer[] | null> {
-    const { discovery, signal } = this.#options;
-    return discovery === undefined ? null : discoverPeers(discovery, this.#host.fetch, this.#host.log, signal);
   }
 
   started(): void {

@@ -7,7 +7,6 @@ import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { type LoginOptions, type Logins, readLogins } from "../users/login-options.ts";
 import type { EtcdOptions } from "./etcd-endpoint.ts";
 import type { MemberRules } from "../members/checks.ts";
-import type { Discovery } from "./discover-peers.ts";
 import type { Recovery } from "./recover-once.ts";
 
 export interface EtcdPluginOptions extends LoginOptions, EtcdOptions, MemberRules {
@@ -17,8 +16,6 @@ export interface EtcdPluginOptions extends LoginOptions, EtcdOptions, MemberRule
   readonly peerTls?: PeerTlsOptions;
   /** With `asEtcd`: the other addresses in the list of a member that has data. A second cluster may run there. */
   readonly ignoredPeers?: readonly string[];
-  /** With `peers`: finds the list that replaces them, if the member has no cluster. The start waits for that. */
-  readonly discovery?: Discovery | undefined;
   /** With `asEtcd`: turns the folder into a new cluster of one, unless the last start had this option too. */
   readonly forceNewCluster?: Recovery | undefined;
   /** With `asEtcd`: the URLs that this member publishes for its peers at its first start. */

@@ -45,7 +45,7 @@ export interface MemberOptions {
   readonly onDiverged?: (error: SynodError, staysOut: boolean) => void;
   /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
   readonly waitForFolder?: number;
-  /** Cancels a start that waits for the data folder or for discovery, or that replays the log. */
+  /** Cancels a start that waits for the data folder, or that replays the log. */
   readonly signal?: AbortSignal;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;

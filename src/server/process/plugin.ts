@@ -6,7 +6,6 @@ import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
 import type { Fetch } from "../../engine/calls/http-call.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
-import type { Peer } from "../../engine/founding/peer-list.ts";
 import type { FoundingRules } from "./join-peers.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
 import type { LinkTls } from "./peer-transport.ts";
@@ -37,8 +36,6 @@ export interface AttachedPlugin {
   readonly problems: readonly string[];
   /** The member's own port is open, and its state is not restored yet. */
   listen(): Promise<void>;
-  /** Called if the member has no cluster. A list replaces `peers`, and the start waits for it. */
-  discover(): Promise<readonly Peer[] | null>;
   /** The start has succeeded. */
   started(): void;
   /** The member stops, and has handed its leadership over. */

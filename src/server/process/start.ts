@@ -148,7 +148,7 @@ class MemberProcess<S extends MemberService> {
   readonly #gatherer: Gatherer | null;
   /** Until the member is bootstrapped, it is null or only listens. */
   #transport: Transport | null = null;
-  #joiner: Joiner | null;
+  readonly #joiner: Joiner | null;
   readonly #monitors: Cancel[] = [];
   #stopCollecting: () => void = () => {};
   #stopping: Promise<void> | null = null;
@@ -191,7 +191,6 @@ class MemberProcess<S extends MemberService> {
       this.#listenForFormerPeers();
       await this.#plugin?.listen();
       await this.#beginUnlessFenced();
-      await this.#discover();
     } catch (error) {
       this.#stopCollecting();
       await this.#plugin?.close();
@@ -245,16 +244,6 @@ class MemberProcess<S extends MemberService> {
     if (dialled === null) return;
     const configuration = this.#service.replaying ? null : this.#service.configuration;
     this.#joiner?.called({ cluster: hello.cluster, name: hello.memberName, dialled, ...route }, configuration);
-  }
-
-  /** The member listens first. So its peers can ask for its name, and it never registers unless it can run. */
-  async #discover(): Promise<void> {
-    const { folder, settings } = this.#parts;
-    const peers = folder.bootstrap === null && !("fence" in folder) ? await this.#plugin?.discover() : null;
-    if (!peers) return;
-    const calls = this.#joiner?.calls ?? [];
-    this.#joiner = createJoiner({ ...this.#joinParts(), settings: { ...settings, peers } });
-    for (const call of calls) this.#joiner?.called(call, null);
   }
 
   #joinParts(): JoinParts {

@@ -98,12 +98,6 @@ test.for([
   ["--watch-progress-notify-interval 5", "must be a time"],
   ["--auto-compaction-retention 1d", "must be a number or a time"],
   ["--initial-cluster default=localhost:2380", "needs URLs"],
-  ["--discovery-srv a --initial-cluster default=http://a:1", "only one of"],
-  ["--discovery-token t", "needs --discovery-endpoints"],
-  ["--discovery-token t --discovery-endpoints a:1,", "needs URLs"],
-  ["--discovery-token t --discovery-endpoints a:1 --discovery-cacert missing", "Cannot use --discovery-cacert"],
-  ["--discovery-token t --discovery-endpoints a:1 --discovery-dial-timeout 999h", "one hour"],
-  ["--discovery-token t --discovery-endpoints http://a:1 --discovery-insecure-transport=false", "must use https"],
   ["--listen-peer-urls unix://a:1,http://a:1", "Unix sockets, or none"],
   ["--initial-cluster default=unix://a:1", "Unix sockets, or none"],
   ["--listen-peer-urls unix://a:1 --peer-auto-tls", "must use unixs"],
@@ -155,12 +149,6 @@ describe("a configuration file", () => {
     ["name: [", "Cannot read"],
   ] as const)("is refused with %j", ([yaml, message]) => {
     expect(() => read(file(yaml))).toThrow(message);
-  });
-
-  test("has the nested keys of discovery", () => {
-    const client = "{ endpoints: [a], secure: { cacert: b }, auth: { username: c } }";
-    const { entries } = readOptions([file(`discovery-config: { token: t, client: ${client} }`)], {});
-    expect([...entries.keys()]).toEqual(["token", "endpoints", "cacert", "user"].map((key) => `discovery-${key}`));
   });
 
   test("may end a list at the start of a line, as etcd's sample does", () => {

@@ -1,9 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
-import { readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { createCa, issueClientCertificate, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
 import { DIGEST_BYTES } from "../../../src/etcd/snapshot/records.ts";
 import { ALL_KEYS } from "../../../src/store/key-range.ts";
 import type { Program } from "../../../tools/harness/program.ts";
@@ -16,7 +15,7 @@ import { untilHealthy } from "../until-healthy.ts";
 import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
 import { runTask } from "../../../src/controller/backup-jobs/tasks.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
-import { etcdctl, startEtcd, startImport, startProxy, tool } from "./migration.ts";
+import { etcdctl, startEtcd, startImport, tool } from "./migration.ts";
 
 const HAS_TOOLS = ["etcd", "etcdctl", "etcdutl"].every((name) => spawnSync(name, ["--help"]).error === undefined);
 const LEASE = 2n ** 62n + 1n;
@@ -25,7 +24,7 @@ const PAST = [
   ...[grant(LEASE), grant(-5n), run(put("z")), run(put("z", "2")), run(put("gone")), run(put("held", "", LEASE))],
   ...[run(del(key("gone"))), compact(6), run(put("y", "1", -5n), put("\xff"), put("a"))],
 ];
-/** Enough for a tree of three levels, and for a watch response in fragments. */
+/** Enough for a tree of three levels. */
 const BULK = [
   ...Array.from({ length: 4 }, (_, batch) =>
     run(...Array.from({ length: 40 }, (_, at) => put(`big/${at}/${batch}`, "x".repeat(17_000)))),
@@ -93,80 +92,12 @@ describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () 
       expect(await contents(restored)).toEqual(await contents(old));
     }));
 
-  it("follows etcd through an outage, and has every write from before the switch", () =>
-    SeparateMembers.use(async (members) => {
-      const old = await savedEtcd(members.folder, PAST);
-      await send(old, [run(put("before the start"))]);
-      const proxy = await startProxy(old);
-      // This etcd has no users, so the password goes unused.
-      const program = startImport(members.folder, "--follow", proxy.url, "--user", "root:secret");
-      await program.says(/Following etcd at revision 8\./);
-      await send(old, [grant(9n), run(put("new", "1", 9n)), revoke(LEASE)]);
-      await program.says(/At revision 10\./);
-      await proxy.outage(async () => {
-        await send(old, BULK);
-        await program.says(/Retrying/);
-        program.child.kill("SIGINT");
-        await program.says(/last changes/);
-      });
-      await expectEnd(program, 0, "at revision 17");
-      expect(await contents(await startImported(members))).toEqual(await contents(old));
-    }));
-
-  it("fails and writes nothing if etcd has compacted changes that it needs", () =>
+  it("refuses a key that is too long", () =>
     SeparateMembers.use(async ({ folder }) => {
-      const old = await savedEtcd(folder, PAST);
-      const proxy = await startProxy(old);
-      const program = startImport(folder, "--follow", proxy.url);
-      await program.says(/Following/);
-      await proxy.outage(async () => void (await send(old, [run(put("a")), run(put("b")), compact(9)])));
-      await expectEnd(program, 1, "SYNOD_ERR_COMPACTED: etcd has compacted its history beyond revision 7");
-      await expectEnd(startImport(folder, "--follow", old), 1, "SYNOD_ERR_COMPACTED");
-      expect(readdirSync(join(folder, "a"))).toEqual([]);
-    }));
-
-  it("refuses another etcd, and a key that is too long", () =>
-    SeparateMembers.use(async ({ folder }) => {
-      const other = await savedEtcd(folder, [run(put("k".repeat(8_193)))]);
+      await savedEtcd(folder, [run(put("k".repeat(8_193)))]);
       await expectEnd(startImport(folder), 1, 'SYNOD_ERR_KEY_LENGTH: The key "kkk');
-      await savedEtcd(folder, [run(put("a"))]);
-      await expectEnd(startImport(folder, "--follow", other), 1, "The snapshot is not from the etcd at");
     }));
 });
-
-it.skipIf(!HAS_TOOLS)("an import uses TLS, a client certificate and a password, and names the users (needs etcd)", () =>
-  SeparateMembers.use(async ({ folder }) => {
-    const file = (name: string, pem: string): string => (writeFileSync(join(folder, name), pem), join(folder, name));
-    const ca = await createCa("etcd");
-    const [server, client] = [
-      await issueServerCertificate(ca, ["127.0.0.1"]),
-      await issueClientCertificate(ca, "guest"),
-    ];
-    const caFile = file("ca.crt", ca.cert);
-    const flags = {
-      "cert-file": file("server.crt", server.cert),
-      "key-file": file("server.key", server.key),
-      "trusted-ca-file": caFile,
-      "client-cert-auth": "true",
-    };
-    const url = await startEtcd({ scheme: "https", flags });
-    const identity = ["--cert", file("client.crt", client.cert), "--key", file("client.key", client.key)];
-    const tls = [...identity, "--cacert", caFile];
-    const root = [...tls, "--user", "root:secret"];
-    await etcdctl(url, ...tls, "user", "add", "root:secret");
-    await etcdctl(url, ...tls, "auth", "enable");
-    await etcdctl(url, ...root, "snapshot", "save", join(folder, "etcd.db"));
-
-    await expectEnd(startImport(folder, "--follow", url, ...identity), 1, "certificate");
-    await expectEnd(startImport(folder, "--follow", url, ...tls), 1, "SYNOD_ERR_FORBIDDEN");
-    const program = startImport(folder, "--follow", url, ...root);
-    await program.says(/Following/);
-    await etcdctl(url, ...root, "put", "a", "1");
-    program.child.kill("SIGTERM");
-    await expectEnd(program, 0, "at revision 2, with 1 key");
-    expect(program.output).toContain("It has 1 user and 1 role. Authentication is enabled");
-  }),
-);
 
 describe.skipIf(!HAS_TOOLS)("a migration with users", () => {
   /** The last two sort differently in UTF-8 and in UTF-16. */
@@ -212,16 +143,5 @@ describe.skipIf(!HAS_TOOLS)("a migration with users", () => {
       const member = { data: join(folder, "a"), name: "a", address: "127.0.0.1:7400" };
       const task = { step: "restore", location: file, point: {}, withRules: true, ...member } as const;
       await expect(runTask(task, SILENT)).rejects.toThrow("can lack acknowledged writes");
-    }));
-
-  it("writes nothing if authentication is enabled while it follows", () =>
-    SeparateMembers.use(async ({ folder }) => {
-      const old = await savedEtcd(folder, []);
-      const program = startImport(folder, "--follow", old, "--user", "root:root");
-      await program.says(/Following/);
-      await protect(connect(old));
-      program.child.kill("SIGTERM");
-      await expectEnd(program, 1, "have changed since the snapshot");
-      expect(readdirSync(join(folder, "a"))).toEqual([]);
     }));
 });

@@ -1,8 +1,5 @@
 import { execFile } from "node:child_process";
-import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 import { Program } from "../../../tools/harness/program.ts";
@@ -25,41 +22,9 @@ export async function startEtcd(options?: EtcdOptions): Promise<string> {
 }
 
 /** Imports `etcd.db` in `folder` as the member `a`. */
-export function startImport(folder: string, ...flags: string[]): Program {
+export function startImport(folder: string): Program {
   const member = ["--data", join(folder, "a"), "--name", "a", "--address", "127.0.0.1:7400"];
-  const program = new Program([
-    process.execPath,
-    MAIN,
-    "import",
-    "--from-etcd",
-    join(folder, "etcd.db"),
-    ...member,
-    ...flags,
-  ]);
+  const program = new Program([process.execPath, MAIN, "import", "--from-etcd", join(folder, "etcd.db"), ...member]);
   onTestFinished(() => void program.child.kill("SIGKILL"));
   return program;
-}
-
-/** A TCP proxy to `target`. It drops all connections while the work given to `outage` runs. */
-export async function startProxy(
-  target: string,
-): Promise<{ url: string; outage(work: () => Promise<void>): Promise<void> }> {
-  const sockets: Socket[] = [];
-  let isDown = false;
-  const server = createServer((socket) => {
-    sockets.push(socket);
-    if (isDown) socket.destroy();
-    else pipeline(socket, connect(Number(new URL(target).port), "127.0.0.1"), socket, () => {});
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void server.close());
-  return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    async outage(work) {
-      isDown = true;
-      for (const socket of sockets.splice(0)) socket.destroy();
-      await work();
-      isDown = false;
-    },
-  };
 }

@@ -6,7 +6,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, createServer } from "node:tls";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
-import { EtcdConnection } from "../../../src/etcd/import/etcd-connection.ts";
 import { KubeClient } from "../../../src/controller/kube/client.ts";
 import { connectionFromEnvironment } from "../../../src/controller/kube/kube-config.ts";
 import { PodTunnel } from "../../../src/controller/kube/pod-tunnel.ts";
@@ -42,11 +41,6 @@ const CALLERS: Record<string, (url: string) => Promise<unknown>> = {
   "the client and the CLI": (url) => fetchWith({ ca, token: "secret" })(url, {}),
   "the settings for peers": (url) =>
     once(connect(Number(new URL(url).port), "127.0.0.1", contextOptions({ ...server, ca }, {})).end("a"), "close"),
-  "the import": (url) => {
-    const etcd = new EtcdConnection(url, { tls: { ca: Buffer.from(ca) }, user: { name: "a", password: "secret" } });
-    onTestFinished(() => etcd.close());
-    return etcd.logIn();
-  },
   "the controller": async (url) => new KubeClient(await kubeConfig(url)).document("/openid/v1/jwks"),
   "a tunnel to a pod": async (url) => {
     const tunnel = await PodTunnel.open(await kubeConfig(url), "a", "a", 1);

@@ -2,7 +2,6 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { credentialsOf } from "../../../src/etcd/import/etcd-credentials.ts";
 import { revokedSerials } from "../../../src/security/certificates/revocation-list.ts";
 import { readTlsFiles } from "../../../src/security/certificates/tls-settings.ts";
 import { temporaryFolder } from "../../etcd/command/machine.ts";
@@ -41,12 +40,4 @@ test.for(["cert", "key", "ca", "crl"])("the error names the wrong file for %s", 
   const folder = folderWith({ cert: server.cert, key: server.key, wrong: option === "key" ? server.cert : server.key });
   const paths = { cert: join(folder, "cert"), key: join(folder, "key"), [option]: join(folder, "wrong") };
   await expect(readTlsFiles(paths, null)).rejects.toThrow("wrong has no ");
-});
-
-test("the import and the discovery refuse half of a pair, and a key as the CA", () => {
-  const folder = folderWith({ cert: server.cert, key: server.key });
-  const [cert, key] = [join(folder, "cert"), join(folder, "key")];
-  for (const half of [{ cert }, { key }]) expect(() => credentialsOf(half)).toThrow("need each other");
-  expect(() => credentialsOf({ cacert: key })).toThrow("has no certificate");
-  expect(credentialsOf({ cacert: cert, cert, key }).tls).toHaveProperty("ca");
 });

@@ -1,7 +1,7 @@
 import { basename, dirname, resolve } from "node:path";
 import { rm } from "node:fs/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { type EtcdSnapshot, readSnapshotFile } from "../snapshot/read-snapshot.ts";
+import { type EtcdSnapshot, readSnapshotFile } from "./read-snapshot.ts";
 import { requireFreeFolder } from "../../backup/restore/empty-folder.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../../base/system/platform.ts";
@@ -10,40 +10,21 @@ import { count } from "../../base/text/printable.ts";
 import { byteCounter, type Narrator } from "../../base/text/progress.ts";
 import { type NewMember, writeDataFolder } from "../../backup/restore/restore-member.ts";
 import { openStore } from "../../backup/archive/backup-location.ts";
-import { credentialsOf } from "./etcd-credentials.ts";
-import { Follower } from "./follower.ts";
 
 export interface ImportFlags extends NewMember {
   readonly fromEtcd: string;
-  readonly follow?: readonly string[];
-  readonly cacert?: string;
-  readonly cert?: string;
-  readonly key?: string;
-  readonly user?: string;
-  readonly password?: string;
   /** For a restore that nobody watches, where a warning would go unread. */
   readonly needsChecksum?: boolean;
-}
-
-export interface ImportNarrator extends Narrator {
-  /** Resolves when the user has stopped etcd's clients. Until then it lets `follower` follow. */
-  readonly untilSwitch?: (follower: Follower, store: { readonly revision: number }) => Promise<void>;
 }
 
 /**
  * Writes the data folder last, so it has either all of the import or nothing. Resolves with whether the folder now
  * holds keys that etcd's users protect.
  */
-export async function importSnapshot(flags: ImportFlags, narrator: ImportNarrator): Promise<{ hasLogins: boolean }> {
-  const { progress, say, warn, untilSwitch } = narrator;
+export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Promise<{ hasLogins: boolean }> {
+  const { progress, say } = narrator;
   requireDurableFolders();
-  const { data, name, peers, follow: urls } = flags;
-  const first = peers?.[0]?.name ?? name;
-  if (urls !== undefined && first !== name)
-    throw new SynodError(
-      "SYNOD_ERR_BAD_REQUEST",
-      `Run an import with --follow only for ${first}. The others start with empty folders.`,
-    );
+  const { data } = flags;
   const [fileSystem, folder] = [new NodeFileSystem(), resolve(data)];
   const snapshot = await progress("checking and reading the snapshot", (report) =>
     readSnapshotFile(flags.fromEtcd, byteCounter(report)),
@@ -56,25 +37,15 @@ export async function importSnapshot(flags: ImportFlags, narrator: ImportNarrato
     );
   describe(snapshot, narrator);
 
-  const follower = urls === undefined ? null : new Follower(snapshot.keys, { urls, ...credentialsOf(flags), warn });
-  await follower?.checkOrigin();
-  await follower?.checkUsers(snapshot.auth);
-  // Make the folder once the input has proved good, but before the clients are stopped.
+  // Make the folder only once the input has proved good.
   await writing(data, () => fileSystem.makeFolder(folder).then(() => requireFreeFolder(fileSystem, folder)));
-  if (follower !== null) {
-    await progress("catching up with etcd", () => follower.catchUp());
-    await untilSwitch?.(follower, snapshot.keys.store);
-    await follower.catchUp();
-  }
-  await follower?.checkUsers(snapshot.auth);
-  const state = snapshot.keys.finish((await follower?.leases()) ?? snapshot.leases);
+  const state = snapshot.keys.finish(snapshot.leases);
   const made = await writeDataFolder(flags, { state }, progress);
   if (made === null) return { hasLogins: false };
   const { keys, leases } = state.counts;
   say(
     `Created cluster ${made.cluster} in ${data} at revision ${state.revision}, with ${count(keys, "key")} and ${count(leases, "lease")}.`,
   );
-  if (follower !== null) await requireNoLaterWrites(follower, state.revision, narrator);
   return { hasLogins: snapshot.auth.enabled };
 }
 
@@ -102,18 +73,4 @@ function describe({ keys, auth, hasChecksum }: EtcdSnapshot, { say, warn }: Narr
     );
   const [users, roles] = [count(auth.users.length, "user"), count(auth.roles.length, "role")];
   say(`It has ${users} and ${roles}. Authentication is ${auth.enabled ? "enabled" : "disabled"}, and stays so.`);
-}
-
-async function requireNoLaterWrites(follower: Follower, imported: number, { warn }: Narrator): Promise<void> {
-  const revision = await follower.revision().catch((error: Error) => {
-    warn(`Cannot check that etcd is still at revision ${imported}. ${error.message}`);
-    return imported;
-  });
-  if (revision === imported) return;
-  throw new SynodError(
-    "SYNOD_ERR_PRECONDITION",
-    `etcd has moved on to revision ${revision}, and the new cluster lacks those changes. ` +
-      `See them with \`etcdctl watch --prefix "" --rev ${imported + 1}\`. If only leases expired, use the new cluster. ` +
-      "Otherwise stop the remaining clients and import again, into an empty folder.",
-  );
 }
