@@ -17,7 +17,7 @@ const LASTING = [
 ];
 
 /** These come last: one locks out anonymous clients of etcd's API, and one may kill the member on port 7400. */
-const LAST = ["docs/how-to/etcd-users.md", "docs/tutorials/first-cluster.md"];
+const LAST = ["docs/how-to/etcd.md", "docs/tutorials/first-cluster.md"];
 const PAGES = findSnippets().sort((a, b) => LAST.indexOf(a.page) - LAST.indexOf(b.page));
 
 it("finds the pages with snippets", () => {
