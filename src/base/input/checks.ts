@@ -174,6 +174,23 @@ export function object<T>(fields: Fields<T>, required: readonly NoInfer<keyof T 
   });
 }
 
+/**
+ * An object that synod wrote, such as a response or a file. It has all fields but the `optional` ones. A later release
+ * may add more, which the copy leaves out.
+ */
+export function shape<T>(fields: Fields<T>, optional: readonly NoInfer<keyof T>[] = []): Check<T> {
+  const required = (Object.keys(fields) as (keyof T & string)[]).filter((name) => !optional.includes(name));
+  const check = object(fields, required);
+  return described({ type: "object", properties: fields, required }, (value, path) => {
+    const known = Object.entries(anyObject(value, path)).filter(([name]) => Object.hasOwn(fields, name));
+    return check(Object.fromEntries(known), path);
+  });
+}
+
+export function orNull<T>(check: Check<T>): Check<T | null> {
+  return described({ anyOf: [check, { type: "null" }] }, (value, path) => (value === null ? null : check(value, path)));
+}
+
 /** Returns the one of `names` that the object has as a field. Throws if it has none or several. */
 export function theOneField<const Name extends string>(value: object, names: readonly Name[], path: string): Name {
   let found: Name | undefined;

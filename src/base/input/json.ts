@@ -1,6 +1,6 @@
 import { atLimit } from "../limit-reached.ts";
 import { LIMITS } from "../limits.ts";
-import { badRequest } from "./checks.ts";
+import { badRequest, type Check } from "./checks.ts";
 
 /**
  * The most objects, lists, colons and commas that one JSON document may have. Millions of empty objects would take
@@ -39,6 +39,15 @@ export function parseJson(text: string): unknown {
   for (;;) {
     const { done, value } = steps.next();
     if (done === true) return value;
+  }
+}
+
+/** Like `parseJson` with a check, for a caller that needs no reason. Null if the text is malformed or refused. */
+export function tryJson<T>(check: Check<T>, text: string): T | null {
+  try {
+    return check(parseJson(text), "");
+  } catch {
+    return null;
   }
 }
 

@@ -1,12 +1,15 @@
 import type { V1ConfigMap } from "@kubernetes/client-node";
 import type { BootstrapBody } from "../../engine/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { isClusterId, isMemberId } from "../../paxos/ids.ts";
+import { isClusterId } from "../../paxos/ids.ts";
 import { keptMetadata } from "../manifests/kept-objects.ts";
 import type { ObservedBootstrap } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { beginCluster } from "../../engine/cluster/begin-cluster.ts";
+import { listOf } from "../../base/input/checks.ts";
+import { readMember } from "../../engine/storage/folder/origin.ts";
+import { tryJson } from "../../base/input/json.ts";
 
 type Voter = ObservedBootstrap["voters"][number];
 
@@ -49,17 +52,6 @@ export function bootstrapOf(record: V1ConfigMap): BootstrapBody {
 }
 
 function parseVoters(text: string): readonly Voter[] | null {
-  try {
-    const voters = JSON.parse(text) as readonly Partial<Voter>[];
-    const wellFormed =
-      Array.isArray(voters) &&
-      voters.length > 0 &&
-      voters.every(
-        ({ id, name, address }: Partial<Voter>) =>
-          typeof id === "string" && isMemberId(id) && typeof name === "string" && typeof address === "string",
-      );
-    return wellFormed ? (voters as readonly Voter[]) : null;
-  } catch {
-    return null;
-  }
+  const voters = tryJson(listOf(readMember), text);
+  return voters?.length === 0 ? null : voters;
 }

@@ -1,9 +1,8 @@
 import { type ArchiveReport, encodePage, MAX_ARCHIVE_NAME_CHARS, MAX_REPORTED_CHARS } from "../../api/archiving.ts";
 import type { Service } from "../../api/service.ts";
-import { about, badRequest, boolean, integer, object, textLike } from "../../base/input/checks.ts";
-import { RAW_BYTES, shape } from "./openapi/shape.ts";
+import { about, badRequest, boolean, integer, object, textLike, shape } from "../../base/input/checks.ts";
 import { decimal } from "./parameters.ts";
-import { type Route, route } from "./routes.ts";
+import { type Route, route, RAW_BYTES } from "./routes.ts";
 
 const AFTER = {
   slot: about("The last slot that the archiver has.", decimal()),

@@ -2,8 +2,7 @@ import type { ServerResponse } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Lane, laneOf } from "../../net/scheduler/lane.ts";
-import { RAW_BYTES } from "./openapi/shape.ts";
-import { type Route, route } from "./routes.ts";
+import { type Route, route, RAW_BYTES } from "./routes.ts";
 import type { Service } from "../../api/service.ts";
 
 /** How long a client may take to read 64 KiB, and the whole backup. Meanwhile the member cannot free deleted data. */

@@ -1,29 +1,17 @@
 import type { ResetOptions } from "../../api/types.ts";
-import {
-  about,
-  boolean,
-  badRequest,
-  described,
-  integer,
-  listOf,
-  mapped,
-  object,
-  textLike,
-} from "../../base/input/checks.ts";
+import { about, boolean, badRequest, described, integer, listOf, mapped, object } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
-import { ID_PATTERN, type MemberId, NAME_PATTERN, NAME_RULE, slot } from "../../paxos/ids.ts";
+import { type MemberId, slot } from "../../paxos/ids.ts";
 import { MAX_REMOVED, type MemberInfo } from "../../paxos/configuration.ts";
 import type { PeerAddress } from "../../api/service.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { readAddress } from "./request-fields.ts";
-import { type Origin, readId, readOrigin } from "../../engine/storage/folder/origin.ts";
-
-export const readMemberId = textLike<MemberId>(ID_PATTERN, "32 lowercase hex digits");
+import { type Origin, readId, readOrigin, readMemberId, readMemberName } from "../../engine/storage/folder/origin.ts";
 
 const member = object<MemberInfo>(
   {
     id: readMemberId,
-    name: textLike(NAME_PATTERN, NAME_RULE),
+    name: readMemberName,
     address: readAddress,
   },
   ["id", "name", "address"],

@@ -21,11 +21,10 @@ import { sendError } from "./http-errors.ts";
 import { ignoreContentType, readLeaseId } from "./json-body.ts";
 import { positionIn } from "./named-cluster.ts";
 import { deleted, page, written } from "./openapi/key-responses.ts";
-import { RAW_BYTES } from "./openapi/shape.ts";
 import { anyBytes, consistency, decimal, keyIn, pageCursor, utf8Bytes } from "./parameters.ts";
 import { rangeDocument } from "./record-documents.ts";
 import { NO_RETRY, RETRY_HEADER } from "./idempotency-key.ts";
-import { type Given, type Route, route } from "./routes.ts";
+import { type Given, type Route, route, RAW_BYTES } from "./routes.ts";
 import { sendRead } from "./send-in-turn.ts";
 import type { Query, Service } from "../../api/service.ts";
 

@@ -1,6 +1,5 @@
 import { about, boolean, integer, nonEmptyText, object } from "../../base/input/checks.ts";
 import type { MemberId } from "../../paxos/ids.ts";
-import { readMemberId } from "./bootstrap-body.ts";
 import { noFields } from "./json-body.ts";
 import { addition, members } from "./openapi/member-responses.ts";
 import { decimal, flag } from "./parameters.ts";
@@ -8,6 +7,7 @@ import { readAddress } from "./request-fields.ts";
 import { type Route, route } from "./routes.ts";
 import type { Service } from "../../api/service.ts";
 import type { ChangePlan } from "../../engine/cluster/membership.ts";
+import { readMemberId } from "../../engine/storage/folder/origin.ts";
 
 const MAX_BODY_BYTES = 4 * 1024;
 

@@ -13,6 +13,8 @@ type Checks = Readonly<Record<string, Check<unknown>>>;
 /** The values of the parameters that a request has. */
 export type Given<Declared> = { [Name in keyof Declared]?: Declared[Name] extends Check<infer T> ? T : never };
 
+export const RAW_BYTES = { "application/octet-stream": { schema: { type: "string", format: "binary" } } };
+
 /** A response that is not plain JSON with the status 200, as OpenAPI describes it. */
 export interface OtherResponse {
   readonly description: string;

@@ -1,32 +1,32 @@
 import { isDeepStrictEqual } from "node:util";
-import { InvariantError } from "../../../base/codec/assert.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { assertConfiguration, type Configuration, type MemberInfo } from "../../../paxos/configuration.ts";
-import { isClusterId, isMemberId, type MemberId, slot } from "../../../paxos/ids.ts";
-import { corrupt } from "../errors.ts";
+import { slot } from "../../../paxos/ids.ts";
 import { BOOTSTRAP_FILE, join } from "./folder-layout.ts";
 import type { FileSystem, BootstrapRecord } from "../interface.ts";
-import { readSealed, writeSealed } from "./sealed-document.ts";
-import { type Origin, readOrigin } from "./origin.ts";
+import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
+import { readOrigin, readId, readMember, readMemberId } from "./origin.ts";
+import { integer, listOf, mapped, shape } from "../../../base/input/checks.ts";
+
+const readConfiguration = mapped(
+  shape<Configuration>({ voters: listOf(readMember), learners: listOf(readMember), removed: listOf(readMemberId) }),
+  (configuration) => {
+    assertConfiguration(configuration);
+    return configuration;
+  },
+);
+const readRecord = shape<BootstrapRecord>({
+  cluster: readId,
+  origin: readOrigin,
+  configuration: readConfiguration,
+  configurationSlot: mapped(integer, slot),
+});
 
 /** Reads the bootstrap record; null when the member belongs to no cluster yet. Throws `SYNOD_ERR_CORRUPT`. */
 export async function loadBootstrap(fileSystem: FileSystem, folder: string): Promise<BootstrapRecord | null> {
   const path = join(folder, BOOTSTRAP_FILE);
   const document = await readSealed(fileSystem, path);
-  if (document === null) return null;
-  const { cluster, configuration, configurationSlot } = document;
-  if (typeof cluster !== "string" || !isClusterId(cluster)) throw corrupt(path, 0, "the cluster id is missing");
-  if (!Number.isSafeInteger(configurationSlot) || (configurationSlot as number) < 0)
-    throw corrupt(path, 0, "the slot of the configuration is missing");
-  const { voters, learners, removed } = readObject(path, configuration);
-  const members = {
-    voters: readMembers(path, voters),
-    learners: readMembers(path, learners),
-    removed: readRemoved(path, removed),
-  };
-  checkConfiguration(path, members);
-  const origin = storedOrigin(path, document["origin"]);
-  return { cluster, origin, configuration: members, configurationSlot: slot(configurationSlot as number) };
+  return document === null ? null : checkDocument(path, readRecord, document);
 }
 
 /**
@@ -61,51 +61,4 @@ function plain(bootstrap: BootstrapRecord): Readonly<Record<string, unknown>> {
   const configuration = { voters: members(voters), learners: members(learners), removed };
   const { cluster, origin, configurationSlot } = bootstrap;
   return { cluster, origin, configuration, configurationSlot };
-}
-
-function storedOrigin(path: string, value: unknown): Origin {
-  try {
-    return readOrigin(value, "origin");
-  } catch {
-    throw corrupt(path, 0, "the origin is missing");
-  }
-}
-
-function readRemoved(path: string, list: unknown): MemberId[] {
-  if (!Array.isArray(list)) throw corrupt(path, 0, "the list of removed members is missing");
-  return list.map((item: unknown) => {
-    if (typeof item !== "string" || !isMemberId(item))
-      throw corrupt(path, 0, "a removed member has no valid member id");
-    return item;
-  });
-}
-
-function readMembers(path: string, list: unknown): MemberInfo[] {
-  if (!Array.isArray(list)) throw corrupt(path, 0, "a list of members is missing");
-  return list.map((item: unknown) => {
-    const { id, name, address } = readObject(path, item);
-    if (typeof id !== "string" || !isMemberId(id)) throw corrupt(path, 0, "a member has no valid member id");
-    if (typeof name !== "string" || typeof address !== "string")
-      throw corrupt(path, 0, "a member has no name or no address");
-    return { id, name, address };
-  });
-}
-
-function readObject(
-  path: string,
-  value: unknown,
-): { readonly [key: string]: unknown } & Partial<
-  Record<"voters" | "learners" | "removed" | "id" | "name" | "address", unknown>
-> {
-  if (typeof value !== "object" || value === null) throw corrupt(path, 0, "this is not a bootstrap record");
-  return value as Record<string, unknown>;
-}
-
-function checkConfiguration(path: string, configuration: Configuration): void {
-  try {
-    assertConfiguration(configuration);
-  } catch (error) {
-    if (error instanceof InvariantError) throw corrupt(path, 0, error.message);
-    throw error;
-  }
 }

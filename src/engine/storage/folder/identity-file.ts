@@ -1,12 +1,14 @@
 import { randomBytes } from "node:crypto";
 import { FOLDER_FORMAT, STORE_IDENTITY } from "../../../base/codec/formats.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { type MemberId, memberId, isMemberId, NO_MEMBER_ID } from "../../../paxos/ids.ts";
+import { type MemberId, memberId, NO_MEMBER_ID } from "../../../paxos/ids.ts";
 import { corrupt } from "../errors.ts";
 import { IDENTITY_FILE, join, RECOVERED_FOLDER } from "./folder-layout.ts";
 import type { FileSystem, Identity } from "../interface.ts";
-import { readSealed, writeSealed } from "./sealed-document.ts";
+import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
 import type { MachineIdentity } from "../../state-machine.ts";
+import { integer, shape, text } from "../../../base/input/checks.ts";
+import { readMemberId } from "./origin.ts";
 
 /** The member that owns a folder, the name of its state machine, and the newest state version that the folder may hold. */
 export interface FolderOwner {
@@ -14,6 +16,8 @@ export interface FolderOwner {
   readonly machine: string;
   readonly stateVersion: number;
 }
+
+const readOwner = shape({ machine: text, stateVersion: integer, name: text, id: readMemberId });
 
 /** 128 random bits, so that no two folders ever have the same member id. */
 export function drawMemberId(): MemberId {
@@ -99,14 +103,13 @@ export async function readIdentity(
   const path = join(folder, IDENTITY_FILE);
   const document = await readSealed(fileSystem, path);
   if (document === null) return null;
-  const { format, machine, stateVersion, name, id } = document;
+  const { format } = document;
   if (format !== FOLDER_FORMAT)
     throw new SynodError(
       "SYNOD_ERR_VERSION",
       `The data in ${folder} has format ${String(format)}, and this release of synod reads only format ${FOLDER_FORMAT}. Nothing was changed. Use the release that wrote it, or an empty folder.`,
     );
-  if (typeof stateVersion !== "number") throw corrupt(path, 0, "the state version is missing");
-  if (typeof machine !== "string") throw corrupt(path, 0, "the state machine is missing");
+  const { machine, stateVersion, name, id } = checkDocument(path, readOwner, document);
   if (reader !== undefined && machine !== reader.name)
     throw new SynodError(
       "SYNOD_ERR_OTHER_MACHINE",
@@ -117,8 +120,6 @@ export async function readIdentity(
       "SYNOD_ERR_VERSION",
       `The data in ${folder} has state version ${stateVersion}, which this release does not know. Nothing was changed. Start the newer release again.`,
     );
-  if (typeof name !== "string") throw corrupt(path, 0, "the member name is missing");
-  if (typeof id !== "string" || !isMemberId(id) || id === NO_MEMBER_ID)
-    throw corrupt(path, 0, "the member id is missing");
+  if (id === NO_MEMBER_ID) throw corrupt(path, 0, "the member id is missing");
   return { identity: { name, id }, machine, stateVersion };
 }

@@ -1,5 +1,17 @@
-import { boolean, integer, listOf, object, oneOf, textLike, titled } from "../../../base/input/checks.ts";
-import { ID_PATTERN } from "../../../paxos/ids.ts";
+import {
+  boolean,
+  integer,
+  listOf,
+  object,
+  oneOf,
+  textLike,
+  titled,
+  type Check,
+  shape,
+  text,
+} from "../../../base/input/checks.ts";
+import { ID_PATTERN, type MemberId, NAME_PATTERN, NAME_RULE } from "../../../paxos/ids.ts";
+import type { MemberInfo } from "../../../paxos/configuration.ts";
 
 export const MAX_ANCESTORS = 32;
 
@@ -48,6 +60,9 @@ export function ageMs({ at }: Origin, nowMs: number): number {
 }
 
 export const readId = textLike(ID_PATTERN, "32 lowercase hex digits");
+export const readMemberId = readId as Check<MemberId>;
+export const readMemberName = textLike(NAME_PATTERN, NAME_RULE);
+export const readMember = shape<MemberInfo>({ id: readMemberId, name: text, address: text });
 export const readTime = textLike(
   /^[0-9]{4}(-[0-9]{2}){2}T[0-9]{2}(:[0-9]{2}){2}(\.[0-9]{3})?Z$/,
   "a time such as 2026-01-31T12:00:00Z",

@@ -1,7 +1,8 @@
-import { isMemberId } from "../../../paxos/ids.ts";
 import type { FileSystem, Identity, Progress } from "../interface.ts";
 import { join, PROGRESS_FILE } from "./folder-layout.ts";
 import { readSealed, writeSealed } from "./sealed-document.ts";
+import { integer, orNull, shape, text } from "../../../base/input/checks.ts";
+import { readMemberId } from "./origin.ts";
 
 /** The synced end of a member's log. The names also stand in for damaged documents during a salvage. */
 export interface SyncedMark extends Identity {
@@ -15,12 +16,13 @@ export interface SavedProgress extends SyncedMark {
   readonly confirmed: unknown;
 }
 
+const readMark = shape<SyncedMark>({ name: text, id: readMemberId, cluster: orNull(text), batch: integer });
+
 /** Null if the file is missing, damaged or unreadable. It holds only lower bounds, so a member can do without it. */
-export async function readProgress(fileSystem: FileSystem, folder: string): Promise<SavedProgress | null> {
-  const document = await readSealed(fileSystem, join(folder, PROGRESS_FILE)).catch(() => null);
-  const { name, id, cluster, batch, peers = null, confirmed } = document ?? {};
-  if (typeof name !== "string" || typeof id !== "string" || !isMemberId(id) || typeof batch !== "number") return null;
-  return { name, id, cluster: typeof cluster === "string" ? cluster : null, batch, peers, confirmed };
+export function readProgress(fileSystem: FileSystem, folder: string): Promise<SavedProgress | null> {
+  return readSealed(fileSystem, join(folder, PROGRESS_FILE))
+    .then((saved) => saved && { ...readMark(saved, ""), peers: saved["peers"] ?? null, confirmed: saved["confirmed"] })
+    .catch(() => null);
 }
 
 /** Writes the progress file. No write of the log ever waits for it. */

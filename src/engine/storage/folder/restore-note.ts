@@ -1,10 +1,9 @@
 import { integer, listOf, object, text } from "../../../base/input/checks.ts";
 import type { MemberInfo } from "../../../paxos/configuration.ts";
-import { corrupt } from "../errors.ts";
 import type { FileSystem, MemberFolder } from "../interface.ts";
 import { join, RESTORE_FILE } from "./folder-layout.ts";
 import { readId } from "./origin.ts";
-import { readSealed, writeSealed } from "./sealed-document.ts";
+import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
 
 /** A restore, an import or a recovery that is not complete. A folder with this note founds no empty cluster. */
 export interface RestoreNote {
@@ -38,9 +37,5 @@ export async function loadNote(
   if (bootstrap !== null && bootstrap.configurationSlot > 0) return null;
   const path = join(folder, RESTORE_FILE);
   const document = await readSealed(fileSystem, path);
-  try {
-    return document === null ? null : checkNote(document, "");
-  } catch {
-    throw corrupt(path, 0, "this is not the note of a restore");
-  }
+  return document === null ? null : checkDocument(path, checkNote, document);
 }

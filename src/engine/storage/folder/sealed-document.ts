@@ -2,6 +2,7 @@ import { crc32 } from "node:zlib";
 import { corrupt } from "../errors.ts";
 import type { FileSystem } from "../interface.ts";
 import { replaceFile } from "../disk/replace-file.ts";
+import { anyObject, type Check } from "../../../base/input/checks.ts";
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
@@ -36,6 +37,15 @@ export function unseal(path: string, bytes: Uint8Array): Readonly<Record<string,
   return document;
 }
 
+/** Throws `SYNOD_ERR_CORRUPT` if `check` refuses the document of this file. */
+export function checkDocument<T>(path: string, check: Check<T>, document: unknown): T {
+  try {
+    return check(document, "");
+  } catch (error) {
+    throw corrupt(path, 0, (error as Error).message.replace(/\.$/, ""));
+  }
+}
+
 function parseObject(path: string, bytes: Uint8Array): Record<string, unknown> {
   let parsed: unknown;
   try {
@@ -43,7 +53,5 @@ function parseObject(path: string, bytes: Uint8Array): Record<string, unknown> {
   } catch {
     throw corrupt(path, 0, "this is not a JSON document");
   }
-  if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed))
-    throw corrupt(path, 0, "this is not a JSON object");
-  return parsed as Record<string, unknown>;
+  return checkDocument(path, anyObject, parsed);
 }

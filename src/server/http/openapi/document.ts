@@ -1,8 +1,7 @@
 import type { ErrorBody } from "../../../base/errors/synod-error.ts";
-import { about, anyObject, boolean, type Check, text, textLike, titled } from "../../../base/input/checks.ts";
+import { about, anyObject, boolean, type Check, text, textLike, titled, shape } from "../../../base/input/checks.ts";
 import { reference, type Schema } from "../../../base/input/schema.ts";
-import type { Route } from "../routes.ts";
-import { RAW_BYTES, shape } from "./shape.ts";
+import { type Route, RAW_BYTES } from "../routes.ts";
 
 const INFO = {
   title: "synod",

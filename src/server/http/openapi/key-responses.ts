@@ -8,10 +8,10 @@ import {
   oneOf,
   text,
   titled,
+  shape,
 } from "../../../base/input/checks.ts";
 import { reference } from "../../../base/input/schema.ts";
 import { readLeaseId } from "../json-body.ts";
-import { shape } from "./shape.ts";
 
 const base64 = described({ type: "string", contentEncoding: "base64" }, text);
 const revision = about("The revision of the store.", integer);

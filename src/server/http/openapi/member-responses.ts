@@ -11,10 +11,24 @@ import type {
   Status,
   UnreachablePeer,
 } from "../../../api/types.ts";
-import { about, boolean, type Fields, integer, listOf, oneOf, text, titled } from "../../../base/input/checks.ts";
-import { readMemberId } from "../bootstrap-body.ts";
-import { number, orNull, shape } from "./shape.ts";
-import { readOrigin } from "../../../engine/storage/folder/origin.ts";
+import {
+  about,
+  boolean,
+  type Fields,
+  integer,
+  listOf,
+  oneOf,
+  text,
+  titled,
+  shape,
+  orNull,
+  matching,
+} from "../../../base/input/checks.ts";
+import { readOrigin, readMemberId } from "../../../engine/storage/folder/origin.ts";
+
+// Responses are described with the same checks as requests, so the compiler compares them with their types.
+
+const number = matching<number>("a number", Number.isFinite, { type: "number" });
 
 const MEMBER = { name: text, id: readMemberId, address: text };
 const IDENTITY = { name: text, id: readMemberId, machine: text, cluster: orNull(text), newestStateVersion: integer };
