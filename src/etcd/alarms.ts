@@ -41,7 +41,9 @@ function forksOf(member: EtcdMember): { readonly fork: Fork; readonly alarm: Ala
 /** The raised alarms, and `NOSPACE` for as long as the cluster's memory or this member's disk is full. */
 export function alarmsOf(member: EtcdMember): readonly Alarm[] {
   const raised = member.host.alarms();
-  const adds = member.host.isFull() && !raised.some(({ kind }) => kind === "NOSPACE");
+  const running = member.host.service.member;
+  const isFull = running !== null && (running.memory.exhausted || running.diskFull);
+  const adds = isFull && !raised.some(({ kind }) => kind === "NOSPACE");
   return adds ? [...raised, noSpaceAlarm(member)] : raised;
 }
 

@@ -146,7 +146,7 @@ export class CallContext {
   /** Holds the history from `revision` on, until `releaseHistory` or the end of the call. */
   holdHistory(revision: number): void {
     this.releaseHistory();
-    if (!this.#closed) this.#endHold = this.member.host.holdHistory(revision);
+    if (!this.#closed) this.#endHold = this.member.host.service.member?.holdHistory(revision);
   }
 
   releaseHistory(): void {

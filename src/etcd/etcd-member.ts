@@ -1,8 +1,6 @@
 import Long from "long";
-import type { Service } from "../api/service.ts";
 import type { Health } from "../api/types.ts";
 import type { Alarm } from "../store/alarms.ts";
-import type { MemberInfo } from "../paxos/configuration.ts";
 import type { Roster } from "./members/roster.ts";
 import type { MemberRules } from "./members/checks.ts";
 import { catchUp } from "./read-barrier.ts";
@@ -14,36 +12,25 @@ import type { Tokens } from "./users/tokens.ts";
 import { WatchGuard } from "./users/watch-guard.ts";
 import { hasCode } from "./errors.ts";
 import { EtcdMetrics, type EtcdSample } from "./metrics/etcd-metrics.ts";
-import type { MemberMetrics } from "../server/metrics/metrics.ts";
 import { shareScrapes } from "../server/metrics/shared-scrapes.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 import { shortId } from "./proto/integers.ts";
 import type { RequestLimits } from "./request-limits.ts";
 import { WriteSession } from "./write-session.ts";
-import type { StoreSample } from "../server/metrics/store-metrics.ts";
+import { sampleStore } from "../server/metrics/store-metrics.ts";
+import type { StoreService } from "../server/service/store-service.ts";
 
 /** What etcd's API needs from the member's process. */
 export interface EtcdHost {
   /** This service does not check access rules. Data requests must go through their call's `CallContext`. */
-  readonly service: Service;
+  readonly service: StoreService;
   /** The revision that this member has applied. */
   revision(): number;
   /** Whether this member has yet to restore its snapshot or replay its log. */
   replaying(): boolean;
-  /** Waits for the end of the replay, at most as long as a request may wait. */
-  awaitReplay(): Promise<void>;
   /** The oldest revision that this member can read. */
   compactRevision(): number;
-  /** See `StoreMember.holdHistory`. */
-  holdHistory(revision: number): (() => void) | undefined;
-  /** The users and tokens that this member has applied. Undefined until it has a state. */
-  auth(): AuthState | undefined;
-  readonly metrics: Pick<MemberMetrics, "sample" | "listener">;
-  storeSample(): StoreSample;
-  keyWrites(): EtcdSample["keyWrites"];
   alarms(): readonly Alarm[];
-  /** Whether the cluster's memory or this member's disk is full. */
-  isFull(): boolean;
   /** The size of all keys and of their history after the last compaction, which is what etcd keeps. */
   storedBytes(): number;
   /** The limit that the user has set for `storedBytes`. */
@@ -56,8 +43,6 @@ export interface EtcdHost {
   readonly memberRules: MemberRules | null;
   /** Whether this member still lacks the id or the vote of its reservation. Clients must never see another id. */
   joining(): boolean;
-  /** Changes the address of a member in the configuration, or adds it as a learner. */
-  place(member: MemberInfo): Promise<void>;
   readonly logins: Logins;
   warn(message: string): void;
   /** Reports a bug. */
@@ -67,8 +52,6 @@ export interface EtcdHost {
   readonly limits: RequestLimits;
   /** How long an ordinary election may take now, in milliseconds. */
   electionMs(): number;
-  /** How long a change of the members may take now, in milliseconds. */
-  changeMs(): number;
   /** Replaces the default for the shortest TTL of a lease, in seconds. */
   readonly minLeaseTtl?: number | undefined;
 }
@@ -111,7 +94,7 @@ export class EtcdMember {
     this.passwords = passwords;
     this.tokens = tokens;
     this.rootPassword = rootPassword === null ? null : new RootPassword(this, rootPassword);
-    host.metrics.listener = this.metrics;
+    host.service.memberMetrics.listener = this.metrics;
     this.leaderMonitor = new LeaderMonitor(this, () => host.electionMs());
     this.#unfollow = host.service.events(() => (this.#stale = true));
   }
@@ -136,7 +119,7 @@ export class EtcdMember {
   }
 
   get auth(): AuthState {
-    return this.host.auth() ?? NO_USERS;
+    return this.host.service.member?.state ?? NO_USERS;
   }
 
   /** The health of the etcd port. synod's own API needs no root password, so it can be ready earlier. */
@@ -181,7 +164,7 @@ export class EtcdMember {
 
   /** Resolves once this member has replayed its log. Fails the same way as a local read. */
   async replayed(): Promise<void> {
-    await this.host.awaitReplay();
+    await this.host.service.awaitReplay();
     return catchUp(this.host.service, "local");
   }
 
@@ -215,11 +198,11 @@ export class EtcdMember {
   #sample(): EtcdSample {
     const { host, hasLeader } = this;
     return {
-      ...host.metrics.sample(),
-      ...host.storeSample(),
+      ...host.service.memberMetrics.sample(),
+      ...sampleStore(host.service.member),
       hasLeader,
       database: databaseSize(host),
-      keyWrites: host.keyWrites(),
+      keyWrites: host.service.member?.state.keyWrites ?? { puts: 0, deletes: 0 },
     };
   }
 

@@ -1,4 +1,4 @@
-import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteReader, DecodeError, readWhole } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { LIMITS } from "../base/limits.ts";
 import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
@@ -82,8 +82,5 @@ function readAlarm(reader: ByteReader): Alarm {
 
 /** The fields of a `setAlarm` command. Throws `DecodeError`. */
 export function alarmChangeOf(command: Uint8Array): { readonly alarm: Alarm; readonly raised: boolean } {
-  const reader = new ByteReader(command.subarray(1));
-  const change = { alarm: readAlarm(reader), raised: reader.boolean() };
-  reader.end();
-  return change;
+  return readWhole(command.subarray(1), (reader) => ({ alarm: readAlarm(reader), raised: reader.boolean() }));
 }

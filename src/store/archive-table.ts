@@ -1,4 +1,4 @@
-import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteReader, DecodeError, readWhole } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 
@@ -113,8 +113,5 @@ function readMark(reader: ByteReader): ArchiveMark {
 
 /** Decodes a `markArchive` command. Throws `DecodeError`. */
 export function markOf(command: Uint8Array): ArchiveMark {
-  const reader = new ByteReader(command.subarray(1));
-  const mark = readMark(reader);
-  reader.end();
-  return mark;
+  return readWhole(command.subarray(1), readMark);
 }

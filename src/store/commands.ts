@@ -1,5 +1,5 @@
 import { atLimit } from "../base/limit-reached.ts";
-import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteReader, DecodeError, readWhole } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { pooledCopy } from "../base/codec/pooled-copy.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../base/limits.ts";
@@ -223,18 +223,12 @@ export function decodeCommand(bytes: Uint8Array): Command {
 
 /** The transaction of a parsed command. Keys and values are views of `bytes`. Throws `DecodeError`. */
 export function transactionOf(fields: CommandFields, bytes: Uint8Array): Transaction {
-  const reader = new ByteReader(bytes.subarray(fields.bodyStart));
-  const transaction = readTransaction(reader);
-  reader.end();
-  return transaction;
+  return readWhole(bytes.subarray(fields.bodyStart), readTransaction);
 }
 
 /** Decodes the change in a parsed `changeUsers` command. Throws `DecodeError`. */
 export function userChangeOf(bytes: Uint8Array): UserChange {
-  const reader = new ByteReader(bytes.subarray(1));
-  const change = readUserChange(reader);
-  reader.end();
-  return change;
+  return readWhole(bytes.subarray(1), readUserChange);
 }
 
 /** The lease ids in a parsed `renewLeases` command. */

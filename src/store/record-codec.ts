@@ -1,5 +1,4 @@
-import type { ByteReader } from "../base/codec/byte-reader.ts";
-import { DecodeError } from "../base/codec/byte-reader.ts";
+import { type ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import {
   type KeyRecord,
@@ -117,13 +116,7 @@ export function writeItems(writer: ByteWriter, items: readonly RangeItem[]): voi
 }
 
 export function readItems(reader: ByteReader): RangeItem[] {
-  const count = reader.count(4 + MINIMUM_RECORD_BYTES);
-  const items: RangeItem[] = [];
-  for (let index = 0; index < count; index++) {
-    const key = reader.bytes();
-    items.push({ key, ...readRecord(reader) });
-  }
-  return items;
+  return reader.list(4 + MINIMUM_RECORD_BYTES, () => ({ key: reader.bytes(), ...readRecord(reader) }));
 }
 
 export function writeRecord(writer: ByteWriter, record: KeyRecord): void {

@@ -179,14 +179,6 @@ function writeStoreResult(writer: ByteWriter, result: StoreResult): ByteWriter {
   }
 }
 
-/** Throws `DecodeError`. */
-export function decodeResult(bytes: Uint8Array): Result {
-  const reader = new ByteReader(bytes);
-  const result = readResult(reader);
-  reader.end();
-  return result;
-}
-
 /** Reads the output of `writeResult`. Throws `DecodeError`. */
 export function readResult(reader: ByteReader): Result {
   return readAnyResult(STORE_RESULTS, reader);

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { DecodeError } from "../../src/base/codec/byte-reader.ts";
+import { DecodeError, readWhole } from "../../src/base/codec/byte-reader.ts";
 import { decodeCommand, encodeCommand, validateCommand, type RetryToken } from "../../src/store/commands.ts";
 import { keyFromText, keyToText } from "../../src/store/key.ts";
-import { decodeResult, encodeResult } from "../../src/store/results.ts";
+import { encodeResult, readResult } from "../../src/store/results.ts";
 import { command, result } from "./arbitraries.ts";
 import { put, withKey } from "./helpers.ts";
 
@@ -34,7 +34,7 @@ describe("encoding", () => {
     );
     fc.assert(
       fc.property(result, (original) => {
-        expect(decodeResult(encodeResult(original))).toEqual(original);
+        expect(readWhole(encodeResult(original), readResult)).toEqual(original);
       }),
     );
   });
@@ -46,7 +46,7 @@ describe("encoding", () => {
       fc.property(fc.oneof(bytes, fc.uint8Array()), (any) => {
         const decoded = valueOrDecodeError(() => decodeCommand(any));
         if (decoded !== null) expect(encodeCommand(decoded)).toEqual(any);
-        const read = valueOrDecodeError(() => decodeResult(any));
+        const read = valueOrDecodeError(() => readWhole(any, readResult));
         if (read !== null) expect(encodeResult(read)).toEqual(any);
       }),
       { numRuns: 2000 },

@@ -1,6 +1,6 @@
 import type { Service } from "../../src/api/service.ts";
 import { openApiDocument } from "../../src/server/http/openapi/document.ts";
-import { createApi } from "../../src/server/http/server.ts";
+import { createApi, type ApiOptions } from "../../src/server/http/server.ts";
 import { cliReference } from "./cli.ts";
 import { clientReference } from "./client-reference.ts";
 import { etcdOptionsReference } from "./etcd-options.ts";
@@ -11,7 +11,7 @@ import { metricsReference } from "./metrics.ts";
 
 async function openApi(): Promise<string> {
   // This server never listens, so nothing calls its member.
-  const api = createApi({} as Service);
+  const api = createApi({} as Service, {} as ApiOptions);
   await api.close();
   return formatted("openapi.json", JSON.stringify(openApiDocument(api.routes)));
 }

@@ -1,9 +1,9 @@
+import { fromUtf8 } from "./utf8.ts";
+
 /** Bytes from a client, a peer or the disk are malformed. Code that reads such bytes must catch this error. */
 export class DecodeError extends Error {
   override name = "DecodeError";
 }
-
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -105,12 +105,9 @@ export class ByteReader {
   }
 
   text(): string {
-    try {
-      return decoder.decode(this.bytes());
-    } catch (error) {
-      if (error instanceof DecodeError) throw error;
-      throw new DecodeError("not valid UTF-8");
-    }
+    const text = fromUtf8(this.bytes());
+    if (text === null) throw new DecodeError("not valid UTF-8");
+    return text;
   }
 
   /**
@@ -143,4 +140,12 @@ export class ByteReader {
     this.#position = at + length;
     return at;
   }
+}
+
+/** Reads one value, which must take all of `bytes`. Throws `DecodeError`. */
+export function readWhole<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T {
+  const reader = new ByteReader(bytes);
+  const value = read(reader);
+  reader.end();
+  return value;
 }

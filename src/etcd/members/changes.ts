@@ -8,6 +8,7 @@ import type { CallContext } from "../call-context.ts";
 import { EtcdError, etcdError, hasCode } from "../errors.ts";
 import { checkQuorum, checkRoom, checkUnused, type MemberRules, readPeerUrls } from "./checks.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
+import { WAITS } from "../../engine/member/request-timeouts.ts";
 
 const ADD_ADVICE = "Only `synod etcd` reserves addresses. Start the member, then use `synod member add`.";
 const KEY_ADVICE = "Changes of members and leadership need the cluster's key. Use `synod member` instead.";
@@ -49,7 +50,7 @@ export async function update(context: CallContext, etcdId: string, urls: readonl
   });
   const { info } = find(context, etcdId);
   if (info === null || addresses.includes(info.address)) return;
-  await change(context, () => host.place({ ...info, address: addresses[0] }));
+  await change(context, () => host.service.membership.place({ ...info, address: addresses[0] }));
 }
 
 export async function promote(context: CallContext, etcdId: string): Promise<void> {
@@ -71,7 +72,9 @@ export async function remove(context: CallContext, etcdId: string): Promise<void
   const id = memberId(target.memberId);
   // The leader may be about to add this id. Only an id that the configuration has removed can never come back.
   if (target.info === null)
-    await change(context, () => host.place({ id, name: etcdId, address: readPeerUrls(target.peerUrls).addresses[0] }));
+    await change(context, () =>
+      host.service.membership.place({ id, name: etcdId, address: readPeerUrls(target.peerUrls).addresses[0] }),
+    );
   const force = host.memberRules?.strictReconfigCheck === false;
   await change(context, (membership) => membership.remove(id, { force }));
 }
@@ -100,7 +103,8 @@ function rulesOf({ member }: CallContext): MemberRules {
 async function change(context: CallContext, make: (membership: Membership) => Promise<unknown>): Promise<void> {
   const { host } = context.member;
   const { membership } = host.memberRules === null ? context.service : host.service;
-  for (let waitedMs = 0; waitedMs < host.changeMs(); waitedMs += PENDING_POLL_MS) {
+  const limitMs = (): number => host.service.member?.waitMs("change") ?? WAITS.change.leastMs;
+  for (let waitedMs = 0; waitedMs < limitMs(); waitedMs += PENDING_POLL_MS) {
     try {
       return void (await make(membership));
     } catch (error) {

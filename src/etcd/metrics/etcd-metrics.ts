@@ -1,11 +1,13 @@
-import { Counter, Gauge, Registry } from "prom-client";
+import { Registry } from "prom-client";
 import { BucketTally } from "../../server/metrics/histogram.ts";
 import type { TimingListener } from "../../server/metrics/metrics.ts";
-import type { MemberSample, PeerSample } from "../../server/metrics/sample.ts";
+import type { MemberSample } from "../../server/metrics/sample.ts";
 import { Tally } from "../../server/metrics/counter.ts";
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from "../version.ts";
 import { CallMetrics } from "./call-metrics.ts";
 import type { StoreSample } from "../../server/metrics/store-metrics.ts";
+import { sampled, type Sampled } from "../../server/metrics/sampled.ts";
+import { byPeer } from "../../server/metrics/gauges.ts";
 
 export interface EtcdSample extends MemberSample, StoreSample {
   readonly hasLeader: boolean;
@@ -13,38 +15,39 @@ export interface EtcdSample extends MemberSample, StoreSample {
   readonly keyWrites: { readonly puts: number; readonly deletes: number };
 }
 
-type Row = readonly [name: string, help: string, read: (sample: EtcdSample) => number | boolean];
+const VERSION_HELP = "Always 1. The label has the version of etcd's API.";
 
-const GAUGES: readonly Row[] = [
+const ROWS: readonly Sampled<EtcdSample>[] = [
   ["etcd_server_has_leader", "1 while the member knows a leader.", ({ hasLeader }) => hasLeader],
   ["etcd_server_is_leader", "1 on the leader.", ({ role }) => role === "leader"],
   ["etcd_server_is_learner", "1 on a learner.", ({ role }) => role === "learner"],
-  ["etcd_server_proposals_committed_total", "Chosen slots. One can hold many writes.", ({ chosenSlot }) => chosenSlot],
-  ["etcd_server_proposals_applied_total", "Applied slots.", ({ appliedSlot }) => appliedSlot],
+  [
+    "etcd_server_proposals_committed_total",
+    "Chosen slots. One can hold many writes.",
+    ({ chosenSlot }) => chosenSlot,
+    "gauge",
+  ],
+  ["etcd_server_proposals_applied_total", "Applied slots.", ({ appliedSlot }) => appliedSlot, "gauge"],
   ["etcd_server_quota_backend_bytes", "The size at which writes are refused.", ({ database }) => database.quotaBytes],
   ["etcd_mvcc_db_total_size_in_bytes", "The size that counts toward the quota.", ({ database }) => database.usedBytes],
   ["etcd_mvcc_db_total_size_in_use_in_bytes", "Equal to the total size.", ({ database }) => database.usedBytes],
-  ["etcd_debugging_mvcc_keys_total", "Keys in the store.", ({ keys }) => keys],
-  ["etcd_debugging_mvcc_watcher_total", "Open watches.", ({ watches }) => watches],
+  ["etcd_debugging_mvcc_keys_total", "Keys in the store.", ({ keys }) => keys, "gauge"],
+  ["etcd_debugging_mvcc_watcher_total", "Open watches.", ({ watches }) => watches, "gauge"],
   ["etcd_debugging_mvcc_current_revision", "The store's revision.", ({ revision }) => revision],
   ["etcd_debugging_mvcc_compact_revision", "The oldest readable revision.", ({ compactRevision }) => compactRevision],
-];
-
-const COUNTERS: readonly Row[] = [
   ["etcd_mvcc_put_total", "Puts that the member applied.", ({ keyWrites }) => keyWrites.puts],
   ["etcd_mvcc_delete_total", "Keys that the member deleted.", ({ keyWrites }) => keyWrites.deletes],
+  ["etcd_network_peer_sent_bytes_total", "Bytes sent to the peer.", byPeer("sentBytes", "To")],
+  ["etcd_network_peer_received_bytes_total", "Bytes received from the peer.", byPeer("receivedBytes", "From")],
+  ["etcd_network_peer_sent_failures_total", "Messages to the peer that were dropped.", byPeer("dropped", "To")],
+  ["etcd_server_version", VERSION_HELP, () => [[{ server_version: ETCD_VERSION }, 1]]],
+  ["etcd_cluster_version", VERSION_HELP, () => [[{ cluster_version: ETCD_CLUSTER_VERSION.replace(/\.0$/, "") }, 1]]],
 ];
-
-const PEER_COUNTERS = [
-  ["etcd_network_peer_sent_bytes_total", "Bytes sent to the peer.", "To", "sentBytes"],
-  ["etcd_network_peer_received_bytes_total", "Bytes received from the peer.", "From", "receivedBytes"],
-  ["etcd_network_peer_sent_failures_total", "Messages to the peer that were dropped.", "To", "dropped"],
-] as const satisfies readonly (readonly [name: string, help: string, label: string, field: keyof PeerSample])[];
 
 /** The metrics that etcd's alerts and dashboard use, under etcd's names. */
 export class EtcdMetrics implements TimingListener {
-  readonly #events = new Registry();
-  readonly calls = new CallMetrics(this.#events);
+  readonly #registry = new Registry();
+  readonly calls = new CallMetrics(this.#registry);
   readonly failedWrites = this.#counter(
     "etcd_server_proposals_failed_total",
     "Writes that got no result from the log.",
@@ -54,11 +57,16 @@ export class EtcdMetrics implements TimingListener {
     "New leaders since the member started.",
   );
   readonly #syncs = new BucketTally(
-    this.#events,
+    this.#registry,
     "etcd_disk_wal_fsync_duration_seconds",
     "Time of one write to the log, including fdatasync.",
   ).series();
-  readonly #roundTrips = new BucketTally(this.#events, "etcd_network_peer_round_trip_time_seconds", "Time of a ping.");
+  readonly #roundTrips = new BucketTally(
+    this.#registry,
+    "etcd_network_peer_round_trip_time_seconds",
+    "Time of a ping.",
+  );
+  readonly #show = sampled(this.#registry, ROWS);
 
   synced(seconds: number): void {
     this.#syncs.observe(seconds);
@@ -71,27 +79,11 @@ export class EtcdMetrics implements TimingListener {
   /** In Prometheus' text format. */
   scrape(sample: EtcdSample): Promise<string> {
     this.#roundTrips.keepOnly(({ To }) => sample.peers.some(({ name }) => name === To));
-    return Registry.merge([this.#events, registryOf(sample)]).metrics();
+    this.#show(sample);
+    return this.#registry.metrics();
   }
 
   #counter(name: string, help: string) {
-    return new Tally(this.#events, name, help, []).series();
+    return new Tally(this.#registry, name, help, []).series();
   }
-}
-
-function registryOf(sample: EtcdSample): Registry {
-  const registry = new Registry();
-  const registers = [registry];
-  for (const [name, help, read] of GAUGES) new Gauge({ name, help, registers }).set(Number(read(sample)));
-  for (const [name, help, read] of COUNTERS) new Counter({ name, help, registers }).inc(Number(read(sample)));
-  for (const [name, help, label, field] of PEER_COUNTERS) {
-    const counter = new Counter({ name, help, labelNames: [label], registers });
-    for (const peer of sample.peers) counter.labels(peer.name).inc(peer[field]);
-  }
-  const versions = { server_version: ETCD_VERSION, cluster_version: ETCD_CLUSTER_VERSION.replace(/\.0$/, "") };
-  for (const [label, version] of Object.entries(versions)) {
-    const help = "Always 1. The label has the version of etcd's API.";
-    new Gauge({ name: `etcd_${label}`, help, labelNames: [label], registers }).labels(version).set(1);
-  }
-  return registry;
 }

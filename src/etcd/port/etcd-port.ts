@@ -17,7 +17,7 @@ import { socketBelow } from "../../net/node-internals.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
 import type { Ledger } from "../../net/ledger/ledger.ts";
 import { etcdError } from "../errors.ts";
-import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
+import type { EtcdMember } from "../etcd-member.ts";
 import { handleCalls } from "../router.ts";
 import { commonNameOf, identifyByCertificate } from "./common-name.ts";
 import { type GatewayOptions, JsonGateway } from "./json-gateway.ts";
@@ -62,9 +62,9 @@ export class EtcdPort {
   readonly #gateway: JsonGateway;
   readonly #tls = new Map<EtcdListener, { readonly material: TlsMaterial; readonly server: TlsServer }>();
 
-  constructor(host: EtcdHost, options: EtcdPortOptions) {
+  constructor(member: EtcdMember, options: EtcdPortOptions) {
     this.#options = options;
-    this.#member = new EtcdMember(host);
+    this.#member = member;
     const { ledger } = options;
     this.#listener = new Listener({ ...options, silentMs: SILENT_MS, waitsForLogins: true });
     const handler = handleCalls(this.#member, (socket) => {
@@ -72,7 +72,7 @@ export class EtcdPort {
       return options.serviceFor(socket);
     });
     this.#grpc = new GrpcServer(handler, {
-      maxMessageBytes: host.limits.messageBytes,
+      maxMessageBytes: member.host.limits.messageBytes,
       ledger,
       maxStreams: options.maxStreams,
     });
@@ -90,15 +90,6 @@ export class EtcdPort {
     );
     this.#listener.guard(server, (readHttp) => this.#protocols(listener, readHttp));
     return this.#listener.listen(server, listener.address);
-  }
-
-  get isLocked(): boolean {
-    return this.#member.rootPassword?.isPending === true;
-  }
-
-  get problems(): readonly string[] {
-    const problem = this.#member.rootPassword?.problem ?? null;
-    return problem === null ? [] : [problem];
   }
 
   /** Refuses new calls in a way that lets clients send them to another member. Open calls continue. */

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort } from "../../net/host-port.ts";
-import type { EtcdHost } from "../etcd-member.ts";
+import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
 import { requestLimits, type RequestOptions } from "../request-limits.ts";
 import { commonNameOf } from "../port/common-name.ts";
 import { EtcdPort } from "../port/etcd-port.ts";
@@ -9,12 +9,10 @@ import type { GatewayOptions } from "../port/json-gateway.ts";
 import { type Listener, listenersOf, splitList } from "../port/listeners.ts";
 import { nameOf } from "../../net/listen.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
-import { WAITS } from "../../engine/member/request-timeouts.ts";
 import { DEFAULT_PROGRESS_MS } from "../defaults.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { PluginHost } from "../../server/process/plugin.ts";
-import { sampleStore } from "../../server/metrics/store-metrics.ts";
 
 export interface EtcdOptions extends RequestOptions, GatewayOptions, EtcdTlsOptions {
   /** The URLs for clients, separated by commas. Default: the listeners, with the host of the member's address. */
@@ -36,6 +34,7 @@ export interface EtcdParts
 export class EtcdEndpoint {
   readonly #options: EtcdOptions;
   readonly #parts: EtcdParts;
+  readonly #member: EtcdMember;
   readonly #port: EtcdPort;
   readonly #tls: EtcdTls;
   /** The open listeners that serve gRPC. */
@@ -45,7 +44,8 @@ export class EtcdEndpoint {
     this.#options = options;
     this.#parts = parts;
     this.#tls = new EtcdTls(parts.gate.files);
-    this.#port = new EtcdPort(this.#host(), {
+    this.#member = new EtcdMember(this.#host());
+    this.#port = new EtcdPort(this.#member, {
       ledger: parts.ledger,
       maxConnections: parts.maxConnections,
       onLimit: () => parts.limits.report("connections"),
@@ -85,12 +85,13 @@ export class EtcdEndpoint {
 
   /** Whether the port still waits for its root password. */
   get isLocked(): boolean {
-    return this.#port.isLocked;
+    return this.#member.rootPassword?.isPending === true;
   }
 
   /** One sentence for each setting that the port cannot use. */
   get problems(): readonly string[] {
-    return this.#port.problems;
+    const problem = this.#member.rootPassword?.problem ?? null;
+    return problem === null ? [] : [problem];
   }
 
   drain(): void {
@@ -117,15 +118,8 @@ export class EtcdEndpoint {
       service,
       revision: () => service.member?.state.revision ?? 0,
       replaying: () => service.replaying,
-      awaitReplay: () => service.awaitReplay(),
       compactRevision: () => service.member?.state.compactRevision ?? 0,
-      holdHistory: (revision) => service.member?.holdHistory(revision),
-      auth: () => service.member?.state,
-      metrics: service.memberMetrics,
-      storeSample: () => sampleStore(service.member),
-      keyWrites: () => service.member?.state.keyWrites ?? { puts: 0, deletes: 0 },
       alarms: () => service.member?.state.alarms ?? [],
-      isFull: () => service.member !== null && (service.member.memory.exhausted || service.member.diskFull),
       storedBytes: () => {
         const { current = 0, uncompacted = 0 } = service.member?.state.bytes ?? {};
         return current + uncompacted;
@@ -136,14 +130,12 @@ export class EtcdEndpoint {
       roster: this.#parts.roster,
       memberRules: this.#parts.memberRules,
       joining: () => this.#parts.joining(),
-      place: (member) => service.membership.place(member),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       logins: this.#parts.logins,
       warn: (message) => log.warn(message),
       progressMs,
       minLeaseTtl: this.#options.etcdMinLeaseTtl,
       limits: requestLimits(this.#options),
-      changeMs: () => service.member?.waitMs("change") ?? WAITS.change.leastMs,
       electionMs: () => service.member?.electionMs ?? 2 * timings.electionTimeoutMs,
     };
   }

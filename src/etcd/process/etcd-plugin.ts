@@ -53,7 +53,7 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
 }
 
 class AttachedEtcd implements AttachedPlugin {
-  readonly portOptions: ApiOptions;
+  readonly portOptions: Partial<ApiOptions>;
   readonly #options: Options;
   readonly #settings: EtcdSettings;
   readonly #host: PluginHost<StoreService>;

@@ -15,7 +15,7 @@ const OPEN_TO_PEERS =
   "Clients must identify themselves, but peers need not. Whoever reaches the peer port can act as a member, and so read and change all data. Use --peer-trusted-ca-file, or a firewall.";
 
 /** Turns the member's own port into the peer port of `synod etcd`. */
-export function peerPortOptions(tls: PeerTls | null, names: NameLookup, gate: Gate): ApiOptions {
+export function peerPortOptions(tls: PeerTls | null, names: NameLookup, gate: Gate): Partial<ApiOptions> {
   if (tls === null) return { refuseRoute };
   const dns = { find: (host: string) => names.find(host), reverse: reverseLookup };
   return {

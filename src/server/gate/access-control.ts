@@ -36,7 +36,7 @@ export function needsNoShare({ identity }: Caller): boolean {
   return identity === "clusterKey";
 }
 
-/** Decides who may use the API. `Gate` in src/security/access implements it. */
+/** Decides who may use the API. `Gate` implements it. */
 export interface AccessControl {
   /** The certificate for clients, or null. The object is replaced whenever the certificate changes. */
   readonly certificate: CertifiedKey | null;
@@ -49,28 +49,6 @@ export interface AccessControl {
   proveKey(socket: Socket, proof: string): string;
   /** Whether the caller on this connection has proved that it holds the cluster key. */
   hasKey(socket: Socket): boolean;
-}
-
-/** Lets everybody do everything. */
-export function openGate(service: Service): AccessControl {
-  const caller: Caller = {
-    service,
-    identity: null,
-    client: "anonymous",
-    require: () => {},
-    load: () => [],
-    openWatches: () => ({ clients: [], more: false }),
-    ownRights: () => ({ identity: null, read: [""], write: [""] }),
-    onRevoked: () => () => {},
-  };
-  return {
-    certificate: null,
-    admit: () => caller,
-    proveKey: () => {
-      throw new SynodError("SYNOD_ERR_UNTRUSTED");
-    },
-    hasKey: () => false,
-  };
 }
 
 /**

@@ -122,10 +122,6 @@ export class ClientLink {
     });
   }
 
-  get outstanding(): number {
-    return this.#outstanding;
-  }
-
   /** Called for each chunk of incoming bytes, before any message that the chunk completes is handled. */
   received(bytes: number): void {
     this.#lastChunk = bytes + CHUNK_BYTES;

@@ -10,7 +10,7 @@ import { type CheckedTransaction, transactionCheck } from "../../api/transaction
 import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, described, integer, object } from "../../base/input/checks.ts";
-import { type Command, encodeCommand, type RetryToken, validateCommand } from "../../store/commands.ts";
+import { type Command, encodeCommand, type RetryToken, validateCommand, NO_RETRY } from "../../store/commands.ts";
 import type { LeaseStatus } from "../../store/queries.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { Result } from "../../store/results.ts";
@@ -19,7 +19,7 @@ import { JSON_NOTATION, noFields, readLeaseId } from "./json-body.ts";
 import * as responses from "./openapi/key-responses.ts";
 import { consistency } from "./parameters.ts";
 import { keyDocument, transactionDocument } from "./record-documents.ts";
-import { NO_RETRY, RETRY_HEADER } from "./idempotency-key.ts";
+import { RETRY_HEADER } from "./idempotency-key.ts";
 import { type Given, type Route, route } from "./routes.ts";
 import { sendRead } from "./send-in-turn.ts";
 import type { QueryResult, Service } from "../../api/service.ts";

@@ -1,40 +1,26 @@
 import { EventStream } from "./event-stream.ts";
 import { RESUME_HEADER } from "./parameters.ts";
 import { type Route, route } from "./routes.ts";
-import { StreamPool } from "./stream-pool.ts";
+import type { StreamPool } from "./stream-pool.ts";
 
-/** The open `GET /v1/events` streams. */
-export class EventRoutes {
-  readonly #streams: StreamPool<EventStream>;
-
-  constructor(heartbeatMs: number) {
-    this.#streams = new StreamPool("eventStreams", heartbeatMs);
-  }
-
-  route(): Route {
-    return route({
-      id: "watchEvents",
-      summary: "Follow elections and changes of the members",
-      method: "GET",
-      path: "/v1/events",
-      access: "client",
-      headers: RESUME_HEADER,
-      responds: { 200: { description: "An endless stream of events.", content: { "text/event-stream": {} } } },
-      handler: ({ "Last-Event-ID": afterId }, request, reply) => {
-        const stream = this.#streams.open(request.caller, (onEnd) => {
-          reply.hijack();
-          return new EventStream(reply.raw, request.caller.service, afterId, onEnd);
-        });
-        reply.raw.once(
-          "close",
-          request.caller.onRevoked(() => stream.end()),
-        );
-      },
-    });
-  }
-
-  /** Ends every stream. */
-  close(): void {
-    this.#streams.close((stream) => stream.end());
-  }
+export function eventRoute(streams: StreamPool<EventStream>): Route {
+  return route({
+    id: "watchEvents",
+    summary: "Follow elections and changes of the members",
+    method: "GET",
+    path: "/v1/events",
+    access: "client",
+    headers: RESUME_HEADER,
+    responds: { 200: { description: "An endless stream of events.", content: { "text/event-stream": {} } } },
+    handler: ({ "Last-Event-ID": afterId }, request, reply) => {
+      const stream = streams.open(request.caller, (onEnd) => {
+        reply.hijack();
+        return new EventStream(reply.raw, request.caller.service, afterId, onEnd);
+      });
+      reply.raw.once(
+        "close",
+        request.caller.onRevoked(() => stream.end()),
+      );
+    },
+  });
 }

@@ -2,6 +2,7 @@ import type { Duplex } from "node:stream";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 import { atLimit } from "../../base/limit-reached.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { STATUS_CODES } from "node:http";
 
 /** Responds with the error's status and JSON body. */
 export function sendError(reply: FastifyReply, error: SynodError): void {
@@ -45,19 +46,8 @@ function rawErrorResponse(error: SynodError, headers: readonly string[]): string
   const body = JSON.stringify(error.toBody());
   const { status } = error.kind;
   return (
-    `HTTP/1.1 ${status} ${REASONS[status] ?? "Error"}\r\nContent-Type: application/json; charset=utf-8\r\n` +
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json; charset=utf-8\r\n` +
     headers.map((line) => `${line}\r\n`).join("") +
     `Content-Length: ${Buffer.byteLength(body)}\r\nConnection: close\r\n\r\n${body}`
   );
 }
-
-const REASONS: Readonly<Record<number, string>> = {
-  400: "Bad Request",
-  401: "Unauthorized",
-  403: "Forbidden",
-  404: "Not Found",
-  409: "Conflict",
-  421: "Misdirected Request",
-  426: "Upgrade Required",
-  503: "Service Unavailable",
-};

@@ -9,8 +9,6 @@ export function isIdempotencyKey(key: string): boolean {
   return PATTERN.test(key);
 }
 
-export const NO_RETRY = { kind: "none" } as const;
-
 /** The header that gives a write its retry token. */
 export const RETRY_HEADER = {
   "Idempotency-Key": about(

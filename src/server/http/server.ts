@@ -24,8 +24,8 @@ import { laneOf } from "../../net/scheduler/lane.ts";
 import { acceptTls, type RequiredTls, requireTls } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";
 import { WebSocketEndpoint } from "./websocket-endpoint.ts";
-import { EventRoutes } from "./event-routes.ts";
-import { type Caller, type AccessControl, needsNoShare, openGate } from "../gate/access-control.ts";
+import { eventRoute } from "./event-routes.ts";
+import { type Caller, type AccessControl, needsNoShare } from "../gate/access-control.ts";
 import { refuseSocket, refuseUnrouted, sendError, toSynodError } from "./http-errors.ts";
 import { COORDINATION_ROUTES } from "./coordination-routes.ts";
 import { refuseWithoutRoom } from "./http-memory.ts";
@@ -39,9 +39,12 @@ import { PAGE_ROUTE } from "./page.ts";
 import { hasBody } from "./request-rules.ts";
 import { addRoutes, type Route, route } from "./routes.ts";
 import type { Service } from "../../api/service.ts";
-import { WatchRoutes } from "./watch-routes.ts";
+import { watchRoute } from "./watch-routes.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
 import { archiveRoutes } from "./archive-routes.ts";
+import { StreamPool } from "./stream-pool.ts";
+import type { EventStream } from "./event-stream.ts";
+import type { WatchStream } from "./watch-stream.ts";
 
 /** Methods that change nothing. Web pages of any origin may use them. */
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
@@ -67,6 +70,8 @@ const NO_HTTPS = "This member has no certificate for clients. Use http://, or pu
 const DEFAULT_CLOSE_GRACE_MS = 1000;
 /** Keeps an idle stream open through proxies. It waits for nothing. */
 const DEFAULT_EVENT_HEARTBEAT_MS = 15_000;
+/** Shows a client that its idle stream is alive. It waits for nothing. */
+const DEFAULT_WATCH_HEARTBEAT_MS = 5000;
 /** A client has this long for its pong. The unsent replies ahead of the ping take 7 s at 20 Mbit/s. */
 const DEFAULT_CLIENT_PROBE_MS = 30_000;
 
@@ -87,8 +92,8 @@ export interface ApiOptions {
   readonly refuseRoute?: (id: string) => SynodError | null;
   /** Called with errors that are bugs in synod. The client only gets `SYNOD_ERR_INTERNAL`. */
   readonly onFault?: (error: unknown, request: { readonly method: string; readonly url: string }) => void;
-  /** Decides who may do what. If absent, everybody may do everything. */
-  readonly gate?: AccessControl;
+  /** Decides who may do what. */
+  readonly gate: AccessControl;
   /**
    * The combined connection limit for clients, probes and peers. A member needs additional file descriptors for itself;
    * see `connectionLimit`.
@@ -111,25 +116,6 @@ export interface ApiOptions {
   readonly headersTimeoutMs?: number;
 }
 
-export interface Api {
-  readonly server: Server;
-  /** The table of all routes. */
-  readonly routes: readonly Route[];
-  /** Port 0 selects a free port, which the result has. Each call adds an address. Throws `SYNOD_ERR_BAD_REQUEST`. */
-  listen<Address extends ListenAddress>(address: Address): Promise<Address>;
-  /**
-   * Asks the clients on WebSockets to move to other members, and takes no new ones. Their requests are still served.
-   * Resolves when they have left, or after a moment.
-   */
-  dismissClients(): Promise<void>;
-  /**
-   * Stops accepting requests, answers the outstanding ones, ends event streams and watches, and closes client
-   * connections (code 1001). Once `closeGraceMs` has passed and `answered` has resolved, it force-closes whatever is
-   * still open. Repeated calls return the same promise.
-   */
-  close(answered?: Promise<void>): Promise<void>;
-}
-
 /** The routes that take JSON bodies, by resource. To add a resource, write a similar routes file and list it here. */
 export function jsonRoutes(service: Service): readonly Route[] {
   return [
@@ -142,30 +128,31 @@ export function jsonRoutes(service: Service): readonly Route[] {
 }
 
 /** The HTTP and WebSocket API of one member. It serves nothing until `listen` is called. */
-export function createApi(service: Service, options: ApiOptions = {}): Api {
-  return new ApiServer(service, options);
+export function createApi(service: Service, options: ApiOptions): Api {
+  return new Api(service, options);
 }
 
-class ApiServer implements Api {
+export class Api {
   readonly server: Server;
+  /** The table of all routes. */
   readonly routes: readonly Route[];
   readonly #app: FastifyInstance;
   readonly #options: ApiOptions;
   readonly #gate: AccessControl;
   readonly #gateway: WebSocketEndpoint;
-  readonly #streams: EventRoutes;
-  readonly #watches: WatchRoutes;
+  readonly #streams: StreamPool<EventStream>;
+  readonly #watches: StreamPool<WatchStream>;
   readonly #listener: Listener;
   readonly #ledger: Ledger;
   #closed: Promise<void> | null = null;
 
   constructor(service: Service, options: ApiOptions) {
     this.#options = options;
-    this.#gate = options.gate ?? openGate(service);
+    this.#gate = options.gate;
     this.#ledger = options.ledger ?? new Ledger(DEFAULT_LEDGER_BYTES);
     this.#gateway = new WebSocketEndpoint(service, this.#ledger, options.clientProbeMs ?? DEFAULT_CLIENT_PROBE_MS);
-    this.#streams = new EventRoutes(options.eventHeartbeatMs ?? DEFAULT_EVENT_HEARTBEAT_MS);
-    this.#watches = new WatchRoutes(options.watchHeartbeatMs);
+    this.#streams = new StreamPool("eventStreams", options.eventHeartbeatMs ?? DEFAULT_EVENT_HEARTBEAT_MS);
+    this.#watches = new StreamPool("httpWatches", options.watchHeartbeatMs ?? DEFAULT_WATCH_HEARTBEAT_MS);
     this.#listener = new Listener({
       ledger: this.#ledger,
       maxConnections: options.maxConnections ?? MAX_CONNECTIONS,
@@ -186,8 +173,8 @@ class ApiServer implements Api {
 
   #addRoutes(service: Service): readonly Route[] {
     const streams = [
-      this.#streams.route(),
-      this.#watches.route(),
+      eventRoute(this.#streams),
+      watchRoute(this.#watches),
       new BackupStream(service, this.#options.backupTimes).route(),
     ];
     const withValues = kvRoutes();
@@ -204,16 +191,26 @@ class ApiServer implements Api {
     return [...withValues, ...withJson];
   }
 
-  /** Avoids fastify's own `listen`: for some host names it opens more servers, which would not handle WebSockets. */
+  /** Port 0 selects a free port, which the result has. Each call adds an address. Throws `SYNOD_ERR_BAD_REQUEST`. */
   async listen<Address extends ListenAddress>(address: Address): Promise<Address> {
+    // For some host names, fastify's own `listen` opens more servers, which would not handle WebSockets.
     await this.#app.ready();
     return this.#listener.listen(this.server, address);
   }
 
+  /**
+   * Asks the clients on WebSockets to move to other members, and takes no new ones. Their requests are still served.
+   * Resolves when they have left, or after a moment.
+   */
   dismissClients(): Promise<void> {
     return this.#gateway.dismiss();
   }
 
+  /**
+   * Stops accepting requests, answers the outstanding ones, ends event streams and watches, and closes client
+   * connections (code 1001). Once `closeGraceMs` has passed and `answered` has resolved, it force-closes whatever is
+   * still open. Repeated calls return the same promise.
+   */
   close(answered = Promise.resolve()): Promise<void> {
     this.#closed ??= this.#close(answered);
     return this.#closed;
@@ -221,8 +218,8 @@ class ApiServer implements Api {
 
   async #close(answered: Promise<void>): Promise<void> {
     const ended = this.#listener.close();
-    this.#streams.close();
-    this.#watches.close();
+    this.#streams.close((stream) => stream.end());
+    this.#watches.close((stream) => stream.ended(new SynodError("SYNOD_ERR_STOPPING")));
     this.#gateway.close();
     this.server.closeIdleConnections();
     const cutAll = (): void => void answered.then(() => this.#listener.connections.closeAll());

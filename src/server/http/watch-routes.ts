@@ -1,5 +1,4 @@
 import type { FastifyRequest } from "fastify";
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, integerFrom } from "../../base/input/checks.ts";
 import { keysWithPrefix, type KeyRange, oneKey } from "../../store/key-range.ts";
 import { checkRange } from "../../store/transactions/check.ts";
@@ -7,11 +6,8 @@ import { marked, positionIn } from "./named-cluster.ts";
 import { changes } from "./openapi/key-responses.ts";
 import { decimal, flag, keyIn, utf8Bytes } from "./parameters.ts";
 import { type Given, type Route, route } from "./routes.ts";
-import { StreamPool } from "./stream-pool.ts";
+import type { StreamPool } from "./stream-pool.ts";
 import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
-
-/** Shows a client that its idle stream is alive. It waits for nothing. */
-const HEARTBEAT_MS = 5000;
 
 const QUERY = {
   prefix: about("Watches the keys that start with this. Default: all keys.", utf8Bytes),
@@ -27,41 +23,27 @@ const STREAM = {
   content: { "application/x-ndjson": { schema: changes }, "text/event-stream": {} },
 };
 
-/** The open responses to `GET /v1/watch`. */
-export class WatchRoutes {
-  readonly #streams: StreamPool<WatchStream>;
-
-  constructor(heartbeatMs = HEARTBEAT_MS) {
-    this.#streams = new StreamPool("httpWatches", heartbeatMs);
-  }
-
-  route(): Route {
-    return route({
-      id: "watchKeys",
-      summary: "Follow the changes of keys",
-      method: "GET",
-      path: "/v1/watch",
-      access: "client",
-      query: QUERY,
-      headers: RESUME_HEADER,
-      responds: { 200: STREAM },
-      handler: (input, request, reply) => {
-        const options = optionsOf(request, input);
-        const { account, caller } = request;
-        const stream = this.#streams.open(
-          caller,
-          (onEnd) => new WatchStream(reply.raw, account, caller.service, options, onEnd),
-        );
-        reply.hijack();
-        stream.begin();
-      },
-    });
-  }
-
-  /** Ends every stream. */
-  close(): void {
-    this.#streams.close((stream) => stream.ended(new SynodError("SYNOD_ERR_STOPPING")));
-  }
+export function watchRoute(streams: StreamPool<WatchStream>): Route {
+  return route({
+    id: "watchKeys",
+    summary: "Follow the changes of keys",
+    method: "GET",
+    path: "/v1/watch",
+    access: "client",
+    query: QUERY,
+    headers: RESUME_HEADER,
+    responds: { 200: STREAM },
+    handler: (input, request, reply) => {
+      const options = optionsOf(request, input);
+      const { account, caller } = request;
+      const stream = streams.open(
+        caller,
+        (onEnd) => new WatchStream(reply.raw, account, caller.service, options, onEnd),
+      );
+      reply.hijack();
+      stream.begin();
+    },
+  });
 }
 
 function optionsOf(request: FastifyRequest, input: Given<typeof QUERY & typeof RESUME_HEADER>): WatchStreamOptions {

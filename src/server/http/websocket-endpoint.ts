@@ -39,7 +39,6 @@ export class WebSocketEndpoint implements LinkHost {
   /** Links that have changes waiting to be sent to their watches. */
   readonly #watching = new Set<ClientLink>();
   #leaving = false;
-  #stopping = false;
 
   constructor(service: Service, ledger: Ledger, probeMs: number) {
     this.#ledger = ledger;
@@ -48,10 +47,6 @@ export class WebSocketEndpoint implements LinkHost {
     });
     this.#server.on("headers", (lines) => lines.push(...handshakeHeaders(service)));
     this.#probe = setInterval(() => this.#probeAll(), probeMs).unref();
-  }
-
-  get connections(): number {
-    return this.#links.size;
   }
 
   /** Accepts a client's WebSocket handshake. An invalid one gets an error response. */
@@ -106,8 +101,6 @@ export class WebSocketEndpoint implements LinkHost {
 
   /** Refuses new requests, answers the outstanding ones, and closes each connection after its last response. */
   close(): void {
-    if (this.#stopping) return;
-    this.#stopping = true;
     clearInterval(this.#probe);
     for (const link of this.#links) link.stop(new SynodError("SYNOD_ERR_STOPPING"));
   }

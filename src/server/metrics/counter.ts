@@ -1,5 +1,6 @@
-import { Counter, type Registry } from "prom-client";
+import type { Registry } from "prom-client";
 import { assert } from "../../base/codec/assert.ts";
+import { type Labels, register } from "./sampled.ts";
 
 /** One series of a `Tally`. `add` is so cheap that it can be called for each request. */
 export class TallySeries {
@@ -20,20 +21,13 @@ export class TallySeries {
  */
 export class Tally<Label extends string> {
   readonly #labelNames: readonly Label[];
-  readonly #series = new Map<string, { readonly values: readonly string[]; readonly series: TallySeries }>();
+  readonly #series = new Map<string, { readonly labels: Labels; readonly series: TallySeries }>();
 
   constructor(registry: Registry, name: string, help: string, labelNames: readonly Label[]) {
     this.#labelNames = labelNames;
-    const report = (counter: Counter<Label>): void => this.#report(counter);
-    new Counter({
-      name,
-      help,
-      labelNames: [...labelNames],
-      registers: [registry],
-      collect(): void {
-        report(this);
-      },
-    });
+    register(registry, name, help, "counter", () =>
+      Array.from(this.#series.values(), ({ labels, series }) => ({ labels, value: series.total })),
+    );
   }
 
   /** The series with these label values, in the order of the label names. Scrapes include it from now on, even at 0. */
@@ -43,16 +37,8 @@ export class Tally<Label extends string> {
     const found = this.#series.get(key);
     if (found !== undefined) return found.series;
     const series = new TallySeries();
-    this.#series.set(key, { values, series });
+    const labels = Object.fromEntries(this.#labelNames.map((name, index) => [name, values[index] as string]));
+    this.#series.set(key, { labels, series });
     return series;
-  }
-
-  #report(counter: Counter<Label>): void {
-    counter.reset();
-    for (const { values, series } of this.#series.values()) {
-      const labels: Partial<Record<Label, string>> = {};
-      this.#labelNames.forEach((name, index) => (labels[name] = values[index] as string));
-      counter.inc(labels, series.total);
-    }
   }
 }

@@ -1,115 +1,106 @@
-import { Counter, Gauge, type Registry } from "prom-client";
 import type { Role } from "../../paxos/interface.ts";
-import type { MemberSample } from "./sample.ts";
+import type { MemberSample, PeerSample } from "./sample.ts";
 import { PLAIN_GAUGES } from "./plain-gauges.ts";
+import { fieldRows, type Sampled, type Series } from "./sampled.ts";
+import { FENCE_KINDS } from "../../engine/storage/folder/fence-file.ts";
 
 const ROLES: readonly Role[] = ["leader", "follower", "candidate", "learner", "removed", "fenced"];
-const FENCES = ["corrupt", "copied", "forked", "usurper", "disk"] as const;
 
-/** The metrics that are set from one sample at each scrape, except those about peers. */
-export class MemberGauges {
-  readonly #registry: Registry;
-  readonly #setNumbers: (sample: MemberSample) => void;
-  readonly #build: Gauge<"version" | "node_version">;
-  readonly #member: Gauge<"member_name" | "member_id" | "cluster_id">;
-  readonly #isLeader: Gauge;
-  readonly #leaderChanges: Counter<"cluster_id">;
-  readonly #outageStart: Gauge<"cluster_id" | "election">;
-  readonly #outageEnd: Gauge<"cluster_id" | "election">;
-  readonly #role: Gauge<"role">;
-  readonly #fenced: Gauge<"reason">;
-  readonly #health: Gauge<"reason">;
-  readonly #queueDepth: Gauge<"queue">;
-  readonly #longestTurn: Gauge;
+/** The metrics that show the sample of a member. */
+export const MEMBER_ROWS: readonly Sampled<MemberSample & { readonly longestTurnSeconds: number }>[] = [
+  [
+    "synod_build_info",
+    "Always 1. The labels have the versions of synod and Node.js.",
+    ({ version }) => [[{ version, node_version: process.version }, 1]],
+  ],
+  [
+    "synod_member_info",
+    "Always 1. The labels name this member and its cluster.",
+    ({ memberName, memberId, cluster }) => [[{ member_name: memberName, member_id: memberId, cluster_id: cluster }, 1]],
+  ],
+  ["synod_is_leader", "1 while the member is the leader.", ({ role }) => role === "leader"],
+  [
+    "synod_leader_changes_total",
+    "Elections in the cluster's log. Each member that follows a working leader reports the same number, also after a restart. Take the maximum, not the sum.",
+    ({ cluster, leaderChanges }) => [[{ cluster_id: cluster }, leaderChanges]],
+  ],
+  [
+    "synod_outage_start_timestamp_seconds",
+    "The last time before a recent or coming election at which the cluster is known to have served. Take the maximum over members and time.",
+    byOutage(({ startMs }) => (startMs > 0 ? startMs / 1_000 : null)),
+  ],
+  [
+    "synod_outage_end_timestamp_seconds",
+    "The time at which the winner of a recent election began to serve. Its voters report it. Take the minimum.",
+    byOutage(({ endMs }) => (endMs === null ? null : endMs / 1_000)),
+  ],
+  [
+    "synod_role",
+    "1 for the member's current role, 0 for all others.",
+    (sample) => ROLES.map((role) => [{ role }, sample.role === role]),
+  ],
+  [
+    "synod_fenced",
+    "1 for the reason why the member is fenced, 0 for all others.",
+    ({ fence }) => FENCE_KINDS.map((reason) => [{ reason }, fence === reason]),
+  ],
+  [
+    "synod_health",
+    "Always 1. The reason is ok, or says why the member is not ready.",
+    ({ problem }) => [[{ reason: problem ?? "ok" }, 1]],
+  ],
+  [
+    "synod_queue_depth",
+    "The length of each queue: writes, writesWaiting, reads, apply, heldMessages.",
+    ({ queues }) => Object.entries(queues).map(([queue, items]) => [{ queue }, items]),
+  ],
+  [
+    "synod_eventloop_longest_turn_seconds",
+    "The longest turn of the event loop since the last scrape.",
+    ({ longestTurnSeconds }) => longestTurnSeconds,
+  ],
+  ...fieldRows(PLAIN_GAUGES),
+  ["synod_peer_link_up", "1 while the member is connected to the peer.", byPeer("up")],
+  [
+    "synod_peer_link_refused",
+    "1 while there is no link because one side refuses it. GET /v1/status says why.",
+    byPeer("refused"),
+  ],
+  [
+    "synod_peer_lag_slots",
+    "The number of chosen slots the peer is missing. Only the leader reports this.",
+    byPeer("lagSlots"),
+  ],
+  ["synod_peer_round_trip_seconds", "The recent peak of the round trip to the peer.", byPeer("roundTripSeconds")],
+  ["synod_peer_queued_bytes", "The bytes in the send queue to the peer.", byPeer("queuedBytes")],
+  ["synod_peer_sent_messages_total", "Messages sent to the peer.", byPeer("sentMessages")],
+  [
+    "synod_peer_sent_bytes_total",
+    "Bytes of messages sent to the peer, without WebSocket headers.",
+    byPeer("sentBytes"),
+  ],
+  ["synod_peer_received_messages_total", "Messages received from the peer.", byPeer("receivedMessages")],
+  [
+    "synod_peer_received_bytes_total",
+    "Bytes of messages received from the peer, without WebSocket headers.",
+    byPeer("receivedBytes"),
+  ],
+  [
+    "synod_peer_dropped_messages_total",
+    "Messages to the peer that were dropped: there was no link, or its queue was full.",
+    byPeer("dropped"),
+  ],
+  ["synod_peer_connects_total", "Times that a link to the peer was established.", byPeer("connects")],
+];
 
-  constructor(registry: Registry) {
-    this.#registry = registry;
-    this.#build = this.#gauge("synod_build_info", "Always 1. The labels have the versions of synod and Node.js.", [
-      "version",
-      "node_version",
-    ]);
-    this.#member = this.#gauge("synod_member_info", "Always 1. The labels name this member and its cluster.", [
-      "member_name",
-      "member_id",
-      "cluster_id",
-    ]);
-    this.#isLeader = this.#gauge("synod_is_leader", "1 while the member is the leader.");
-    this.#leaderChanges = new Counter({
-      name: "synod_leader_changes_total",
-      help: "Elections in the cluster's log. Each member that follows a working leader reports the same number, also after a restart. Take the maximum, not the sum.",
-      labelNames: ["cluster_id"],
-      registers: [registry],
-    });
-    this.#outageStart = this.#gauge(
-      "synod_outage_start_timestamp_seconds",
-      "The last time before a recent or coming election at which the cluster is known to have served. Take the maximum over members and time.",
-      ["cluster_id", "election"],
-    );
-    this.#outageEnd = this.#gauge(
-      "synod_outage_end_timestamp_seconds",
-      "The time at which the winner of a recent election began to serve. Its voters report it. Take the minimum.",
-      ["cluster_id", "election"],
-    );
-    this.#role = this.#gauge("synod_role", "1 for the member's current role, 0 for all others.", ["role"]);
-    this.#fenced = this.#gauge("synod_fenced", "1 for the reason why the member is fenced, 0 for all others.", [
-      "reason",
-    ]);
-    this.#health = this.#gauge("synod_health", "Always 1. The reason is ok, or says why the member is not ready.", [
-      "reason",
-    ]);
-    this.#queueDepth = this.#gauge(
-      "synod_queue_depth",
-      "The length of each queue: writes, writesWaiting, reads, apply, heldMessages.",
-      ["queue"],
-    );
-    this.#longestTurn = this.#gauge(
-      "synod_eventloop_longest_turn_seconds",
-      "The longest turn of the event loop since the last scrape.",
-    );
-    this.#setNumbers = plainGauges(registry, PLAIN_GAUGES);
-  }
-
-  /** Removes any series that is no longer in the sample. */
-  set(sample: MemberSample, longestTurnSeconds: number): void {
-    this.#setNumbers(sample);
-    this.#build.set({ version: sample.version, node_version: process.version }, 1);
-    this.#member.reset();
-    this.#member.set({ member_name: sample.memberName, member_id: sample.memberId, cluster_id: sample.cluster }, 1);
-    this.#isLeader.set(sample.role === "leader" ? 1 : 0);
-    this.#leaderChanges.reset();
-    if (sample.leaderChanges !== null) this.#leaderChanges.inc({ cluster_id: sample.cluster }, sample.leaderChanges);
-    this.#setOutages(sample);
-    for (const role of ROLES) this.#role.set({ role }, sample.role === role ? 1 : 0);
-    for (const reason of FENCES) this.#fenced.set({ reason }, sample.fence === reason ? 1 : 0);
-    this.#health.reset();
-    this.#health.set({ reason: sample.problem ?? "ok" }, 1);
-    this.#queueDepth.reset();
-    for (const [queue, items] of Object.entries(sample.queues)) this.#queueDepth.set({ queue }, items);
-    this.#longestTurn.set(longestTurnSeconds);
-  }
-
-  #setOutages({ cluster, outages }: MemberSample): void {
-    this.#outageStart.reset();
-    this.#outageEnd.reset();
-    for (const { election, startMs, endMs } of outages) {
-      if (startMs > 0) this.#outageStart.set({ cluster_id: cluster, election }, startMs / 1_000);
-      if (endMs !== null) this.#outageEnd.set({ cluster_id: cluster, election }, endMs / 1_000);
-    }
-  }
-
-  #gauge<Label extends string>(name: string, help: string, labelNames: readonly Label[] = []): Gauge<Label> {
-    return new Gauge({ name, help, labelNames: [...labelNames], registers: [this.#registry] });
-  }
+/** One series for each other member, and for each removed member that is still linked. */
+export function byPeer(field: Exclude<keyof PeerSample, "name">, label = "peer"): (sample: MemberSample) => Series[] {
+  return ({ peers }) => peers.map((peer) => [{ [label]: peer.name }, peer[field]]);
 }
 
-/** Registers a gauge for each row. Returns the function that sets them from a sample. */
-export function plainGauges<Field extends string>(
-  registry: Registry,
-  table: Readonly<Record<Field, readonly [name: string, help: string]>>,
-): (sample: Readonly<Record<Field, number | boolean>>) => void {
-  const gauges = (Object.keys(table) as Field[]).map((field) => {
-    const [name, help] = table[field];
-    return { field, gauge: new Gauge({ name, help, registers: [registry] }) };
-  });
-  return (sample) => gauges.forEach(({ field, gauge }) => gauge.set(Number(sample[field])));
+function byOutage(
+  read: (outage: MemberSample["outages"][number]) => number | null,
+): (sample: MemberSample) => Series[] {
+  return ({ cluster, outages }) =>
+    outages.map((each) => [{ cluster_id: cluster, election: each.election }, read(each)]);
 }

@@ -1,9 +1,8 @@
-import type { Metric, Registry } from "prom-client";
+import type { Registry } from "prom-client";
+import { type Labels, register } from "./sampled.ts";
 
 /** In seconds. Each is about twice the one before. */
 const LATENCY_BUCKETS = [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];
-
-type Labels = Readonly<Record<string, string>>;
 
 /** One series of a `BucketTally`. */
 export class BucketSeries {
@@ -52,12 +51,7 @@ export class BucketTally {
   /** `bounds` are the inclusive upper bounds of the buckets, in ascending order. */
   constructor(registry: Registry, name: string, help: string, bounds: readonly number[] = LATENCY_BUCKETS) {
     this.#bounds = bounds;
-    const header = { name, help, type: "histogram", aggregator: "sum" };
-    // A registry needs only these fields of a metric.
-    registry.registerMetric({
-      ...header,
-      get: async () => ({ ...header, values: [...this.#series.values()].flatMap((series) => series.values(name)) }),
-    } as unknown as Metric);
+    register(registry, name, help, "histogram", () => [...this.#series.values()].flatMap((each) => each.values(name)));
   }
 
   /** The series with these labels. Scrapes include it from now on. */

@@ -4,10 +4,10 @@ import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
 import type { MessageType } from "../../paxos/messages.ts";
 import { AccessMetrics } from "./access-metrics.ts";
 import { type BucketSeries, BucketTally } from "./histogram.ts";
-import { MemberGauges } from "./gauges.ts";
-import { PeerMetrics } from "./peers.ts";
+import { MEMBER_ROWS } from "./gauges.ts";
 import type { MemberSample } from "./sample.ts";
 import { Tally, type TallySeries } from "./counter.ts";
+import { sampled } from "./sampled.ts";
 
 type FolderEvent = "scrubbed" | "damaged" | "repaired";
 
@@ -71,8 +71,7 @@ export class MemberMetrics {
   /** Updates the gauges that the state machine has added to `registry`. */
   beforeScrape = (): void => {};
   listener: TimingListener | null = null;
-  readonly #gauges: MemberGauges;
-  readonly #peers: PeerMetrics;
+  readonly #show;
   readonly #commitSeconds: BucketSeries;
   readonly #syncSeconds: BucketSeries;
   readonly #turnSeconds: BucketSeries;
@@ -160,8 +159,7 @@ export class MemberMetrics {
       ["limit"],
     );
     for (const limit of CLIENT_LIMITS) this.#limits.series(limit);
-    this.#gauges = new MemberGauges(this.registry);
-    this.#peers = new PeerMetrics(this.registry);
+    this.#show = sampled(this.registry, MEMBER_ROWS);
   }
 
   /** Counts an event of the protocol core. Some events have no metric. */
@@ -241,10 +239,8 @@ export class MemberMetrics {
   /** All metrics in Prometheus' text format. */
   async scrape(): Promise<{ readonly contentType: string; readonly text: string }> {
     this.beforeScrape();
-    const sample = this.sample();
-    this.#gauges.set(sample, this.#longestTurnSeconds);
+    this.#show({ ...this.sample(), longestTurnSeconds: this.#longestTurnSeconds });
     this.#longestTurnSeconds = 0;
-    this.#peers.set(sample.peers);
     return {
       contentType: this.registry.contentType,
       text: await Registry.merge([PROCESS_METRICS, this.registry]).metrics(),

@@ -1,11 +1,11 @@
 import { COMMANDS } from "../../store/command-table.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 import type { Result } from "../../store/results.ts";
-import { plainGauges } from "./gauges.ts";
 import { Tally, type TallySeries } from "./counter.ts";
 import { NO_ENTRIES } from "../../store/all-tables.ts";
 import type { MemberMetrics } from "./metrics.ts";
 import type { Status } from "../../engine/cluster/types.ts";
+import { fieldRows, sampled } from "./sampled.ts";
 
 /** The name and the help text of each gauge, by its field in `StoreSample`. */
 const GAUGES = {
@@ -69,7 +69,7 @@ export class StoreMetrics {
   /** `sample` is called once for each scrape. */
   constructor(member: MemberMetrics, sample: () => StoreSample) {
     const { registry } = member;
-    const setGauges = plainGauges(registry, GAUGES);
+    const setGauges = sampled(registry, fieldRows(GAUGES));
     member.beforeScrape = () => setGauges(sample());
     this.#watchesEnded = new Tally(
       registry,

@@ -29,7 +29,7 @@ export interface Plugin<S> {
 
 export interface AttachedPlugin {
   /** Replaces options of the member's own port. */
-  readonly portOptions: ApiOptions;
+  readonly portOptions: Partial<ApiOptions>;
   /** Its fields in the member's status. */
   readonly status: Partial<Status>;
   /** One sentence for each security setting that it cannot use. */

@@ -370,12 +370,6 @@ export class KeyStore implements StateTable {
     this.#history.compact(revision);
   }
 
-  /** Adds a key without history. The keys must be added in byte order. */
-  restore({ key, value, createRevision, modRevision, version, lease }: RangeItem): void {
-    const at = this.#versions.place({ key, value, revision: modRevision, createRevision, version, lease });
-    this.#restore(at, modRevision < this.compactRevision ? null : this.#history.end);
-  }
-
   /** Reads the output of the frozen store's `writeCounters`. */
   readCounters(reader: ByteReader): void {
     this.#revision = reader.u53();

@@ -4,11 +4,11 @@ import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
 import { bigintMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
 import { mayUse, readOwnerName } from "../../engine/state/sender.ts";
-import { type Owner } from "../owners/owner.ts";
+import type { Owner } from "../owners/owner.ts";
 import type { LeaseStatus } from "../queries.ts";
 import type { LeaseId } from "../records.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
-import { ExpiryQueue } from "./expiry-queue.ts";
+import { Heap } from "../../base/heap.ts";
 
 /** Immutable, so that snapshots can share it. */
 export interface Lease {
@@ -31,6 +31,8 @@ const MIN_STALE_ENDS = bound("staleLeaseEnds", 64);
 /** The approximate size of a lease, in bytes. */
 const LEASE_BYTES = 256;
 
+const endOf = ({ endsAtMs }: Pick<Lease, "id" | "endsAtMs">): number => endsAtMs;
+
 /**
  * The leases that have not ended (rule 25, leases). Log time alone decides when one ends, so all members agree. Log
  * time is rounded down to milliseconds, so a lease ends only when log time is _later_ than its expiry time.
@@ -39,7 +41,7 @@ export class LeaseTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
   /** One entry per lease. The entry of a revoked lease stays until its expiry time or the next `#tidy`. */
-  #ends = new ExpiryQueue();
+  #ends = new Heap(endOf);
   readonly #leasesOf = new Shares();
 
   get size(): number {
@@ -109,30 +111,30 @@ export class LeaseTable implements StateTable {
 
   /** Drops the queue entries of leases that no longer exist. Otherwise revoked leases with long TTLs would pile up. */
   #tidy(): void {
-    this.#ends = new ExpiryQueue();
-    for (const { id, endsAtMs } of this.#leases.values()) this.#ends.add(id, endsAtMs);
+    this.#ends = new Heap(endOf);
+    for (const lease of this.#leases.values()) this.#ends.add({ id: lease.id, endsAtMs: lease.endsAtMs });
   }
 
   /** The earliest expiry time; Infinity if there is no lease. */
   nextEndMs(): number {
     while (this.#ends.size > 0) {
-      const queuedMs = this.#ends.nextMs;
-      const lease = this.#leases.get(this.#ends.take());
+      const queuedMs = this.#ends.lowestRank;
+      const lease = this.#leases.get(this.#ends.take().id);
       if (lease === undefined) continue;
-      this.#ends.add(lease.id, lease.endsAtMs);
+      this.#ends.add({ id: lease.id, endsAtMs: lease.endsAtMs });
       if (lease.endsAtMs <= queuedMs) break;
     }
-    return this.#ends.nextMs;
+    return this.#ends.lowestRank;
   }
 
   /** The leases that have ended by `logTimeMs`, in an order that is the same on all members. They stay in the table. */
   ended(logTimeMs: number): readonly Lease[] {
     const ended: Lease[] = [];
-    while (this.#ends.nextMs < logTimeMs) {
-      const lease = this.#leases.get(this.#ends.take());
+    while (this.#ends.lowestRank < logTimeMs) {
+      const lease = this.#leases.get(this.#ends.take().id);
       if (lease === undefined) continue;
       if (lease.endsAtMs < logTimeMs) ended.push(lease);
-      else this.#ends.add(lease.id, lease.endsAtMs);
+      else this.#ends.add({ id: lease.id, endsAtMs: lease.endsAtMs });
     }
     return ended.sort((a, b) => a.endsAtMs - b.endsAtMs || (a.id < b.id ? -1 : 1));
   }
@@ -165,7 +167,7 @@ export class LeaseTable implements StateTable {
 
   #add(lease: Lease): void {
     this.#leases.set(lease.id, lease);
-    this.#ends.add(lease.id, lease.endsAtMs);
+    this.#ends.add({ id: lease.id, endsAtMs: lease.endsAtMs });
     this.#leasesOf.add(lease.owner, 1);
   }
 }

@@ -1,11 +1,11 @@
-import { type RequestListener } from "node:http";
+import type { RequestListener } from "node:http";
 import { text } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { createApi } from "../../../src/server/http/server.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import { send } from "../../../src/engine/calls/http-call.ts";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
-import { FakeService } from "../../server/http/fake-service.ts";
+import { FakeService, openGate } from "../../server/http/fake-service.ts";
 import { serve } from "../../support/serve.ts";
 
 describe("an HTTP call", () => {
@@ -89,7 +89,8 @@ describe("an HTTP call", () => {
 it.each([null, selfSigned()])(
   "a call to a member by https:// ends with the advice to use http://",
   async (credentials) => {
-    const api = createApi(new FakeService(), credentials === null ? {} : { credentials });
+    const service = new FakeService();
+    const api = createApi(service, { gate: openGate(service), ...(credentials && { credentials }) });
     const { port } = await api.listen({ host: "127.0.0.1", port: 0 });
     const url = new URL(`https://127.0.0.1:${port}/v1/kv/a`);
     await expect(send({ method: "PUT", url, timeoutMs: 60_000 })).rejects.toMatchObject({

@@ -4,6 +4,7 @@ import { CLIENT_PATH } from "../../../src/api/client-protocol.ts";
 import { PEER_PATH } from "../../../src/engine/transport/address.ts";
 import { PEER } from "./authority.ts";
 import { ask, certified, freeUrl, PATIENCE, start, UPGRADE } from "./members.ts";
+import { openGate } from "../../server/http/fake-service.ts";
 
 const OPEN = [
   "GET /healthz",
@@ -29,7 +30,7 @@ it.each([
   const member = await start(urls[0], { ...flags(), "listen-peer-urls": urls.join() });
   await member.ready();
   await member.etcd("kv/put", { key: btoa("secret"), value: btoa("secret") });
-  const whole = createApi(member.service);
+  const whole = createApi(member.service, { gate: openGate(member.service) });
   await whole.close();
   const routes = whole.routes.flatMap((route) => (route.head ? [route, { ...route, method: "HEAD" }] : [route]));
   expect(routes.length).toBeGreaterThan(30);

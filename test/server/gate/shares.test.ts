@@ -11,7 +11,7 @@ import { Seats } from "../../../src/net/scheduler/seats.ts";
 import type { AccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
 import { Rights } from "../../../src/server/gate/rights.ts";
-import { type AccessControl, type Caller, openGate } from "../../../src/server/gate/access-control.ts";
+import type { AccessControl, Caller } from "../../../src/server/gate/access-control.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
 import { encodeCommand, NO_RETRY, type RetryToken } from "../../../src/store/commands.ts";
 import { MAX_TOKENS, TokenTable } from "../../../src/store/etcd-users/token-table.ts";
@@ -21,7 +21,7 @@ import { automaticKey } from "../../../src/store/retries/automatic-key.ts";
 import { start } from "../../client/start.ts";
 import { WriteWorld } from "../../engine/member/writes/write-world.ts";
 import { bytesOfSnapshot, inSession, Machine, put, restore, withKey } from "../../store/helpers.ts";
-import { FakeService } from "../http/fake-service.ts";
+import { FakeService, openGate } from "../http/fake-service.ts";
 import { startApi } from "../http/fixture.ts";
 
 const [GREEDY, NEIGHBOUR] = ["10.0.0.1", "10.0.0.2"];

@@ -19,7 +19,7 @@ const PEERS = "/peer";
 const HALF_HELLO = Buffer.from("1603010200010001fc0303", "hex");
 
 /** An API that also accepts TLS, and greets peers. */
-function startTlsApi(options: ApiOptions = {}): Promise<Running> {
+function startTlsApi(options: Partial<ApiOptions> = {}): Promise<Running> {
   const accept = (_request: unknown, socket: { end(text: string): void }): void => {
     socket.end("HTTP/1.1 400 Welcome\r\n\r\n");
   };

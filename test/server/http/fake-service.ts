@@ -31,6 +31,7 @@ import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
 import { factsOf } from "../../backup/files/facts.ts";
 import type { Membership } from "../../../src/engine/cluster/membership.ts";
 import type { Archiving } from "../../../src/api/archiving.ts";
+import type { AccessControl, Caller } from "../../../src/server/gate/access-control.ts";
 
 export const MEMBER_ID = memberId("0123456789abcdef0123456789abcdef");
 
@@ -272,4 +273,26 @@ export class FakeService implements Service {
     if (this.holding) this.#held.push(answer);
     else answer();
   }
+}
+
+/** Lets everybody do everything. */
+export function openGate(service: Service): AccessControl {
+  const caller: Caller = {
+    service,
+    identity: null,
+    client: "anonymous",
+    require: () => {},
+    load: () => [],
+    openWatches: () => ({ clients: [], more: false }),
+    ownRights: () => ({ identity: null, read: [""], write: [""] }),
+    onRevoked: () => () => {},
+  };
+  return {
+    certificate: null,
+    admit: () => caller,
+    proveKey: () => {
+      throw new SynodError("SYNOD_ERR_UNTRUSTED");
+    },
+    hasKey: () => false,
+  };
 }

@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
 import { type Api, type ApiOptions, createApi } from "../../../src/server/http/server.ts";
 import type { ErrorBody } from "../../../src/base/errors/synod-error.ts";
-import { FakeService } from "./fake-service.ts";
+import { FakeService, openGate } from "./fake-service.ts";
 
 export interface Running {
   readonly service: FakeService;
@@ -14,8 +14,12 @@ export interface Running {
 }
 
 /** An API over a fake service on a free port, closed when the test ends. */
-export async function startApi(options: ApiOptions = {}, service = new FakeService(), port = 0): Promise<Running> {
-  const api = createApi(service, { closeGraceMs: 200, headersTimeoutMs: 60_000, ...options });
+export async function startApi(
+  options: Partial<ApiOptions> = {},
+  service = new FakeService(),
+  port = 0,
+): Promise<Running> {
+  const api = createApi(service, { gate: openGate(service), closeGraceMs: 200, headersTimeoutMs: 60_000, ...options });
   const bound = await api.listen({ host: "127.0.0.1", port });
   onTestFinished(() => api.close());
   return { service, api, port: bound.port, url: `http://127.0.0.1:${bound.port}`, endpoint: `127.0.0.1:${bound.port}` };

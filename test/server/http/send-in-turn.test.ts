@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Service } from "../../../src/api/service.ts";
-import { type Caller, openGate } from "../../../src/server/gate/access-control.ts";
-import { FakeService } from "./fake-service.ts";
+import type { Caller } from "../../../src/server/gate/access-control.ts";
+import { FakeService, openGate } from "./fake-service.ts";
 import { rawExchange, startApi } from "./fixture.ts";
 
 /** Longer than the scheduler lets clients work in one turn. */

@@ -7,7 +7,7 @@ import { growsState } from "../../../src/store/growth.ts";
 import { includesKey, type KeyRange } from "../../../src/store/key-range.ts";
 import { bytesOf } from "../../../src/store/key.ts";
 import { LeasedKeys } from "../../../src/store/leases/leased-keys.ts";
-import { decodeResult, encodeResult } from "../../../src/store/results.ts";
+import { encodeResult, readResult } from "../../../src/store/results.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import type { Compare, Operation } from "../../../src/store/transactions/transaction.ts";
 import { ANONYMOUS, CALLER_CODE, withCaller } from "../../../src/store/etcd-users/caller.ts";
@@ -15,6 +15,7 @@ import { KeySpans } from "../../../src/store/etcd-users/key-spans.ts";
 import { MAX_TOKENS } from "../../../src/store/etcd-users/token-table.ts";
 import type { Permission, UserChange } from "../../../src/store/etcd-users/user-change.ts";
 import { bytesOfSnapshot, put, restore, withKey } from "../helpers.ts";
+import { readWhole } from "../../../src/base/codec/byte-reader.ts";
 
 const retry = { kind: "none" } as const;
 const range = (start: string, end = ""): KeyRange => ({ start: bytesOf(start), end: bytesOf(end) });
@@ -37,7 +38,10 @@ function txn(success: Operation[], failure: Operation[] = [], compares: Compare[
 
 /** Applies a command as a user, and returns the reason of the denial or the type of the result. */
 function run(state: StoreState, user: string, command: Uint8Array, revision = state.users.revision): string {
-  const result = decodeResult(encodeResult(state.apply(state.slot + 1, withCaller({ user, revision }, command))));
+  const result = readWhole(
+    encodeResult(state.apply(state.slot + 1, withCaller({ user, revision }, command))),
+    readResult,
+  );
   return result.type === "denied" ? result.reason : result.type;
 }
 

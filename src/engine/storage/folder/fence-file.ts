@@ -13,7 +13,7 @@ import { readSealed, writeSealed } from "./sealed-document.ts";
  * - `disk`: a write or sync failed, the folder has gone, or a user's code cannot rebuild the state. Ends with a restart,
  *   which syncs everything that it reads (rule 5b, sync what was read).
  */
-const FENCE_KINDS = ["corrupt", "copied", "forked", "usurper", "disk"] as const;
+export const FENCE_KINDS = ["corrupt", "copied", "forked", "usurper", "disk"] as const;
 export type FenceKind = (typeof FENCE_KINDS)[number];
 
 export interface Fence {
