@@ -1,17 +1,17 @@
 import type Long from "long";
 import type { Type } from "protobufjs";
-import { randomNonce } from "../api/random-ids.ts";
+import { randomNonce, randomLeaseId } from "../api/random-ids.ts";
 import { Code } from "../net/grpc/call.ts";
 import { NO_RETRY } from "../store/commands.ts";
 import { ALL_KEYS } from "../store/key-range.ts";
 import type { LeaseStatus } from "../store/queries.ts";
 import { type LeaseId, NO_LEASE } from "../store/records.ts";
 import { etcdError, hasCode } from "./errors.ts";
-import { nextLeaseId } from "./lease-ids.ts";
 import { duplexStream, fail, type Method, type Stream, unary } from "./method.ts";
 import { fromLeaseId, toCount, toLeaseId } from "./proto/integers.ts";
 import { encode, messageType } from "./proto/schema.ts";
 import type { CallContext } from "./call-context.ts";
+import { randomInt } from "node:crypto";
 
 /** etcd's bounds on a TTL, in seconds. It raises a shorter TTL and refuses a longer one. */
 const MIN_TTL = 2;
@@ -40,6 +40,18 @@ export const LEASE_METHODS: readonly Method[] = [
   ),
   unary(["etcdserverpb.Lease/LeaseLeases", "lease/leases", "Empty", "LeaseLeasesResponse"], list),
 ];
+
+const MAX_ID = 2n ** 63n - 1n;
+const MAX_STEP = 2 ** 32;
+
+let last = randomLeaseId();
+
+/** Ids ascend, so that leases with the same expiry are listed oldest first. Random steps make them hard to guess. */
+function nextLeaseId(): LeaseId {
+  last += BigInt(randomInt(1, MAX_STEP));
+  if (last > MAX_ID) last = randomLeaseId();
+  return last;
+}
 
 /** Grants a lease for `ttl` seconds and returns its id. For `NO_LEASE`, it generates an id. */
 export async function grantLease(context: CallContext, wanted: LeaseId, ttl: number): Promise<LeaseId> {

@@ -1,7 +1,6 @@
 import { atLimit } from "../base/limit-reached.ts";
 import { ByteReader, DecodeError, readWhole } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
-import { pooledCopy } from "../base/codec/pooled-copy.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import {
@@ -116,6 +115,26 @@ function encodeOfAnySize(command: Command): Uint8Array {
   if (writer.length <= LARGEST_SHARING) return pooledCopy(writer.view());
   growing = new ByteWriter(2 * LARGEST_SHARING);
   return writer.take();
+}
+
+const MAX_POOLED_BYTES = 1024;
+const POOL_BYTES = 8 * 1024;
+
+let pool = new Uint8Array(POOL_BYTES);
+let used = 0;
+
+/**
+ * Copies bytes that are needed only for a short time. Small copies share a buffer, so each can keep 8 KiB in memory.
+ */
+function pooledCopy(bytes: Uint8Array): Uint8Array {
+  if (bytes.length > MAX_POOLED_BYTES) return bytes.slice();
+  if (used + bytes.length > POOL_BYTES) {
+    pool = new Uint8Array(POOL_BYTES);
+    used = 0;
+  }
+  pool.set(bytes, used);
+  used += bytes.length;
+  return pool.subarray(used - bytes.length, used);
 }
 
 function writeCommand(writer: ByteWriter, command: Command): ByteWriter {

@@ -41,7 +41,7 @@ import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./keys/key-store.ts";
 import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
-import { weightOfCommand } from "./command-weight.ts";
+import { weightOfCommand } from "./transactions/weight.ts";
 import { CALLER_CODE, callerOf, withoutCaller } from "./etcd-users/caller.ts";
 import { applyUserRules } from "./etcd-users/check-rights.ts";
 import type { TokenTable } from "./etcd-users/token-table.ts";

@@ -1,5 +1,4 @@
 import type { ApiOptions } from "../../server/http/server.ts";
-import { announceReady } from "./announce-ready.ts";
 import { Roster } from "../members/roster.ts";
 import { RosterKeeper } from "./roster-keeper.ts";
 import { followPeerPort, peerPortOptions } from "./peer-port.ts";
@@ -13,6 +12,8 @@ import type { AttachedPlugin, Plugin, PluginHost } from "../../server/process/pl
 import { listenersOf } from "../port/listeners.ts";
 import { type EtcdPluginOptions, type EtcdSettings, readEtcdSettings } from "./settings.ts";
 import { saveSocketFolder } from "./socket-folder.ts";
+import { setTimeout as pause } from "node:timers/promises";
+import type { Logger } from "pino";
 
 type Options = MemberOptions & EtcdPluginOptions;
 
@@ -115,4 +116,21 @@ class AttachedEtcd implements AttachedPlugin {
   async close(): Promise<void> {
     await this.#endpoint?.close();
   }
+}
+
+/** A check reads only this member's own state. */
+const CHECK_MS = 20;
+
+/** Logs etcd's line once a published member can serve. Scripts and test containers wait for these words. */
+async function announceReady(
+  service: StoreService,
+  port: { readonly isLocked: boolean } | null,
+  log: Logger,
+  signal: AbortSignal,
+): Promise<void> {
+  // A learner is never ready, but its promotion waits for this line.
+  const serves = (): boolean =>
+    port?.isLocked !== true && (service.health().ready || service.status().role === "learner");
+  while (!signal.aborted && !serves()) await pause(CHECK_MS);
+  if (!signal.aborted) log.info("ready to serve client requests");
 }

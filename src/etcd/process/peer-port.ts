@@ -6,13 +6,33 @@ import type { Gate } from "../../server/gate/gate.ts";
 import type { ApiOptions } from "../../server/http/server.ts";
 import { reverseLookup } from "../peer-port/certificate-names.ts";
 import type { PeerTls } from "../peer-port/peer-tls.ts";
-import { refuseRoute } from "../peer-port/routes.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 
 /** Clients can turn on users at any time. This poll only delays a warning. */
 const POLL_MS = 1_000;
 const OPEN_TO_PEERS =
   "Clients must identify themselves, but peers need not. Whoever reaches the peer port can act as a member, and so read and change all data. Use --peer-trusted-ca-file, or a firewall.";
+
+const PEERS_ONLY = "This is the peer port of `synod etcd`. Send requests to its client URL, with a client for etcd.";
+
+/**
+ * The ids of the routes that a peer port serves: the probes, and what members ask each other to found or join a
+ * cluster. synod's own API knows nothing of etcd's users, so all other routes are closed. That holds for verified peers
+ * too, because clients often have certificates from the same CA.
+ */
+const PEER_ROUTES: ReadonlySet<string> = new Set([
+  "getLiveness",
+  "getReadiness",
+  "getStatus",
+  "getIdentity",
+  "listMembers",
+  "bootstrap",
+]);
+
+function refuseRoute(id: string): SynodError | null {
+  return PEER_ROUTES.has(id) ? null : new SynodError("SYNOD_ERR_FORBIDDEN", PEERS_ONLY);
+}
 
 /** Turns the member's own port into the peer port of `synod etcd`. */
 export function peerPortOptions(tls: PeerTls | null, names: NameLookup, gate: Gate): Partial<ApiOptions> {

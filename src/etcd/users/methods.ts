@@ -1,10 +1,10 @@
 import type { UserChange } from "../../store/etcd-users/user-change.ts";
 import { type Method, unary } from "../method.ts";
-import type { NameRequest, RoleRequest } from "../proto/auth.ts";
+import type { NameRequest, RoleRequest, PasswordRequest } from "../proto/auth.ts";
 import type { CallContext } from "../call-context.ts";
-import { addUser, applyChange, changePassword, grantPermission, revokePermission } from "./changes.ts";
-import { logIn } from "./log-in.ts";
+import { addUser, applyChange, changePassword, grantPermission, revokePermission, checkName } from "./changes.ts";
 import { authStatus, getRole, getUser, listRoles, listUsers } from "./lookups.ts";
+import { AuthError } from "./auth-error.ts";
 
 /** etcd's Auth service. `admit.ts` says who may call each method. */
 export const AUTH_METHODS: readonly Method[] = [
@@ -43,4 +43,20 @@ function change<Request>(
 ): Method {
   const signature = [`etcdserverpb.Auth/${name}`, `auth/${path}`, requestType, "HeaderResponse"] as const;
   return unary<Request>(signature, async (request, context) => applyChange(context, await toChange(request, context)));
+}
+
+/** Exchanges a password for a token. If the password changes during the check, the token never works. */
+async function logIn({ name, password }: PasswordRequest, context: CallContext): Promise<object> {
+  const { member } = context;
+  checkName(name);
+  await member.catchUp();
+  const { users } = member.auth;
+  if (!users.enabled) throw new AuthError("notEnabled");
+  const caller = { user: name, revision: users.revision };
+  const stored = users.user(name)?.passwordHash ?? "";
+  if (!(await member.passwords.matches(password, stored, context))) throw new AuthError("wrongPassword");
+  // Strangers share little memory, and the next ones need it for their logins.
+  context.call.account.admit(`user:${name}`);
+  const token = await member.tokens.issue(caller, context);
+  return { header: member.header(), token };
 }

@@ -16,7 +16,6 @@ import { type Command, encodeCommand, validateCommand, NO_RETRY } from "../../st
 import { keysWithPrefix, rangeAfter } from "../../store/key-range.ts";
 import { getQuery } from "../../store/queries.ts";
 import { NO_LEASE, type RangeResult } from "../../store/records.ts";
-import { readValueBody } from "./value-body.ts";
 import { sendError } from "./http-errors.ts";
 import { ignoreContentType, readLeaseId } from "./json-body.ts";
 import { positionIn } from "./named-cluster.ts";
@@ -27,6 +26,9 @@ import { RETRY_HEADER } from "./idempotency-key.ts";
 import { type Given, type Route, route, RAW_BYTES } from "./routes.ts";
 import { sendRead } from "./send-in-turn.ts";
 import type { Query, Service } from "../../api/service.ts";
+import type { Readable } from "node:stream";
+import { atLimit } from "../../base/limit-reached.ts";
+import { MAX_VALUE_BYTES } from "../../store/limits.ts";
 
 const PATH = "/v1/kv";
 const KEY_PREFIX = `${PATH}/`;
@@ -117,6 +119,39 @@ export function kvRoutes(): readonly Route[] {
 export function acceptAnyBody(app: FastifyInstance): void {
   ignoreContentType(app);
   app.addContentTypeParser("*", (_request, payload, done) => readValueBody(payload, done));
+}
+
+/**
+ * How much of an oversized body is still read, in bytes. Many clients read the response only after they have sent the
+ * whole body.
+ */
+const MAX_DISCARDED_BYTES = 8 * 1024 * 1024;
+
+/**
+ * Reads the body of a request as a value and calls `done` once. It counts the bytes actually received and ignores
+ * Content-Length. A body that is too large for a value fails with `SYNOD_ERR_VALUE_TOO_LARGE`.
+ */
+function readValueBody(payload: Readable, done: (error: Error | null, body?: Buffer) => void): void {
+  let chunks: Buffer[] = [];
+  let length = 0;
+  const finish = (error: Error | null, body?: Buffer): void => {
+    payload.off("data", onData).off("end", onEnd).off("error", onError);
+    done(error, body);
+  };
+  const onData = (chunk: Buffer): void => {
+    length += chunk.length;
+    if (length <= MAX_VALUE_BYTES) chunks.push(chunk);
+    else chunks = [];
+    if (length > MAX_VALUE_BYTES + MAX_DISCARDED_BYTES)
+      finish(atLimit("valueBytes", new SynodError("SYNOD_ERR_VALUE_TOO_LARGE")));
+  };
+  const onEnd = (): void => {
+    if (length > MAX_VALUE_BYTES) return finish(atLimit("valueBytes", new SynodError("SYNOD_ERR_VALUE_TOO_LARGE")));
+    finish(null, chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, length));
+  };
+  const onError = (): void =>
+    finish(new SynodError("SYNOD_ERR_BAD_REQUEST", "The connection ended before the whole body arrived."));
+  payload.on("data", onData).on("end", onEnd).on("error", onError);
 }
 
 function guardOf({ lockKey: key, fencingToken: token }: Given<typeof CONDITIONS>): WriteConditions["guard"] {

@@ -1,16 +1,32 @@
-import { BYTES_PER_WEIGHT, FULL_WEIGHT, LIGHT_WEIGHT } from "../../engine/state/weight.ts";
+import { BYTES_PER_WEIGHT, FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../engine/state/weight.ts";
 import { isOneKey, type KeyRange, oneKey } from "../key-range.ts";
 import { MAX_ANSWER_BYTES, sizeOf } from "../read-range.ts";
 import type { KeyStore } from "../keys/key-store.ts";
 import { countCompares, countOperations } from "./check.ts";
 import { costOf } from "./cost.ts";
 import type { Operation, Transaction } from "./transaction.ts";
+import { DecodeError } from "../../base/codec/byte-reader.ts";
+import { COMMANDS } from "../command-table.ts";
+import { decodeCommand } from "../commands.ts";
+import { commandStart, withoutCaller } from "../etcd-users/caller.ts";
 
 /** A step or a condition takes about as long as scanning this many keys. The first few count as an ordinary write. */
 const KEYS_PER_PART = 4;
 const FREE_PARTS = 16;
 /** The size of a range is guessed from this many of its records. */
 const SAMPLE = 4;
+
+/** The weight of an encoded command. One that cannot be decoded has none, because it is refused at once. */
+export function weightOfCommand(store: KeyStore, bytes: Uint8Array): number {
+  if (bytes[commandStart(bytes)] !== COMMANDS.transaction.code) return weightOfSize(bytes.length);
+  try {
+    const command = decodeCommand(withoutCaller(bytes));
+    return weightOfSize(bytes.length) + (command.type === "transaction" ? weightOf(store, command.transaction) : 0);
+  } catch (error) {
+    if (error instanceof DecodeError) return 0;
+    throw error;
+  }
+}
 
 /**
  * Estimates how much work a transaction causes beyond an ordinary write, from 0 to `FULL_WEIGHT`: its steps, its cost,
