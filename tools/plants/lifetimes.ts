@@ -23,13 +23,25 @@ export const LIFETIMES: readonly Plant[] = [
     name: "start-does-not-gather",
     rule: "17",
     mistake: "A restored member with a list of peers starts like any listed member.",
-    patches: [{ file: "engine/founding/member-start.ts", replace: "this.#gatherer ?? this.#joiner", by: "this.#joiner ?? this.#gatherer" }],
+    patches: [
+      {
+        file: "engine/founding/member-start.ts",
+        replace: "this.#gatherer ?? this.#joiner",
+        by: "this.#joiner ?? this.#gatherer",
+      },
+    ],
   },
   {
     name: "restore-invents-a-change",
     rule: "16",
     mistake: "The first snapshot of a new cluster says that its last inherited slot chose the voters.",
-    patches: [{ file: "backup/restore/sole-member.ts", replace: "leaderChanges: 0,", by: "configurationSlot: slot, leaderChanges: 0," }],
+    patches: [
+      {
+        file: "backup/restore/sole-member.ts",
+        replace: "leaderChanges: 0,",
+        by: "configurationSlot: slot, leaderChanges: 0,",
+      },
+    ],
   },
   {
     name: "named-cluster-is-not-checked",

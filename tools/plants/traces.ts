@@ -251,6 +251,7 @@ export const TRACES: readonly Trace[] = [
     plants: ["chosen-without-its-promise"],
   },
   { rule: "16", trace: "A second change is requested before the first is done.", plants: ["second-change-at-once"] },
+  { rule: "16", trace: "A cluster begins from the state of another.", plants: ["restore-invents-a-change"] },
   {
     rule: "16",
     trace: "A new leader changes the membership before it knows what the previous one did.",
@@ -267,6 +268,7 @@ export const TRACES: readonly Trace[] = [
     plants: ["inherited-change-counts-as-done"],
   },
   { rule: "17", trace: "A learner's vote completes a quorum.", plants: ["learner-counts"] },
+  { rule: "17", trace: "A restored member must add the other listed members.", plants: ["start-does-not-gather"] },
   {
     rule: "18",
     trace: "D leaves {A,B,C,D}, learns of it and stops. A crashes, and B and C need D.",
