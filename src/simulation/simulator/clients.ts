@@ -13,12 +13,13 @@ import type { QueryResult } from "../../store/queries.ts";
 import { Coordinator } from "./coordination/coordinator.ts";
 import { Journal } from "./coordination/journal.ts";
 import { Tenant } from "./coordination/tenant.ts";
-import { type Watch, Watcher, type WatchReader, type WatchRequest } from "./coordination/watcher.ts";
+import { Watcher } from "./coordination/watcher.ts";
 import type { Plan } from "./plan.ts";
 import { SessionWriter } from "./session-writer.ts";
 import type { World } from "./world.ts";
 import type { StoreComputer } from "./store-program.ts";
 import type { ClientDeps } from "./client-deps.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 
 export interface ClientOptions {
   readonly world: World;

@@ -12,8 +12,7 @@ import { encodeResult, type Result } from "../../../store/results.ts";
 import type { StoreState } from "../../../store/store-state.ts";
 import { withoutRecords } from "../../../store/transactions/result-codec.ts";
 import { GUARDED_KEY } from "./coordinator.ts";
-import type { Journal } from "./journal.ts";
-import type { Watched } from "./watcher.ts";
+import type { Journal, Watched } from "./journal.ts";
 
 /** The log as the run decided it. */
 export interface DecidedLog {

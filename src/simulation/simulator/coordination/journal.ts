@@ -1,8 +1,18 @@
 import type { Query, QueryResult } from "../../../store/queries.ts";
-import type { LeaseId } from "../../../store/records.ts";
+import type { Change, LeaseId } from "../../../store/records.ts";
 import type { Result } from "../../../store/results.ts";
-import type { Watched } from "./watcher.ts";
+import type { Watch, WatchRequest } from "../../../store/watch-types.ts";
 import { Violation } from "../../scenario/violation.ts";
+
+/**
+ * The changes that one watch delivered. Unless there is a bug, these are all the changes in its range between two
+ * positions.
+ */
+export interface Watched extends Pick<WatchRequest, "start" | "end"> {
+  from: Watch["from"] | null;
+  next: Watch["from"] | null;
+  readonly changes: Change[];
+}
 
 /** A command that was acknowledged. */
 export interface Acknowledged {

@@ -1,25 +1,11 @@
 import type { SynodError } from "../../../base/errors/synod-error.ts";
-import type { StoreMember } from "../../../store/member/store-member.ts";
 import { ALL_KEYS, keysWithPrefix } from "../../../store/key-range.ts";
 import { keyFromText } from "../../../store/key.ts";
-import type { Change } from "../../../store/records.ts";
 import type { ClientDeps } from "../client-deps.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../../store/watch-types.ts";
+import type { Watched } from "./journal.ts";
 
-export type WatchRequest = Parameters<StoreMember["watch"]>[0];
-export type WatchReader = Parameters<StoreMember["watch"]>[1];
-export type Watch = ReturnType<StoreMember["watch"]>;
-type HistoryPosition = Watch["from"];
 type ChangeBatch = Parameters<WatchReader["take"]>[0];
-
-/**
- * The changes that one watch delivered. Unless there is a bug, these are all the changes in its range between two
- * positions.
- */
-export interface Watched extends Pick<WatchRequest, "start" | "end"> {
-  from: HistoryPosition | null;
-  next: HistoryPosition | null;
-  readonly changes: Change[];
-}
 
 export interface WatcherDeps extends ClientDeps {
   /** Begins a watch on some member. `lost` is called if that fails, or if the member's process ends. */
