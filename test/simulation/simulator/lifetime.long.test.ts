@@ -21,7 +21,7 @@ it(
       for (const what of answer.report.reached.keys()) reached.add(what);
     }
     const expected = Object.entries({
-      beginning: ["founded", "recovered", "restored"],
+      offer: ["founded", "recovered", "restored"],
       fence: ["corrupt", "copied", "forked", "usurper"],
       outcome: ["fork", "inherited-lease"],
       effect: ["repaired"],
