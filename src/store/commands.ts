@@ -1,7 +1,6 @@
 import { atLimit } from "../base/limit-reached.ts";
-import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteReader, DecodeError, readWhole } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
-import { pooledCopy } from "../base/codec/pooled-copy.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import {
@@ -118,6 +117,26 @@ function encodeOfAnySize(command: Command): Uint8Array {
   return writer.take();
 }
 
+const MAX_POOLED_BYTES = 1024;
+const POOL_BYTES = 8 * 1024;
+
+let pool = new Uint8Array(POOL_BYTES);
+let used = 0;
+
+/**
+ * Copies bytes that are needed only for a short time. Small copies share a buffer, so each can keep 8 KiB in memory.
+ */
+function pooledCopy(bytes: Uint8Array): Uint8Array {
+  if (bytes.length > MAX_POOLED_BYTES) return bytes.slice();
+  if (used + bytes.length > POOL_BYTES) {
+    pool = new Uint8Array(POOL_BYTES);
+    used = 0;
+  }
+  pool.set(bytes, used);
+  used += bytes.length;
+  return pool.subarray(used - bytes.length, used);
+}
+
 function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
   switch (command.type) {
     case "put":
@@ -223,18 +242,12 @@ export function decodeCommand(bytes: Uint8Array): Command {
 
 /** The transaction of a parsed command. Keys and values are views of `bytes`. Throws `DecodeError`. */
 export function transactionOf(fields: CommandFields, bytes: Uint8Array): Transaction {
-  const reader = new ByteReader(bytes.subarray(fields.bodyStart));
-  const transaction = readTransaction(reader);
-  reader.end();
-  return transaction;
+  return readWhole(bytes.subarray(fields.bodyStart), readTransaction);
 }
 
 /** Decodes the change in a parsed `changeUsers` command. Throws `DecodeError`. */
 export function userChangeOf(bytes: Uint8Array): UserChange {
-  const reader = new ByteReader(bytes.subarray(1));
-  const change = readUserChange(reader);
-  reader.end();
-  return change;
+  return readWhole(bytes.subarray(1), readUserChange);
 }
 
 /** The lease ids in a parsed `renewLeases` command. */

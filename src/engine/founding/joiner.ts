@@ -19,6 +19,8 @@ import { lastHeard, planReplacement } from "./replacement.ts";
 import { beginCluster } from "../cluster/begin-cluster.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
 import { type Pace, Rounds } from "./rounds.ts";
+import { type JoinCalls, takeJoinStep } from "../cluster/join-step.ts";
+import { assert } from "../../base/codec/assert.ts";
 
 const NO_LEADER =
   "The cluster exists, but no leader answers. Start its other members. If most of them have lost their data, use synod recover.";
@@ -27,12 +29,8 @@ const NEEDS_RESERVATION =
 const LOST_DATA = "This member has lost its data, and replaces its old self. Check that its folder survives restarts.";
 
 /** The calls to a listed member. Each has a timeout, and proves the cluster key if there is one. */
-export interface PeerCalls {
+export interface PeerCalls extends JoinCalls {
   status(): Promise<Report>;
-  members(): Promise<Members>;
-  add(address: string, plan: { id: string; configuration: number }): Promise<unknown>;
-  promote(id: string, plan: { replaces: string; configuration: number }): Promise<unknown>;
-  remove(id: string, plan: { configuration: number }): Promise<unknown>;
 }
 
 export interface JoinerParts extends Pace {
@@ -85,6 +83,8 @@ export class Joiner {
   #done = false;
 
   constructor(parts: JoinerParts) {
+    const names = parts.peers.map(({ name }) => name);
+    assert(names.join() === names.toSorted().join(), "the peers are sorted, so all agree on the founder");
     this.#parts = parts;
   }
 
@@ -94,7 +94,7 @@ export class Joiner {
     const mismatch = configuration === undefined || onlyFounds ? null : describeMismatch(self.id, peers, configuration);
     const record = this.#parts.record();
     const founders = record?.configurationSlot === 0 ? record.configuration.voters : [];
-    const [caller] = record === null ? this.calls : [];
+    const [caller] = record === null ? this.#calls : [];
     return {
       founding: {
         peers: formatPeers(peers),
@@ -142,18 +142,18 @@ export class Joiner {
     if (reason !== null) this.#parts.stopServing(reason);
   }
 
-  get calls(): Call[] {
+  get #calls(): Call[] {
     return [...this.#callers.values()].filter(({ cluster }) => cluster !== this.#abandoned);
   }
 
   get wasCalled(): boolean {
-    return this.calls.length > 0;
+    return this.#calls.length > 0;
   }
 
   /** The listed members, and the former peers that have proved the key. */
   #known(): Peer[] {
     const { peers, hasKey } = this.#parts;
-    const callers = hasKey ? this.calls.map(({ name, from }) => ({ name, address: from })) : [];
+    const callers = hasKey ? this.#calls.map(({ name, from }) => ({ name, address: from })) : [];
     return [...peers, ...callers.filter(({ address }) => !peers.some((peer) => peer.address === address))];
   }
 
@@ -205,6 +205,8 @@ export class Joiner {
   }
 
   async #accept(record: BootstrapRecord): Promise<null> {
+    assert(this.#parts.record() === null, "only an empty member takes a founding record");
+    assert((this.#accepting ?? record) === record, "a member never turns to a second record");
     this.#accepting = record;
     await this.#parts.accept(record);
     this.#parts.onProgress("info", `founded the new cluster ${record.cluster}`);
@@ -227,17 +229,15 @@ export class Joiner {
     const silentMs = (id: string): number => nowMs - (this.#heardAtMs.get(id) ?? nowMs);
     const step = planReplacement({ self, bootstrapped, hasKey, members, silentMs });
     if (step.type === "wait") return step.reason;
+    if (step.type === "catchUp") return "It is catching up as a learner.";
     if (step.type === "done") this.#done = true;
-    if (step.type === "remove") await led.via.remove(step.old, { configuration });
     if (step.type === "add") {
       if (!this.#askedToJoin) this.#parts.onProgress("warn", LOST_DATA);
       this.#askedToJoin = true;
-      await led.via.add(self.address, { id: self.id, configuration });
     }
-    if (step.type === "replace") {
-      await led.via.promote(self.id, { replaces: step.old, configuration });
-      this.#parts.onProgress("info", `replaced its old self, ${step.old}`);
-    }
+    assert(this.#parts.onlyFounds !== true, "a member that only founds never changes the members");
+    await takeJoinStep(led.via, step, { plannedFrom: configuration });
+    if (step.type === "promote") this.#parts.onProgress("info", `replaced its old self, ${step.replaces}`);
     return null;
   }
 

@@ -1,5 +1,4 @@
-import { InvariantError } from "../../base/codec/assert.ts";
-import { assert } from "../../base/codec/assert.ts";
+import { assert, InvariantError } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
 import type { Member } from "../../engine/member/member.ts";
@@ -38,6 +37,7 @@ import { ProcessClock } from "./process-clock.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
 import type { ComputerChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
+import { DiskRelay } from "../../engine/member/disk/disk-relay.ts";
 
 /** Runs a computer in a simulated lifetime, and decides what becomes of a fenced member. */
 export interface ComputerOwner {
@@ -200,10 +200,7 @@ export class Computer<M extends Member = Member> {
     return this.#retired;
   }
 
-  /**
-   * Whether the disk was lost, damaged or restored from an old copy. That may cost the cluster this member, but nothing
-   * more.
-   */
+  /** See `ComputerDisk.damaged`. */
   get damaged(): boolean {
     return this.#disk.damaged;
   }
@@ -253,6 +250,7 @@ export class Computer<M extends Member = Member> {
     assert(bootstrap !== null, "only a computer that was asked to join runs a process");
     const clock = (this.#processClock = this.#clockOf(boot));
     const machine = program.loadMachine();
+    const relay = new DiskRelay();
     const storage = await openStorage({
       machine,
       fileSystem: this.#disk.fileSystem(),
@@ -262,10 +260,10 @@ export class Computer<M extends Member = Member> {
         onDurable: (record) =>
           this.whenAwake(boot, () => {
             if (!this.#disk.wasRestored) checker.durable(this.number, record);
-            this.#member?.durable(record);
+            relay.onDurable(record);
           }),
-        onSyncFailed: (error) => this.whenAwake(boot, () => this.#member?.syncFailed(error)),
-        onDiskFull: (full) => this.whenAwake(boot, () => this.#member?.diskSpace(full)),
+        onSyncFailed: (error) => this.whenAwake(boot, () => relay.onSyncFailed(error)),
+        onDiskFull: (full) => this.whenAwake(boot, () => relay.onDiskFull(full)),
       },
       options: {
         segmentBytes,
@@ -311,6 +309,7 @@ export class Computer<M extends Member = Member> {
       nonceSeed: this.#random.below(2 ** 40),
       observer: this.#observer(),
     });
+    relay.attach(this.#member);
     this.#options.network().open(this.number);
     world.expectPromises();
   }
@@ -423,36 +422,35 @@ export class Computer<M extends Member = Member> {
     return () => this.#whenEnded.delete(task);
   }
 
+  /** Sends a request to the running member. `done` gets its answer, or `noAnswer` after a timeout or the process's end. */
+  request<T>(
+    timeoutMs: number,
+    noAnswer: T,
+    done: (outcome: T) => void,
+    send: (answer: (outcome: T) => void) => void,
+  ): void {
+    let answered = false;
+    const answer = (outcome: T): void => {
+      if (answered) return;
+      answered = true;
+      stopWatching();
+      done(outcome);
+    };
+    const stopWatching = this.whenEnded(() => answer(noAnswer));
+    this.#options.world.after(timeoutMs, () => answer(noAnswer));
+    this.whenAwake(this.#boot, () => send(answer));
+  }
+
   /** Replaces the disk with an empty one. */
   loseDisk(): void {
     this.kill();
     this.#disk.lose();
   }
 
-  /** A copy of the disk as it is now. */
-  copyDisk(): SimulatedDisk {
-    return this.#disk.copy();
-  }
-
   /** Replaces the disk with an earlier copy of it, as a restored backup would. */
   restoreVolume(copy: SimulatedDisk): void {
     this.kill();
     this.#disk.restoreVolume(copy);
-  }
-
-  /** The next sync fails, once. */
-  failSync(): void {
-    this.#disk.failSync();
-  }
-
-  /** The disk is neither slow nor hung anymore. */
-  recoverDisk(): void {
-    this.#disk.recover();
-  }
-
-  /** While the disk is full, no file can grow. */
-  set full(full: boolean) {
-    this.#disk.full = full;
   }
 
   /** Corrupts something on the disk. */

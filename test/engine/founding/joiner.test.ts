@@ -32,6 +32,8 @@ async function play(
   const events: string[] = [];
   const note = (event: string) => async () => void events.push(event);
   const members = [OLD_SELF, { ...VOTER, ...memberInfo(2) }, { ...VOTER, ...memberInfo(3), ...third }];
+  const list = { configuration: 0, pending, members, removed: [], added: "" };
+  const change = (event: string) => () => note(event)().then(() => list);
   const joiner: Joiner = new Joiner({
     self: memberInfo(1),
     peers: PEERS,
@@ -51,10 +53,10 @@ async function play(
           ...rounds[0]?.[name],
         };
       },
-      members: async () => ({ configuration: 0, pending, members, removed: [] }),
-      add: note("add"),
-      promote: note("promote"),
-      remove: note("remove"),
+      members: async () => list,
+      add: change("add"),
+      promote: change("promote"),
+      remove: change("remove"),
     }),
     drawClusterId: () => "new",
     nowMs: () => 0,
@@ -72,6 +74,8 @@ async function play(
 
 it.each([
   ["does not answer at its listed address", { 1: { id: memberIdOf(9) } }],
+  ["2 reports an invalid member id", { 2: { id: "x" } }],
+  ["3 reports an invalid member id", { 3: { founding: { ...FOUNDING, founders: [{ ...memberInfo(2), id: "x" }] } } }],
   ["The process at 2:1 is not named 2", { 2: { name: "3" } }],
   ["2 is fenced, and may hold data", { 2: { fence: { kind: "corrupt" as const, reason: "damaged" } } }],
   ["2 expects a restored cluster", { 2: { restoring: "backup" } }],
