@@ -1,8 +1,24 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { Client } from "../../src/index.ts";
 import { startCluster } from "../../src/local/testing/index.ts";
 
 const LARGE = "x".repeat(200_000);
+const CALLS_PER_TURN = 5_000;
+
+/**
+ * Starts calls until `length` are open at once. 50,000 updates in one turn would block this process for a second of
+ * CPU. On a busy machine that outlasts a lease, and no client can renew one meanwhile.
+ */
+async function burst(length: number, call: (key: string) => Promise<unknown>): Promise<void> {
+  const calls: Promise<unknown>[] = [];
+  let ended = 0;
+  while (calls.length - ended < length) {
+    if (calls.length % CALLS_PER_TURN === 0) await nextTurn();
+    calls.push(call(`k${calls.length}`).then(() => (ended += 1)));
+  }
+  await Promise.all(calls);
+}
 
 it.each<[number, string, (client: Client<string>, key: string) => Promise<unknown>]>([
   [50_000, "puts", (client, key) => client.put(key, "1")],
@@ -18,7 +34,7 @@ it.each<[number, string, (client: Client<string>, key: string) => Promise<unknow
   const client = cluster.connect({ timeoutMs: 120_000 });
   await client.put("large", LARGE);
   await client.withLock("lock", async ({ signal }) => {
-    await Promise.all(Array.from({ length }, (_, index) => call(client, `k${index}`)));
+    await burst(length, (key) => call(client, key));
     expect(signal.aborted).toBe(false);
   });
 });

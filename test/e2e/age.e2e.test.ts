@@ -44,7 +44,7 @@ async function fillVolume(place: Place, ordinal: number, folder: string): Promis
   await place.kubectl("delete", "pod", name);
 }
 
-test("pods on the volumes of an old cluster pass `synod chaos`, and keep its data", { timeout: 900_000 }, async () => {
+test("pods on the volumes of an old cluster pass `synod chaos`, and keep its data", async () => {
   const { place } = stage();
   const scratch = new Scratch();
   onTestFinished(() => scratch.clean());

@@ -10,7 +10,7 @@ import { needs, scene } from "./support/scene.ts";
 const MAX_LOSS_MS = 5_000;
 const POLL = { interval: 1_000, timeout: 180_000 };
 
-describe("a cluster whose namespace is deleted", { timeout: 600_000 }, () => {
+describe("a cluster whose namespace is deleted", () => {
   const [here, outside] = [scene("lost"), scene("clients")];
   let server: S3Server;
   let cluster: PaxosUnderTest;

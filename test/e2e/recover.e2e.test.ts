@@ -25,7 +25,7 @@ const ARCHIVE = {
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
 };
 
-describe("the commands for a disaster", { timeout: 600_000 }, () => {
+describe("the commands for a disaster", () => {
   const here = scene("recover");
   let cluster: PaxosUnderTest;
   let keys: Keys;

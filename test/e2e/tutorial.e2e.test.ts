@@ -69,7 +69,7 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
     beforeEach(({ skip }) => void (storageClass === "by-name" && needs("minikube's volumes", skip)));
     afterAll(() => terminal.close());
 
-    test.for(ROUNDS)("works as printed, in round %i", { timeout: 900_000 }, async (round) => {
+    test.for(ROUNDS)("works as printed, in round %i", async (round) => {
       terminal.standIn("date", `echo ${PREFIX}${round}`);
       for (const block of BLOCKS) await typeBlock(terminal, block);
       expect(await terminal.type("kubectl get pod synod-0 -ojsonpath={..image}")).toContain(`dev-${PREFIX}${round}`);

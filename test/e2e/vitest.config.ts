@@ -44,7 +44,8 @@ export default defineConfig({
       test: {
         ...group,
         root,
-        testTimeout: 300_000,
+        // Each step has a bound of its own, which says what is late. Those of an upgrade add up to 860 s.
+        testTimeout: 900_000,
         hookTimeout: 300_000,
         expect: { poll: { timeout: 120_000 } },
         sequence: { groupOrder: index + 1 },

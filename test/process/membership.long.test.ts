@@ -56,7 +56,8 @@ it("a cluster grows from one to five members and shrinks back to one under load,
         .map(({ url }) => url);
     const summary = await underLoad(
       cluster,
-      { name: "grow and shrink", seed: 1, retries: 3, through },
+      // The test judges the answers of the members, so its clients wait for them.
+      { name: "grow and shrink", seed: 1, retries: 3, through, timeoutMs: STEP_TIMEOUT_MS },
       async (load) => {
         for (let count = 2; count <= 5; count++) {
           const { name } = await cluster.add();

@@ -36,7 +36,7 @@ function draw(count: number): Name[] {
   });
 }
 
-describe(`an operator's month with ${helm} (seed ${SEED})`, { timeout: 900_000 }, () => {
+describe(`an operator's month with ${helm} (seed ${SEED})`, () => {
   const [here, clients] = [scene("month"), scene("clients")];
   let site: Site;
   let installed: string[];

@@ -20,6 +20,9 @@ const SEGMENT_BYTES = 16 * 1024;
 const VALUE_BYTES = 3_800;
 const MIN_FOLDER_BYTES = 256 * 1024;
 
+/** All flips take minutes of CPU. Each test takes a share, so that only a hang reaches its timeout. */
+const SHARES = [...Array(32).keys()];
+
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 /**
@@ -119,11 +122,11 @@ describe("the data folder of a real member", () => {
     expect(paths.filter((path) => path.endsWith(".log")).length).toBeGreaterThan(3);
   });
 
-  it("yields correct data or is reported as corrupt, whichever byte is flipped", async () => {
+  it.each(SHARES)("yields correct data or is reported as corrupt, whichever byte is flipped (%i)", async (share) => {
     const files = new FlippedFiles(original);
     const tally = { correct: 0, corrupt: 0 };
     for (const [path, bytes] of original) {
-      for (let at = 0; at < bytes.length; at++) {
+      for (let at = share; at < bytes.length; at += SHARES.length) {
         const mask = 1 << ((at * 5 + 3) % 8);
         bytes[at] = (bytes[at] as number) ^ mask;
         files.reset();
@@ -139,6 +142,6 @@ describe("the data folder of a real member", () => {
       }
     }
     expect(await digestOf((files.reset(), files))).toBe(expected);
-    expect(tally.corrupt).toBeGreaterThan(MIN_FOLDER_BYTES * 0.9);
-  }, 600_000);
+    expect(tally.corrupt).toBeGreaterThan((MIN_FOLDER_BYTES * 0.9) / SHARES.length);
+  });
 });

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { etcdMember, READY } from "./processes.ts";
+import { patientMember, READY } from "./processes.ts";
 
 const KEY = { key: btoa("key"), value: btoa("value") };
 
 it("grows from one member to three and shrinks again, with the ids that add returned", async () => {
-  const [a, b, c] = [await etcdMember("a"), await etcdMember(`b/ü ${"x".repeat(200)}`), await etcdMember("c")];
+  const [a, b, c] = [await patientMember("a"), await patientMember(`b/ü ${"x".repeat(200)}`), await patientMember("c")];
   await a.start().says(READY);
   const idA = (await a.status()).header.member_id;
   const idB = await a.add([b.peerUrl, "http://127.0.0.1:1"]);
@@ -43,7 +43,7 @@ it("grows from one member to three and shrinks again, with the ids that add retu
 });
 
 it("takes back a member that lost its disk only after remove and add", async () => {
-  const [a, b, c] = [await etcdMember("a"), await etcdMember("b"), await etcdMember("c")];
+  const [a, b, c] = [await patientMember("a"), await patientMember("b"), await patientMember("c")];
   const founders = `--initial-cluster=${[a, b, c].map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()}`;
   await Promise.all([a, b, c].map((each) => each.start(founders).says(READY)));
   const old = (await c.status()).header.member_id;
@@ -68,7 +68,7 @@ it("takes back a member that lost its disk only after remove and add", async () 
 });
 
 it("refuses what etcd refuses, and keeps reservations through a crash", async () => {
-  const a = await etcdMember("a");
+  const a = await patientMember("a");
   const at = (port: number) => [`http://127.0.0.1:${port}`];
   await a.start("--max-learners=2").says(READY);
   for (const urls of [[], ["one:1"], ["http://one"], ["http://one:1/path"], Array(9).fill("http://one:1")])

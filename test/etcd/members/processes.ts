@@ -9,6 +9,9 @@ import type { Reply } from "../../../tools/harness/etcd/grpc-client.ts";
 
 export const READY = /ready to serve client requests/;
 
+/** A leader refuses changes that need a member which has been silent for an election timeout, as on a busy machine. */
+export const patientMember = (name: string) => etcdMember(name, { ETCD_ELECTION_TIMEOUT: "5000" });
+
 /** A process of `synod etcd`. Calls use the gateway, where 64-bit ids stay exact. */
 export async function etcdMember(name: string, env: Record<string, string> = {}) {
   const data = await mkdtemp(join(tmpdir(), "synod-members-"));

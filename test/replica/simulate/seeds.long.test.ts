@@ -11,11 +11,12 @@ import { MISTAKES, search } from "./mistakes.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-test.each(Object.entries(MISTAKES))("simulate finds %s within ten seconds", async (_, mistake) => {
+test.each(Object.entries(MISTAKES))("simulate finds %s within ten seconds of CPU", async (_, mistake) => {
   for (const seed of [100, 2_000, 30_000, 400_000, 2 ** 32 - 1]) {
-    const startedMs = performance.now();
+    const before = process.cpuUsage();
     expect((await failureOf(search(mistake, seed))).message).toMatch(mistake.says);
-    expect(performance.now() - startedMs).toBeLessThan(10_000);
+    const { user, system } = process.cpuUsage(before);
+    expect((user + system) / 1_000).toBeLessThan(10_000);
   }
 });
 

@@ -13,6 +13,8 @@ export interface LoadRunOptions extends Pick<LoadOptions, "restMs"> {
   readonly clients?: number;
   /** How many times to retry a write with its Idempotency-Key, each time on a random member. */
   readonly retries?: number;
+  /** When a client gives a request up. The default is short, so that the clients get past a frozen member. */
+  readonly timeoutMs?: number;
   /** The base URLs of the members to use, evaluated before every request; by default all members. */
   readonly through?: () => readonly string[];
 }
@@ -25,12 +27,13 @@ export class LoadRun extends Load {
   readonly #through: () => readonly string[];
   #preferred: string | null = null;
 
-  constructor(cluster: TestCluster, { seed, clients = 8, retries = 0, restMs = 8, through }: LoadRunOptions) {
+  constructor(cluster: TestCluster, options: LoadRunOptions) {
+    const { seed, clients = 8, retries = 0, restMs = 8, timeoutMs = 2_000, through } = options;
     const random = new SeededRandom(seed);
     super({ random, restMs });
     this.#through = through ?? (() => cluster.urls);
     const member = (): string => (random.chance(2 / 3) ? this.#preferred : null) ?? random.pick(this.#through());
-    const send = overHttp({ member, prefix: this.#prefix, timeoutMs: 2_000, retries });
+    const send = overHttp({ member, prefix: this.#prefix, timeoutMs, retries });
     for (let count = 0; count < clients; count++) this.add((number) => this.work(number, send));
   }
 
