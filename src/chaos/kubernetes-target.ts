@@ -2,7 +2,7 @@ import type { V1ConfigMap, V1Node, V1Pod } from "@kubernetes/client-node";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import { pause } from "../base/time/clock.ts";
-import { isOutcome } from "../controller/kube/kube-error.ts";
+import { isOutcome, tolerate } from "../controller/kube/kube-error.ts";
 import type { Place } from "../controller/kube/resources.ts";
 import { DATA_CLAIM, namesOf } from "../controller/resource/names.ts";
 import { type Condition, KIND, type PaxosCluster } from "../controller/resource/paxos-cluster.ts";
@@ -65,9 +65,7 @@ export class KubernetesTarget implements Target {
     const claim = await client.get(this.#claimOf(nameOf(pod)));
     if (claim === null || claim.metadata?.deletionTimestamp !== undefined)
       throw obstacle(`The volume of ${nameOf(pod)} is being deleted.`);
-    const node = await client.get<V1Node>(nodeOf(pod)).catch((error: unknown) => {
-      if (!isOutcome(error, "forbidden")) throw error;
-    });
+    const node = await client.get<V1Node>(nodeOf(pod)).catch(tolerate("forbidden"));
     if (node?.spec?.unschedulable === true)
       throw obstacle(`The node ${pod.spec?.nodeName} of ${nameOf(pod)} is cordoned.`);
   }

@@ -12,7 +12,7 @@ import { WorkQueue } from "./kube/work-queue.ts";
 import { EventStreams } from "./member-api/event-streams.ts";
 import type { WonElection } from "./member-api/leader-info.ts";
 import { podUrl } from "./member-api/member-calls.ts";
-import { ControllerMetrics, type ErrorSource } from "./metrics.ts";
+import { ControllerMetrics, type ErrorSource, type ControllerSample } from "./metrics.ts";
 import type { Plan } from "./plan/actions.ts";
 import type { Observed } from "./plan/observed.ts";
 import { logLevelOf } from "./plan/warnings.ts";
@@ -54,7 +54,6 @@ export interface ControllerOptions {
   /** How to reach members. Defaults to the IP addresses of their pods; tests replace it. */
   readonly urlOf?: UrlOf;
   readonly clock?: Clock;
-  readonly resyncMs?: number;
 }
 
 /** How many clusters are reconciled at the same time. The slow members of one namespace cannot hold up the others. */
@@ -83,7 +82,7 @@ export class Controller {
   readonly #stop = new AbortController();
 
   constructor(options: ControllerOptions) {
-    const { config, identity, plan, urlOf = podUrl, clock = systemClock, log, namespace, lease, resyncMs } = options;
+    const { config, identity, plan, urlOf = podUrl, clock = systemClock, log, namespace, lease } = options;
     this.#options = options;
     this.#clock = clock;
     this.#log = log;
@@ -121,7 +120,6 @@ export class Controller {
       },
       onWarning: (cluster, { reason, message }) => log.warn({ cluster, reason }, message),
       clusterDomain: options.clusterDomain ?? null,
-      ...(resyncMs === undefined ? {} : { resyncMs }),
     });
     this.#queue = new WorkQueue({
       clock,
@@ -276,7 +274,7 @@ export class Controller {
     };
   }
 
-  #sample(): ReturnType<ConstructorParameters<typeof ControllerMetrics>[0]> {
+  #sample(): ControllerSample {
     return {
       clusters: this.#informers.clusters(),
       queueDepth: this.#queue.depth,

@@ -101,10 +101,8 @@ export class Informers {
     return this.clusters().find(({ metadata }) => keyOf(metadata) === key);
   }
 
-  pods(key?: string): readonly WatchedPod[] {
-    return this.#pods
-      .values()
-      .filter((pod): pod is WatchedPod => pod !== null && "key" in pod && (key === undefined || pod.key === key));
+  pods(key: string): readonly WatchedPod[] {
+    return this.#pods.values().filter((pod): pod is WatchedPod => pod !== null && "key" in pod && pod.key === key);
   }
 
   hasPod(uid: string): boolean {

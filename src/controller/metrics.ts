@@ -28,6 +28,8 @@ export class ControllerMetrics {
   /** `sample` is called on each scrape. */
   constructor(sample: () => ControllerSample) {
     const registers = [this.#registry];
+    const counter = <Label extends string>(name: string, help: string, ...labelNames: Label[]) =>
+      new Counter({ name, help, labelNames, registers });
     collectDefaultMetrics({ register: this.#registry });
     this.#passSeconds = new Histogram({
       name: "synod_controller_reconcile_duration_seconds",
@@ -35,30 +37,15 @@ export class ControllerMetrics {
       buckets: PASS_BUCKETS,
       registers,
     });
-    this.#passes = new Counter({
-      name: "synod_controller_reconciles_total",
-      help: "Reconciliations, by outcome.",
-      labelNames: ["outcome"],
-      registers,
-    });
-    this.#actions = new Counter({
-      name: "synod_controller_actions_total",
-      help: "Actions on clusters and their objects, by outcome.",
-      labelNames: ["action", "outcome"],
-      registers,
-    });
-    this.#errors = new Counter({
-      name: "synod_controller_errors_total",
-      help: "Errors, by the component that had them.",
-      labelNames: ["source"],
-      registers,
-    });
-    this.#requests = new Counter({
-      name: "synod_controller_api_requests_total",
-      help: "Requests to the API server.",
-      labelNames: ["verb", "kind"],
-      registers,
-    });
+    this.#passes = counter("synod_controller_reconciles_total", "Reconciliations, by outcome.", "outcome");
+    this.#actions = counter(
+      "synod_controller_actions_total",
+      "Actions on clusters and their objects, by outcome.",
+      "action",
+      "outcome",
+    );
+    this.#errors = counter("synod_controller_errors_total", "Errors, by the component that had them.", "source");
+    this.#requests = counter("synod_controller_api_requests_total", "Requests to the API server.", "verb", "kind");
     for (const outcome of ["ok", "failed"]) this.#passes.inc({ outcome }, 0);
     for (const source of ERROR_SOURCES) this.#errors.inc({ source }, 0);
     this.#gauge("synod_controller_clusters", "The number of PaxosClusters.", () => sample().clusters.length);

@@ -1,17 +1,17 @@
 import { closeSync, openSync, renameSync, writeSync } from "node:fs";
 import { ifPossible } from "./if-possible.ts";
 
-/** The output of one node's process, in at most two files of `maxBytes`. The older one has the suffix `.1`. */
+const MAX_BYTES = 8 * 1024 * 1024;
+
+/** The output of one node's process, in at most two files of `MAX_BYTES`. The older one has the suffix `.1`. */
 export class LogFile {
   readonly #path: string;
-  readonly #maxBytes: number;
   #file: number | null = null;
   #isOpen = false;
   #bytes = 0;
 
-  constructor(path: string, maxBytes = 8 * 1024 * 1024) {
+  constructor(path: string) {
     this.#path = path;
-    this.#maxBytes = maxBytes;
   }
 
   /** Starts a new file. The current one becomes the older one. */
@@ -25,7 +25,7 @@ export class LogFile {
 
   write(bytes: Uint8Array): void {
     if (!this.#isOpen) return;
-    if (this.#bytes > 0 && this.#bytes + bytes.length > this.#maxBytes) this.rotate();
+    if (this.#bytes > 0 && this.#bytes + bytes.length > MAX_BYTES) this.rotate();
     ifPossible(() => (this.#bytes += writeSync((this.#file ??= openSync(this.#path, "w", 0o600)), bytes)));
   }
 

@@ -1,6 +1,6 @@
 import { createSocket } from "node:dgram";
 import { readFile } from "node:fs/promises";
-import { createServer, type Server } from "node:net";
+import { createServer, type Server, type AddressInfo } from "node:net";
 import { SynodError } from "../base/errors/synod-error.ts";
 
 /** The address of every local cluster. */
@@ -22,7 +22,7 @@ export async function findPorts(host: string, wanted: readonly (number | null)[]
     for (const port of wanted) {
       const server = (port === null ? null : await tryListen(host, port)) ?? (await listenAnywhere(host));
       held.push(server);
-      ports.push(portOf(server));
+      ports.push((server.address() as AddressInfo).port);
     }
     return ports;
   } finally {
@@ -59,11 +59,6 @@ function tryListen(host: string, port: number): Promise<Server | null> {
     server.once("error", () => resolve(null));
     server.listen({ host, port, exclusive: true }, () => resolve(server));
   });
-}
-
-function portOf(server: Server): number {
-  const address = server.address();
-  return typeof address === "object" && address !== null ? address.port : 0;
 }
 
 async function ephemeralStart(): Promise<number> {

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { eventText } from "../../src/local/dev/dev-view.ts";
+import { describeEvent } from "../../src/local/dev/dev-view.ts";
 import { ballotText, compareBallots } from "../../src/paxos/ballot.ts";
 
 const ballots = fc.record({ round: fc.integer({ min: 9, max: 10 }), memberId: fc.stringMatching(/^[0-9a-f]{32}$/) });
@@ -20,7 +20,7 @@ it("a higher ballot never reads as a lower number", () => {
 it("the log shows why n5 loses to n4 in the same round", () => {
   const told = (type: string, memberName: string, digit: string) => {
     const ballot = { round: 1, memberName, memberId: digit.repeat(32) };
-    return eventText({ id: 1, timeMs: 0, type, memberName, ballot, reason: "higherBallot" });
+    return describeEvent({ id: 1, timeMs: 0, type, memberName, ballot, reason: "higherBallot" })?.[1];
   };
   expect([told("electionLost", "n5", "3"), told("electionWon", "n4", "f")]).toEqual([
     "loses the election with ballot 1.2799 (another member has a higher ballot)",

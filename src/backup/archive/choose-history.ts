@@ -21,9 +21,8 @@ interface Succession {
 }
 
 /** The histories that no other succeeds. A restore chooses by itself only if there is one. */
-export function candidatesOf(catalog: Catalog): History[] {
+export function candidatesOf(catalog: Catalog, records = validRecords(catalog)): History[] {
   const { histories } = catalog;
-  const records = validRecords(catalog);
   // A lost cluster may be created again without its data, for example by a GitOps tool.
   const used = histories.filter((each) => !isUnused(each) || records.some(({ successor }) => successor === idOf(each)));
   if (used.length === 0) return histories.slice(-1);
@@ -34,15 +33,16 @@ export function candidatesOf(catalog: Catalog): History[] {
   return used.filter((each) => left.includes(each) || !reached.has(idOf(each)));
 }
 
-/** Whether a restore without options gives the keys of this history. */
-export function isRestoredByDefault(catalog: Catalog, own: History): boolean {
-  return candidatesOf(catalog).every((each) => each === own || (isUnused(each) && isUnused(own)));
-}
-
-/** The histories that a person has replaced with `own`, and that have changed no key since. */
-export function replacedBy(catalog: Catalog, own: History): History[] {
-  const records = validRecords(catalog).filter(({ successor, replaces }) => replaces && successor === idOf(own));
-  return catalog.histories.filter((each) => records.some(({ other }) => other === idOf(each)));
+/** What the records say about one history. */
+export function standingOf(catalog: Catalog, own: History) {
+  const records = validRecords(catalog);
+  const replacing = records.filter(({ successor, replaces }) => replaces && successor === idOf(own));
+  return {
+    /** Whether a restore without options gives its keys. */
+    isChosen: candidatesOf(catalog, records).every((each) => each === own || (isUnused(each) && isUnused(own))),
+    /** Itself, and the histories that a person has replaced with it and that have changed no key since. */
+    pruned: [own, ...catalog.histories.filter((each) => replacing.some(({ other }) => other === idOf(each)))],
+  };
 }
 
 /** An empty store has revision 1. */

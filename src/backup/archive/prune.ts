@@ -1,5 +1,5 @@
 import { type Catalog, type History, intactPieces, removePieces } from "./catalog.ts";
-import { replacedBy } from "./choose-history.ts";
+import { standingOf } from "./choose-history.ts";
 import { isIntact } from "./damage.ts";
 import { isBackup, isSegment, type Piece } from "./piece.ts";
 
@@ -22,7 +22,7 @@ export async function prune(catalog: Catalog, own: History, retention: Retention
   const { store } = catalog;
   let leaderMs: number | undefined;
   let deleted = 0;
-  for (const history of [own, ...replacedBy(catalog, own)]) {
+  for (const history of standingOf(catalog, own).pruned) {
     for (const base of oldBackups(history, retention).reverse()) {
       leaderMs ??= await retention.leaderMs();
       if (leaderMs - base.latestMs < retention.retentionMs || !(await isIntact(store, base))) continue;

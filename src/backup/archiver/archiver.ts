@@ -14,7 +14,7 @@ import {
   readCatalog,
   relisting,
 } from "../archive/catalog.ts";
-import { isRestoredByDefault, replacedBy } from "../archive/choose-history.ts";
+import { standingOf } from "../archive/choose-history.ts";
 import { Scrubber } from "../archive/damage.ts";
 import { mergeSegments } from "../archive/merge.ts";
 import { isBackup, LOG_FOLDER, type Piece } from "../archive/piece.ts";
@@ -280,8 +280,7 @@ export class Archiver {
 
 function judge(catalog: Catalog, own: History, { archive, retentionMs, clock }: ArchiveOptions): Verdict {
   const choose = `synod backup choose ${shellWord(archive)} --cluster ${own.id}`;
-  const isChosen = isRestoredByDefault(catalog, own);
-  const pruned = [own, ...replacedBy(catalog, own)];
+  const { isChosen, pruned } = standingOf(catalog, own);
   const hasExpired = (each: History): boolean => oldBackups(each, { retentionMs, nowMs: clock.wallMs() }).length > 0;
   const warnings = [own, ...catalog.histories].flatMap(problemsOf).slice(0, 1);
   if (isChosen && catalog.histories.some((each) => !pruned.includes(each) && hasExpired(each)))

@@ -42,9 +42,7 @@ export async function requireEmptyFolder(fileSystem: FileSystem, folder: string)
 /** The same check ahead of a restore. It also throws `SYNOD_ERR_FOLDER_LOCKED` while a member waits in the folder. */
 export async function requireFreeFolder(fileSystem: FileSystem, folder: string): Promise<void> {
   await requireEmptyFolder(fileSystem, folder);
-  if (!(await fileSystem.list(folder)).includes(LOCK_FILE)) return;
-  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
-  await unlock();
+  if ((await fileSystem.list(folder)).includes(LOCK_FILE)) await locked(fileSystem, folder, async () => {});
 }
 
 async function listFiles(fileSystem: FileSystem, folder: string): Promise<string[]> {
@@ -70,4 +68,10 @@ async function hasData(fileSystem: FileSystem, folder: string, paths: readonly s
   if (owner === null || typeof (await readProgress(fileSystem, folder))?.cluster === "string") return true;
   const log = { fileSystem, folder: join(folder, LOG_FOLDER), memberId: owner.identity.id };
   return (await readLog(log, { snapshot: null, bootstrapped: false, mark: 0 })).nextRecord > 1;
+}
+
+/** Throws `SYNOD_ERR_FOLDER_LOCKED` while another process has the folder. */
+export async function locked<T>(fileSystem: FileSystem, folder: string, work: () => Promise<T>): Promise<T> {
+  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
+  return work().finally(unlock);
 }

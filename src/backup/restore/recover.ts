@@ -2,17 +2,16 @@ import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import type { Slot } from "../../paxos/ids.ts";
-import { join, LOCK_FILE, RECOVERED_FOLDER } from "../../engine/storage/folder/folder-layout.ts";
+import { join, RECOVERED_FOLDER } from "../../engine/storage/folder/folder-layout.ts";
 import { commitSwap, finishSwap } from "../../engine/storage/folder/folder-swap.ts";
 import { requireKnownFormat } from "../../engine/storage/folder/identity-file.ts";
 import type { SeenArchive } from "../../engine/storage/folder/origin.ts";
-import type { FileSystem } from "../../engine/storage/interface.ts";
-import type { StorageOptions } from "../../engine/storage/open.ts";
 import { type FolderContents, readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
 import type { ReplicatedState } from "../../engine/state/replicated-state.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
-import { openIdle, type SoleMember, writeSoleMember } from "./sole-member.ts";
+import { openIdle, type SoleMember, writeSoleMember, type Making, type NewIds } from "./sole-member.ts";
 import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
+import { locked } from "./empty-folder.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */
 export interface RecoveryPlan extends Pick<FolderContents, "missing" | "fence" | "damage" | "logDamaged"> {
@@ -34,8 +33,7 @@ export interface RecoveryPlan extends Pick<FolderContents, "missing" | "fence" |
   readonly knownChosen: Slot;
 }
 
-export interface RecoverOptions {
-  readonly fileSystem: FileSystem;
+export interface RecoverOptions extends Making {
   /** Default: the store. */
   readonly machine?: ReplicatedState["machine"];
   /** The data folder of a stopped member. */
@@ -44,18 +42,11 @@ export interface RecoverOptions {
   readonly address?: string;
   /** All members of the new cluster, with this one. It replaces `address`. */
   readonly peers?: readonly Peer[] | undefined;
-  /** Returns a random cluster id. */
-  readonly drawClusterId: () => string;
-  /** Milliseconds since 1970. Default: now. */
-  readonly nowMs?: number;
   /** Called before anything is changed. Returns the archive if the person has compared it with the folder. */
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean | SeenArchive>;
-  readonly storage?: StorageOptions | undefined;
 }
 
-export interface Recovered {
-  readonly cluster: string;
-  readonly memberId: string;
+export interface Recovered extends NewIds {
   /** The folder inside the data folder that keeps the old contents. */
   readonly kept: string;
 }
@@ -71,17 +62,12 @@ export interface Recovered {
 export async function recoverFolder(options: RecoverOptions): Promise<Recovered | null> {
   const { fileSystem, folder, machine = STORE } = options;
   await requireMemberData(fileSystem, folder);
-  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
-  let old: FolderContents;
-  let recovered: Recovered | null;
-  try {
+  const [old, recovered] = await locked(fileSystem, folder, async () => {
     await requireKnownFormat(fileSystem, folder, machine);
     await finishSwap(fileSystem, folder);
-    old = await readFolder<ReplicatedState>(fileSystem, folder, machine);
-    recovered = await prepare(options, old);
-  } finally {
-    await unlock();
-  }
+    const found = await readFolder<ReplicatedState>(fileSystem, folder, machine);
+    return [found, await prepare(options, found)] as const;
+  });
   if (recovered === null) return null;
   // Opening the folder moves the new contents into place and verifies them.
   const made = await openIdle({ ...options, state: old.state }, old.identity.name);

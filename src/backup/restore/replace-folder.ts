@@ -4,9 +4,8 @@ import { dirname, join } from "node:path";
 import { KEPT_FOLDERS } from "../../base/defaults.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { loadBootstrap } from "../../engine/storage/folder/bootstrap-file.ts";
-import { LOCK_FILE } from "../../engine/storage/folder/folder-layout.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import { requireEmptyFolder } from "./empty-folder.ts";
+import { requireEmptyFolder, locked } from "./empty-folder.ts";
 
 const KEPT_PATTERN = /^replaced-\d{14}$/;
 
@@ -64,9 +63,4 @@ export async function replaceFolder(
     .reverse()
     .slice(KEPT_FOLDERS - Number(existsSync(old)));
   for (const name of surplus) await rm(join(volume, name), { recursive: true, force: true });
-}
-
-async function locked(fileSystem: FileSystem, folder: string, work: () => Promise<void>): Promise<void> {
-  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
-  await work().finally(unlock);
 }

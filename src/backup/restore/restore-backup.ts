@@ -2,31 +2,20 @@ import { createHash } from "node:crypto";
 import type { ReadBackup } from "../files/backup-reader.ts";
 import { ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { slot } from "../../paxos/ids.ts";
-import { join, LOCK_FILE, RECOVERED_FOLDER, IDENTITY_FILE } from "../../engine/storage/folder/folder-layout.ts";
+import { join, RECOVERED_FOLDER, IDENTITY_FILE } from "../../engine/storage/folder/folder-layout.ts";
 import { commitNewContents, commitReset, finishSwap } from "../../engine/storage/folder/folder-swap.ts";
-import type { FileSystem } from "../../engine/storage/interface.ts";
-import type { StorageOptions } from "../../engine/storage/open.ts";
-import { requireEmptyFolder } from "./empty-folder.ts";
-import { openIdle, writeSoleMember } from "./sole-member.ts";
+import { requireEmptyFolder, locked } from "./empty-folder.ts";
+import { openIdle, writeSoleMember, type Making, type NewIds, type SoleMember } from "./sole-member.ts";
 import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
 import { formatPeers, type Peer } from "../../engine/founding/peer-list.ts";
 
-export interface RestoreOptions {
-  readonly fileSystem: FileSystem;
+export interface RestoreOptions extends Making, Pick<SoleMember, "name" | "address"> {
   /** A state without facts comes from etcd, unless it is new. It keeps its revisions and leases. */
   readonly backup: Pick<ReadBackup, "state"> & Partial<ReadBackup> & { readonly isNew?: true };
-  /** Milliseconds since 1970. Default: now. */
-  readonly nowMs?: number;
   /** The data folder. It must not have any data. */
   readonly folder: string;
-  readonly name: string;
-  /** The address of the member, as host:port. */
-  readonly address: string;
   /** All members with this one, sorted by name. Default: only this one. */
   readonly peers?: readonly Peer[] | undefined;
-  /** Returns a random cluster id. */
-  readonly drawClusterId: () => string;
-  readonly storage?: StorageOptions | undefined;
 }
 
 /**
@@ -38,27 +27,20 @@ export interface RestoreOptions {
  * No matter when the restore is interrupted, the folder has either no data or all of it. Throws
  * `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the folder has data, and any error from opening it.
  */
-export async function restoreBackup(
-  options: RestoreOptions,
-): Promise<{ readonly cluster: string; readonly memberId: string } | null> {
+export async function restoreBackup(options: RestoreOptions): Promise<NewIds | null> {
   const { fileSystem, folder, name } = options;
   await fileSystem.makeFolder(folder);
-  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
-  let made;
-  try {
+  const made = await locked(fileSystem, folder, async () => {
     await requireEmptyFolder(fileSystem, folder);
     // A member that has waited gives up its id, which the record of an empty cluster may name.
     if ((await fileSystem.list(folder)).includes(IDENTITY_FILE)) await commitReset(fileSystem, folder);
     await finishSwap(fileSystem, folder);
     const note = noteOf(options);
     await saveNote(fileSystem, folder, note);
-    if (note.peers[0]?.name !== name) return null;
-    made = await write(options, note);
-  } finally {
-    await unlock();
-  }
+    return note.peers[0]?.name === name ? write(options, note) : null;
+  });
   // Opening the folder moves the new contents into place and verifies them.
-  await (await openIdle(options, name)).close();
+  if (made !== null) await (await openIdle(options, name)).close();
   return made;
 }
 
@@ -74,19 +56,14 @@ function noteOf({
   return { source: hash.digest("hex").slice(0, 32), peers };
 }
 
-async function write(
-  options: RestoreOptions,
-  note: RestoreNote,
-): Promise<{ readonly cluster: string; readonly memberId: string }> {
-  const { fileSystem, backup, folder, name, address, drawClusterId, storage, nowMs } = options;
+async function write(options: RestoreOptions, note: RestoreNote): Promise<NewIds> {
+  const { fileSystem, backup, folder } = options;
   const { state, facts, highestRevision, archive } = backup;
   const { revision } = state;
   if (highestRevision !== undefined) state.skipRevisions(highestRevision);
   const made = await writeSoleMember({
-    fileSystem,
+    ...options,
     folder: join(folder, RECOVERED_FOLDER),
-    name,
-    address,
     state,
     from: backup.isNew
       ? { how: "founded", revision: 0 }
@@ -97,11 +74,8 @@ async function write(
           ...(archive && { archive }),
         },
     note,
-    nowMs,
     start: { slot: slot(state.slot), leaderBallot: ZERO_BALLOT },
     round: 0,
-    drawClusterId,
-    storage,
   });
   await commitNewContents(fileSystem, folder);
   // The new contents have their own note, if they need one.

@@ -14,9 +14,24 @@ import { emptySubfolder } from "../../engine/storage/folder/folder-swap.ts";
 import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
 import { beginCluster, type Inheritance } from "../../engine/cluster/begin-cluster.ts";
 import { type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
+import { locked } from "./empty-folder.ts";
 
-export interface SoleMember {
+/** What every maker of a new cluster's folder needs. */
+export interface Making {
   readonly fileSystem: FileSystem;
+  /** Milliseconds since 1970. Default: now. */
+  readonly nowMs?: number | undefined;
+  /** Returns a random cluster id. */
+  readonly drawClusterId: () => string;
+  readonly storage?: StorageOptions | undefined;
+}
+
+export interface NewIds {
+  readonly cluster: string;
+  readonly memberId: string;
+}
+
+export interface SoleMember extends Making {
   /** The folder to write. Leftovers from an earlier attempt are deleted. */
   readonly folder: string;
   readonly name: string;
@@ -28,15 +43,10 @@ export interface SoleMember {
   readonly from: Inheritance;
   /** If it lists other members, this one adds them when it runs. */
   readonly note: RestoreNote;
-  /** Milliseconds since 1970. Default: now. */
-  readonly nowMs?: number | undefined;
   /** The slot at which the new log begins, and the ballot of the last barrier before it. */
   readonly start: Pick<SnapshotHandle, "slot" | "leaderBallot">;
   /** The member's ballots start above this round. */
   readonly round: number;
-  /** Returns a random cluster id. */
-  readonly drawClusterId: () => string;
-  readonly storage?: StorageOptions | undefined;
 }
 
 /**
@@ -51,7 +61,7 @@ export function openIdle(
     state,
   }: Pick<SoleMember, "fileSystem" | "folder" | "storage"> & Partial<Pick<SoleMember, "state">>,
   memberName: string,
-  listener: StorageListener = new FirstRecord(),
+  listener: StorageListener = { onDurable() {}, onSyncFailed() {} },
 ): Promise<Storage> {
   return openStorage({
     fileSystem,
@@ -64,13 +74,12 @@ export function openIdle(
 }
 
 /** Writes the complete data folder of a new cluster that has one member and continues from an earlier state. */
-export async function writeSoleMember(
-  options: SoleMember,
-): Promise<{ readonly cluster: string; readonly memberId: string }> {
+export async function writeSoleMember(options: SoleMember): Promise<NewIds> {
   const { fileSystem, folder, name, address, state, start, round, from, nowMs = Date.now() } = options;
   await removeRemains(fileSystem, folder);
-  const firstRecord = new FirstRecord();
-  const storage = await openIdle(options, name, firstRecord);
+  const firstRecord = Promise.withResolvers<Error | null>();
+  const listener = { onDurable: () => firstRecord.resolve(null), onSyncFailed: firstRecord.resolve };
+  const storage = await openIdle(options, name, listener);
   try {
     const { id: memberId } = storage.identity;
     const record = beginCluster({
@@ -85,7 +94,8 @@ export async function writeSoleMember(
     await storage.saveBootstrap(record);
     const promised = { round, memberId };
     storage.append([{ type: "promised", ballot: promised }], 1);
-    await firstRecord.durable;
+    const failure = await firstRecord.promise;
+    if (failure !== null) throw new SynodError("SYNOD_ERR_DISK", failure.message);
     if (from.how === "restored" || from.how === "recovered") state.beginNewCluster(nowMs);
     const { leaderBallot } = start;
     // Even a state that has applied no commands needs a snapshot, which records the numbers that must not be reused.
@@ -104,38 +114,13 @@ export async function writeSoleMember(
 /** Throws `SYNOD_ERR_FOLDER_LOCKED` while another process writes the folder. */
 async function removeRemains(fileSystem: FileSystem, folder: string): Promise<void> {
   await fileSystem.makeFolder(folder);
-  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
-  try {
+  await locked(fileSystem, folder, async () => {
     for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await emptySubfolder(fileSystem, folder, name);
     const names = (await fileSystem.list(folder)).filter((name) => isMemberFile(name) && !name.startsWith(LOCK_FILE));
     for (const name of names) await fileSystem.remove(join(folder, name));
-  } finally {
-    await unlock();
-  }
+  });
 }
 
 async function* asyncChunks(state: ReplicatedState): AsyncGenerator<Uint8Array> {
   yield* state.snapshot().chunks();
-}
-
-/** Waits until the first record is durable. */
-class FirstRecord implements StorageListener {
-  readonly #first = Promise.withResolvers<void>();
-
-  constructor() {
-    // Some callers never wait for this promise, so its rejection must not count as unhandled.
-    this.#first.promise.catch(() => {});
-  }
-
-  get durable(): Promise<void> {
-    return this.#first.promise;
-  }
-
-  onDurable(): void {
-    this.#first.resolve();
-  }
-
-  onSyncFailed(error: Error): void {
-    this.#first.reject(new SynodError("SYNOD_ERR_DISK", error.message));
-  }
 }

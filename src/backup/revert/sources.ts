@@ -25,11 +25,6 @@ export async function* keysInCluster(client: RawClient, range: KeyRange, revisio
   return first;
 }
 
-/** Holds the whole state in memory. Throws as `readBackup` does. */
-export async function readPast(archive: string, point: PointFlags, narrator: Narrator): Promise<StoreState> {
-  return (await readBackup(archive, pointOf(point), narrator)).state;
-}
-
 export async function* keysInState(state: StoreState, range = ALL_KEYS): Keys {
   let after: Uint8Array | undefined;
   do {
@@ -64,7 +59,10 @@ export async function savePast(path: string, sources: Sources, asked: PointFlags
     narrator.say("The archive no longer has that point. An earlier run has copied its keys.");
   };
   if (archive !== undefined)
-    return readPast(archive, point, narrator).then((state) => saveKeys(path, keysInState(state, range)), keepCopy);
+    return readBackup(archive, pointOf(point), narrator).then(
+      ({ state }) => saveKeys(path, keysInState(state, range)),
+      keepCopy,
+    );
   if (revision !== undefined && point.cluster === cluster) {
     try {
       return await narrator.progress("reading the history", (report) =>

@@ -10,9 +10,10 @@ import { packMessage, unpackMessage } from "../../base/system/termination-messag
 import type { Narrator } from "../../base/text/progress.ts";
 import { createCountedServer } from "../../net/ledger/http-server.ts";
 import { Ledger, SMALL_SERVER_BYTES } from "../../net/ledger/ledger.ts";
-import type { PointFlags } from "../../backup/restore/point-flags.ts";
+import { type PointFlags, pointOf } from "../../backup/restore/point-flags.ts";
 import { encodeKeys } from "../../backup/revert/key-file.ts";
-import { keysInState, readPast } from "../../backup/revert/sources.ts";
+import { keysInState } from "../../backup/revert/sources.ts";
+import { readBackup } from "../../backup/archive/backup-location.ts";
 
 /** The job answers from memory, so only a dead link is silent for this long. */
 const SILENCE_MS = 60_000;
@@ -32,7 +33,8 @@ export interface KeysTask {
 export async function serveKeys({ location, point, port, secretHash }: KeysTask, narrator: Narrator): Promise<void> {
   const notes: string[] = [];
   const say = (line: string): void => void notes.push(line);
-  const state = await readPast(location, point, { ...narrator, say, warn: (line) => say(`Warning: ${line}`) });
+  const warn = (line: string): void => say(`Warning: ${line}`);
+  const { state } = await readBackup(location, pointOf(point), { ...narrator, say, warn });
   const headers = { notes: packMessage(notes.slice(0, MAX_NOTES)) };
   // When a pod closes a connection, Kubernetes can drop the bytes that are still on their way.
   const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: 0 }, (call, answer) => {

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { isPlainObject } from "../../base/input/checks.ts";
 
 const RECORD_PREFIX = "applied.synod.dev/";
 
@@ -32,8 +33,8 @@ function mergePatch(earlier: readonly Fields[], wanted: Fields): Fields {
     const value = wanted[name];
     const before = earlier.map((fields) => fields[name]);
     if (before.every((old) => isDeepStrictEqual(old, value))) return [];
-    const objects = before.map((old) => (isObject(old) ? old : {}));
-    return [[name, isObject(value) ? mergePatch(objects, value) : (value ?? null)]];
+    const objects = before.map((old) => (isPlainObject(old) ? old : {}));
+    return [[name, isPlainObject(value) ? mergePatch(objects, value) : (value ?? null)]];
   });
   return Object.fromEntries(changes);
 }
@@ -44,8 +45,4 @@ function parseSpec(what: string, json: string): Fields {
   } catch {
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${what} is not JSON.`);
   }
-}
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

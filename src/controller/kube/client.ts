@@ -7,11 +7,8 @@ import {
   type ResponseContext,
 } from "@kubernetes/client-node";
 import { MANAGER } from "../manifests/labels.ts";
-import { answeredError, isOutcome, KubeError, unansweredError } from "./kube-error.ts";
+import { answeredError, KubeError, unansweredError, tolerate } from "./kube-error.ts";
 import { isKind, type Kind, pathOf, type Place } from "./resources.ts";
-
-/** The field manager for everything that the controller applies. */
-export const FIELD_MANAGER = MANAGER;
 
 /** The API group of SecurityContextConstraints, which only OpenShift has. */
 const OPENSHIFT_GROUP = "security.openshift.io";
@@ -56,8 +53,7 @@ export interface WatchRequest extends ListQuery {
 
 export interface ApplyOptions {
   readonly fieldManager?: string;
-  /** Take over fields that other managers own. The controller does this to undo manual edits. */
-  readonly force?: boolean;
+
   readonly subresource?: "status";
   /** The server checks the request, and changes nothing. */
   readonly dryRun?: boolean;
@@ -70,13 +66,14 @@ export interface Preconditions {
 }
 
 interface Exchange {
-  readonly method: keyof typeof HttpMethod;
-  readonly path: string;
-  readonly query?: Readonly<Record<string, string>>;
+  /** Default: GET. */
+  readonly method?: keyof typeof HttpMethod;
+  readonly query?: Readonly<Record<string, string | undefined>>;
   readonly body?: unknown;
   readonly contentType?: string;
   readonly accept?: string;
-  readonly signal: AbortSignal;
+  /** Default: a timeout of `REQUEST_MS`. */
+  readonly signal?: AbortSignal;
 }
 
 /** A request, for metrics and tests. */
@@ -107,12 +104,7 @@ export class KubeClient {
   /** Null if the object does not exist. `trim` drops unneeded fields. */
   async get<T extends KubernetesObject>(place: Place, trim = (object: T): T => object): Promise<T | null> {
     this.#onRequest({ verb: "get", kind: place.kind });
-    try {
-      return trim(await this.#call<T>("GET", place));
-    } catch (error) {
-      if (isOutcome(error, "notFound")) return null;
-      throw error;
-    }
+    return this.#call<T>("GET", place).then(trim, tolerate("notFound"));
   }
 
   /**
@@ -121,11 +113,7 @@ export class KubeClient {
   async assignsUsers(): Promise<boolean> {
     if (this.#assignsUsers === null) {
       const path = `/apis/${OPENSHIFT_GROUP}`;
-      const response = await this.#exchange(`GET ${path}`, {
-        method: "GET",
-        path,
-        signal: AbortSignal.timeout(REQUEST_MS),
-      });
+      const response = await this.#exchange(`GET ${path}`, path);
       const { httpStatusCode: status } = response;
       const text = await response.body.text();
       if (status >= 500 || status === 429) throw answeredError(`GET ${path}`, status, text);
@@ -148,11 +136,7 @@ export class KubeClient {
     const what = `GET ${pathOf(place)}`;
     let [next, limit, bytes] = ["", PAGE_OBJECTS, 0];
     for (let page = 0; page < MAX_PAGES; page++) {
-      const body = await this.#page(place, {
-        ...definedOf(query),
-        limit: String(limit),
-        ...(next === "" ? {} : { continue: next }),
-      });
+      const body = await this.#page(place, { ...query, limit: String(limit), continue: next || undefined });
       bytes += body?.length ?? Infinity;
       if (trim === undefined ? bytes > MAX_LIST_BYTES : body === null && limit === 1) break;
       limit = nextLimit(limit, body);
@@ -166,15 +150,10 @@ export class KubeClient {
   }
 
   /** Null if the page is too large. */
-  async #page(place: Place, query: Readonly<Record<string, string>>): Promise<Buffer | null> {
+  async #page(place: Place, query: NonNullable<Exchange["query"]>): Promise<Buffer | null> {
     const path = pathOf(place);
     const what = `GET ${path}`;
-    const response = await this.#exchange(what, {
-      method: "GET",
-      path,
-      query,
-      signal: AbortSignal.timeout(REQUEST_MS),
-    });
+    const response = await this.#exchange(what, path, { query });
     const parts: Uint8Array[] = [];
     let bytes = 0;
     try {
@@ -195,8 +174,7 @@ export class KubeClient {
   async document<T>(path: string): Promise<T> {
     this.#onRequest({ verb: "get", kind: "Document" });
     const what = `GET ${path}`;
-    const signal = AbortSignal.timeout(REQUEST_MS);
-    return readJson(what, await this.#exchange(what, { method: "GET", path, accept: "*/*", signal }), false);
+    return readJson(what, await this.#exchange(what, path, { accept: "*/*" }), false);
   }
 
   /** Requests a token for a ServiceAccount, as `kubectl create token` does. */
@@ -217,17 +195,17 @@ export class KubeClient {
   create<T extends KubernetesObject>(object: T): Promise<T> {
     const { kind, namespace } = placeOf(object);
     this.#onRequest({ verb: "create", kind });
-    return this.#call("POST", { kind, namespace }, { fieldManager: FIELD_MANAGER }, object);
+    return this.#call("POST", { kind, namespace }, { fieldManager: MANAGER }, object);
   }
 
-  /** Server-side apply: creates the object if needed, and sets the given fields. */
+  /** Server-side apply: creates the object if needed, and takes the given fields over from other managers. */
   apply<T extends KubernetesObject>(
     object: T,
-    { fieldManager = FIELD_MANAGER, force = true, subresource, dryRun = false }: ApplyOptions = {},
+    { fieldManager = MANAGER, subresource, dryRun = false }: ApplyOptions = {},
   ): Promise<T> {
     const place = { ...placeOf(object), ...(subresource === undefined ? {} : { subresource }) };
     this.#onRequest({ verb: "apply", kind: place.kind });
-    const query = { fieldManager, force: String(force), ...(dryRun ? { dryRun: "All" } : {}) };
+    const query = { fieldManager, force: "true", ...(dryRun ? { dryRun: "All" } : {}) };
     return this.#call("PATCH", place, query, object, "application/apply-patch+yaml");
   }
 
@@ -235,7 +213,7 @@ export class KubeClient {
    * Sends a JSON merge patch. `metadata.uid` and `metadata.resourceVersion` act as preconditions: `conflict` if they
    * differ.
    */
-  patch<T extends KubernetesObject>(place: Place, patch: object, fieldManager = FIELD_MANAGER): Promise<T> {
+  patch<T extends KubernetesObject>(place: Place, patch: object, fieldManager = MANAGER): Promise<T> {
     this.#onRequest({ verb: "patch", kind: place.kind });
     return this.#call("PATCH", place, { fieldManager }, patch, "application/merge-patch+json");
   }
@@ -252,11 +230,7 @@ export class KubeClient {
   ): Promise<void> {
     this.#onRequest({ verb: "delete", kind: place.kind });
     const options = { kind: "DeleteOptions", apiVersion: "v1", propagationPolicy, preconditions, gracePeriodSeconds };
-    try {
-      await this.#call("DELETE", place, {}, options);
-    } catch (error) {
-      if (!isOutcome(error, "notFound")) throw error;
-    }
+    await this.#call("DELETE", place, {}, options).catch(tolerate("notFound"));
   }
 
   /**
@@ -266,7 +240,7 @@ export class KubeClient {
   async watch(place: Place, { resourceVersion, seconds, onEvent, signal, ...query }: WatchRequest): Promise<void> {
     this.#onRequest({ verb: "watch", kind: place.kind });
     const parameters = {
-      ...definedOf(query),
+      ...query,
       watch: "true",
       allowWatchBookmarks: "true",
       resourceVersion,
@@ -275,42 +249,29 @@ export class KubeClient {
     // Without this timeout, a silently broken connection would make the informer miss all further changes.
     const bound = AbortSignal.any([signal, AbortSignal.timeout(seconds * 1_000 + REQUEST_MS)]);
     const what = `WATCH ${pathOf(place)}`;
-    const response = await this.#exchange(what, {
-      method: "GET",
-      path: pathOf(place),
-      query: parameters,
-      signal: bound,
-    });
+    const response = await this.#exchange(what, pathOf(place), { query: parameters, signal: bound });
     if (response.httpStatusCode !== 200) throw answeredError(what, response.httpStatusCode, await response.body.text());
     await readLines(what, response, onEvent);
   }
 
   async #call<T>(
-    method: Exchange["method"],
+    method: keyof typeof HttpMethod,
     place: Place,
     query: Readonly<Record<string, string>> = {},
     body?: unknown,
     contentType = "application/json",
   ): Promise<T> {
     const what = `${method} ${pathOf(place)}`;
-    const signal = AbortSignal.timeout(REQUEST_MS);
-    const response = await this.#exchange(what, {
-      method,
-      path: pathOf(place),
-      query,
-      signal,
-      ...(body === undefined ? {} : { body, contentType }),
-    });
+    const response = await this.#exchange(what, pathOf(place), { method, query, body, contentType });
     return readJson(what, response, place.kind === "Secret");
   }
 
-  async #exchange(
-    what: string,
-    { method, path, query = {}, body, contentType, accept = "application/json", signal }: Exchange,
-  ): Promise<ResponseContext> {
+  async #exchange(what: string, path: string, exchange: Exchange = {}): Promise<ResponseContext> {
+    const { method = "GET", query = {}, body, contentType, accept = "application/json" } = exchange;
+    const signal = exchange.signal ?? AbortSignal.timeout(REQUEST_MS);
     try {
       const request = await this.#request(method, path);
-      for (const [name, value] of Object.entries(query)) request.setQueryParam(name, value);
+      for (const [name, value] of Object.entries(query)) if (value !== undefined) request.setQueryParam(name, value);
       request.setHeaderParam("accept", accept);
       if (body !== undefined) {
         request.setHeaderParam("content-type", contentType ?? "application/json");
@@ -325,7 +286,7 @@ export class KubeClient {
     }
   }
 
-  async #request(method: Exchange["method"], path: string): Promise<RequestContext> {
+  async #request(method: keyof typeof HttpMethod, path: string): Promise<RequestContext> {
     const server = this.#config.getCurrentCluster()?.server;
     if (server === undefined) throw new Error("the kubeconfig names no cluster");
     const request = new RequestContext(`${server.replace(/\/$/, "")}${path}`, HttpMethod[method]);
@@ -386,11 +347,4 @@ function placeOf({ kind = "", metadata }: KubernetesObject): Place {
   if (!isKind(kind))
     throw new KubeError("invalid", `The controller does not manage objects of kind "${kind.slice(0, 64)}".`);
   return { kind, namespace: metadata?.namespace, name: metadata?.name };
-}
-
-function definedOf({ labelSelector, fieldSelector }: ListQuery): Record<string, string> {
-  return {
-    ...(labelSelector === undefined ? {} : { labelSelector }),
-    ...(fieldSelector === undefined ? {} : { fieldSelector }),
-  };
 }

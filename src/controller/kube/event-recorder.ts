@@ -1,7 +1,7 @@
 import { type KubernetesObject, V1MicroTime } from "@kubernetes/client-node";
 import type { KubeClient } from "./client.ts";
 import type { Clock } from "../../base/time/clock.ts";
-import { isOutcome } from "./kube-error.ts";
+import { tolerate } from "./kube-error.ts";
 import type { ReasonName } from "../resource/reasons.ts";
 import { apiVersionOf } from "./resources.ts";
 
@@ -80,11 +80,7 @@ export class EventRecorder {
   }
 
   async #sendOnce(regarding: Regarding, text: EventText): Promise<void> {
-    try {
-      await this.#options.client.create(this.#event(regarding, text));
-    } catch (error) {
-      if (!isOutcome(error, "alreadyExists")) throw error;
-    }
+    await this.#options.client.create(this.#event(regarding, text)).catch(tolerate("alreadyExists"));
   }
 
   async #send(regarding: Regarding, text: EventText): Promise<void> {

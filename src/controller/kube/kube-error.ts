@@ -37,6 +37,14 @@ export function isOutcome(error: unknown, ...outcomes: readonly KubeOutcome[]): 
   return error instanceof KubeError && outcomes.includes(error.outcome);
 }
 
+/** For `catch`: turns these outcomes into null, and throws any other error. */
+export function tolerate(...outcomes: readonly KubeOutcome[]): (error: unknown) => null {
+  return (error) => {
+    if (!isOutcome(error, ...outcomes)) throw error;
+    return null;
+  };
+}
+
 /**
  * Converts an error response. `what` names the request. With `secret`, the server's explanation is left out, because it
  * may quote the request body.

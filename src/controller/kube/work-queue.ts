@@ -26,7 +26,7 @@ export class WorkQueue {
   readonly #working = new Map<string, Promise<void>>();
   /** Keys that were added while they were being processed. */
   readonly #again = new Set<string>();
-  readonly #later = new Map<string, { readonly atMs: number; readonly cancel: Cancel }>();
+  readonly #later = new Map<string, Cancel>();
   readonly #failures = new Map<string, number>();
   #running = false;
 
@@ -54,14 +54,14 @@ export class WorkQueue {
     this.#waiting.clear();
     this.#again.clear();
     this.#failures.clear();
-    for (const { cancel } of this.#later.values()) cancel();
+    for (const cancel of this.#later.values()) cancel();
     this.#later.clear();
     await Promise.all(this.#working.values());
   }
 
   add(key: string): void {
     if (!this.#running) return;
-    this.#later.get(key)?.cancel();
+    this.#later.get(key)?.();
     this.#later.delete(key);
     if (this.#working.has(key)) this.#again.add(key);
     else this.#waiting.add(key);
@@ -69,23 +69,10 @@ export class WorkQueue {
   }
 
   /** Adds the key after `delayMs` milliseconds, unless it is added earlier. */
-  addLater(key: string, delayMs: number): void {
+  #addLater(key: string, delayMs: number): void {
     if (!this.#running) return;
-    const { clock } = this.#options;
-    const atMs = clock.nowMs() + delayMs;
-    const present = this.#later.get(key);
-    if (this.#waiting.has(key) || (present !== undefined && present.atMs <= atMs)) return;
-    present?.cancel();
-    this.#later.set(key, { atMs, cancel: clock.schedule(delayMs, () => this.add(key)) });
-  }
-
-  /** Removes the key from the queue and resets its failure count. */
-  forget(key: string): void {
-    this.#waiting.delete(key);
-    this.#again.delete(key);
-    this.#failures.delete(key);
-    this.#later.get(key)?.cancel();
-    this.#later.delete(key);
+    const cancel = this.#options.clock.schedule(delayMs, () => this.add(key));
+    this.#later.set(key, cancel);
   }
 
   #fill(): void {
@@ -105,7 +92,7 @@ export class WorkQueue {
       this.#working.delete(key);
       this.#failures.delete(key);
       if (this.#again.delete(key)) this.add(key);
-      else if (delayMs !== null) this.addLater(key, delayMs);
+      else if (delayMs !== null) this.#addLater(key, delayMs);
     } catch (error) {
       this.#working.delete(key);
       onError(key, error);
@@ -124,6 +111,6 @@ export class WorkQueue {
     this.#again.delete(key);
     const failures = (this.#failures.get(key) ?? 0) + 1;
     this.#failures.set(key, failures);
-    this.addLater(key, backOffMs(BACK_OFF, failures, clock.random()));
+    this.#addLater(key, backOffMs(BACK_OFF, failures, clock.random()));
   }
 }

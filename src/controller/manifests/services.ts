@@ -1,4 +1,4 @@
-import type { V1Service, V1ServicePort } from "@kubernetes/client-node";
+import type { V1Service, V1ServicePort, V1ObjectMeta, V1ServiceSpec } from "@kubernetes/client-node";
 import { ETCD_PORT, MEMBER_PORT } from "../../base/defaults.ts";
 import { ETCD_PORT_NAME, MEMBER_PORT_NAME, namesOf, ROLE_LABEL } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
@@ -13,19 +13,9 @@ export const LEADER_ROLE = "leader";
  * have connected.
  */
 export function membersService(cluster: PaxosCluster): V1Service {
-  const { metadata } = cluster;
-  return {
-    apiVersion: "v1",
-    kind: "Service",
-    metadata: ownedMetadata(cluster, namesOf(metadata.name).members),
-    spec: {
-      type: "ClusterIP",
-      clusterIP: "None",
-      publishNotReadyAddresses: true,
-      selector: memberLabels(metadata.name),
-      ports: portsOf(cluster),
-    },
-  };
+  const { name } = cluster.metadata;
+  const headless = { clusterIP: "None", publishNotReadyAddresses: true };
+  return service(cluster, ownedMetadata(cluster, namesOf(name).members), { ...headless, selector: memberLabels(name) });
 }
 
 /** The Service for clients. It selects any ready member; members forward requests to the leader. */
@@ -37,17 +27,8 @@ export function clientService(cluster: PaxosCluster): V1Service {
     ...(loadBalancerClass === undefined ? {} : { loadBalancerClass }),
     loadBalancerSourceRanges: [...loadBalancerSourceRanges],
   };
-  return {
-    apiVersion: "v1",
-    kind: "Service",
-    metadata: { ...owned, annotations: { ...owned.annotations, ...annotations } },
-    spec: {
-      type,
-      ...(type === "LoadBalancer" ? balancer : {}),
-      selector: memberLabels(metadata.name),
-      ports: portsOf(cluster),
-    },
-  };
+  const own = { type, ...(type === "LoadBalancer" ? balancer : {}), selector: memberLabels(metadata.name) };
+  return service(cluster, { ...owned, annotations: { ...owned.annotations, ...annotations } }, own);
 }
 
 /**
@@ -55,17 +36,13 @@ export function clientService(cluster: PaxosCluster): V1Service {
  * election.
  */
 export function leaderService(cluster: PaxosCluster): V1Service {
-  const { metadata } = cluster;
-  return {
-    apiVersion: "v1",
-    kind: "Service",
-    metadata: ownedMetadata(cluster, namesOf(metadata.name).leader),
-    spec: {
-      type: "ClusterIP",
-      selector: { ...memberLabels(metadata.name), [ROLE_LABEL]: LEADER_ROLE },
-      ports: portsOf(cluster),
-    },
-  };
+  const { name } = cluster.metadata;
+  const selector = { ...memberLabels(name), [ROLE_LABEL]: LEADER_ROLE };
+  return service(cluster, ownedMetadata(cluster, namesOf(name).leader), { selector });
+}
+
+function service(cluster: PaxosCluster, metadata: V1ObjectMeta, own: V1ServiceSpec): V1Service {
+  return { apiVersion: "v1", kind: "Service", metadata, spec: { type: "ClusterIP", ...own, ports: portsOf(cluster) } };
 }
 
 /** Only named ports get SRV records. */

@@ -1,4 +1,5 @@
 import { sameQuantity } from "./quantity.ts";
+import { isPlainObject } from "../../base/input/checks.ts";
 
 /** Lists that server-side apply merges by a key field, so that others may add elements. */
 const KEYED_LISTS: Readonly<Record<string, string>> = {
@@ -52,7 +53,7 @@ function* compareFields(
   steps: readonly Step[],
 ): Generator<Difference, void> {
   const entries = Object.entries(desired).filter(([, value]) => value !== undefined && value !== null);
-  if (!isRecord(live)) {
+  if (!isPlainObject(live)) {
     if (entries.length > 0 || (live !== undefined && live !== null)) yield difference(steps, live, desired);
     return;
   }
@@ -91,9 +92,9 @@ function* compareElement(
   key: string,
   steps: readonly Step[],
 ): Generator<Difference, void> {
-  const value = isRecord(element) ? element[key] : undefined;
+  const value = isPlainObject(element) ? element[key] : undefined;
   const inner = [...steps, { element, label: String(value) }];
-  const alike = isRecord(element) ? live.filter((other) => isRecord(other) && other[key] === value) : [];
+  const alike = isPlainObject(element) ? live.filter((other) => isPlainObject(other) && other[key] === value) : [];
   if (alike.length === 0) yield difference(inner, undefined, element);
   else if (alike.every((other) => compare(element, other, "", inner).next().done !== true))
     yield* compare(element, alike[0], "", inner);
@@ -111,8 +112,4 @@ function difference(steps: readonly Step[], live: unknown, desired: unknown): Di
 export function fieldPath(path: string, name: string): string {
   if (!/^\w+$/.test(name)) return `${path}[${name}]`;
   return path === "" ? name : `${path}.${name}`;
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,10 +1,17 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { Condition, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
-import type { ExposedClaim, KeptObject } from "./observed.ts";
+import type { ExposedClaim, KeptObject, ObservedBootstrap } from "./observed.ts";
 
 /** A problem to report as an Event of the PaxosCluster. Completed actions are reported when they are done, not here. */
 export interface Notice extends Pick<Condition, "reason" | "message"> {
   readonly type: "Normal" | "Warning";
+}
+
+/** The member that a pod ran when the plan was made. */
+export interface MemberInPod {
+  readonly ordinal: number;
+  readonly podUid: string;
+  readonly memberId: string;
 }
 
 /**
@@ -43,11 +50,7 @@ export type Action =
    * Creates the immutable bootstrap record. If there is one already, the next pass reads it. `cluster` is the id of an
    * existing cluster, or null for a new one.
    */
-  | {
-      readonly type: "createBootstrap";
-      readonly cluster: string | null;
-      readonly members: readonly { readonly id: string; readonly name: string; readonly address: string }[];
-    }
+  | { readonly type: "createBootstrap"; readonly cluster: string | null; readonly members: ObservedBootstrap["voters"] }
   /** Deletes the record of a cluster that is gone. Must be refused if a fresh list shows a claim or a StatefulSet. */
   | { readonly type: "deleteBootstrap"; readonly uid: string }
   /** Sends the bootstrap record to the member in a pod. */
@@ -55,23 +58,9 @@ export type Action =
   /**
    * Adds a learner and sends it the bootstrap record. Idempotent: a learner that is already listed is not added twice.
    */
-  | {
-      readonly type: "addLearner";
-      readonly ordinal: number;
-      readonly podUid: string;
-      readonly memberId: string;
-      readonly address: string;
-      readonly configuration: number;
-    }
+  | ({ readonly type: "addLearner"; readonly address: string; readonly configuration: number } & MemberInPod)
   /** Writes the member's new address into the configuration. Refused unless that member responds at that address. */
-  | {
-      readonly type: "changeAddress";
-      readonly ordinal: number;
-      readonly podUid: string;
-      readonly memberId: string;
-      readonly address: string;
-      readonly configuration: number;
-    }
+  | ({ readonly type: "changeAddress"; readonly address: string; readonly configuration: number } & MemberInPod)
   | { readonly type: "promote"; readonly id: string; readonly replaces: string | null; readonly configuration: number }
   | { readonly type: "removeMember"; readonly id: string; readonly name: string; readonly configuration: number }
   /** `to` is the id of a voter. */
@@ -83,7 +72,7 @@ export type Action =
    * removed, is fenced as corrupt or copied, or belongs to no cluster (it was removed before it had joined
    * completely).
    */
-  | { readonly type: "resetMember"; readonly ordinal: number; readonly podUid: string; readonly memberId: string }
+  | ({ readonly type: "resetMember" } & MemberInPod)
   | { readonly type: "deletePod"; readonly name: string; readonly uid: string }
   /**
    * Must be refused if a fresh read shows a pod that uses the claim, or a StatefulSet that needs it: the plan may be

@@ -7,7 +7,7 @@ import { restoreCommand } from "./disaster-commands.ts";
 import type { ObservedMember } from "./observed.ts";
 import { claimedOrdinals } from "./replicas.ts";
 import { isInitialMember, ordinalsBelow, type Situation } from "./situation.ts";
-import { act, type Step, wait } from "./step.ts";
+import { act, type Step, wait, nameList } from "./step.ts";
 
 /**
  * Creates the bootstrap record of a cluster that has never existed before (rule 13, lost disk, new member). First every
@@ -45,7 +45,7 @@ export function planBootstrap(situation: Situation): Step | null {
     .map(({ id, name, ordinal }) => ({ id, name, address: memberAddress(cluster, ordinal) }));
   return act(
     [{ type: "createBootstrap", cluster: null, members: initialMembers }],
-    `Bootstrapping a cluster of ${desired}: ${initialMembers.map(({ name }) => name).join(", ")}.`,
+    `Bootstrapping a cluster of ${desired}: ${nameList(initialMembers)}.`,
   );
 }
 
@@ -73,7 +73,7 @@ export function confirmBootstrap(situation: Situation): Step | null {
   if (bootstrap === null) return null;
   const missing = [...members.values()].filter((member) => isBlank(member) && isInitialMember(situation, member.id));
   if (missing.length === 0) return null;
-  const names = missing.map(({ name }) => name).join(", ");
+  const names = nameList(missing);
   return act(
     missing.map(({ ordinal, id }) => ({ type: "bootstrap", ordinal, memberId: id })),
     `Sending the bootstrap record of cluster ${bootstrap.cluster} to ${names}.`,

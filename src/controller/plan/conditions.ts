@@ -11,7 +11,7 @@ import { secureOf } from "./security.ts";
 import { configuredAt, isStarting, ordinalsBelow, type Situation } from "./situation.ts";
 import { spreadOf } from "./spread.ts";
 import { holds, type Problem, type Reason, STOPPED, type Verdict } from "./step.ts";
-import { rfc3339 } from "./time.ts";
+import { rfc3339 } from "../../base/text/rfc3339.ts";
 import { remarksOn } from "./unmet-fields.ts";
 import { faultsAmong } from "./warnings.ts";
 import { recovering } from "./recovery.ts";

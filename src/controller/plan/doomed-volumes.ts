@@ -1,7 +1,7 @@
 import { claimName } from "../resource/names.ts";
 import type { ObservedPod } from "./observed.ts";
 import type { Situation } from "./situation.ts";
-import type { Reason } from "./step.ts";
+import { type Reason, nameList } from "./step.ts";
 
 /**
  * The pods whose claims somebody has deleted. Kubernetes keeps such a volume only for as long as its pod exists. While
@@ -24,7 +24,7 @@ export function doomedVolumes(situation: Situation): Reason | null {
     message:
       `Somebody deleted the claims ${pods.map(({ ordinal }) => claimName(name, ordinal)).join(", ")}. Each volume is ` +
       `lost when its pod is deleted, so the controller deletes no pod. Save a backup now. ${grow}Then delete these pods ` +
-      `one at a time, each only while the pods of all other members are ready: ${pods.map((pod) => pod.name).join(", ")}. ` +
+      `one at a time, each only while the pods of all other members are ready: ${nameList(pods)}. ` +
       "Each pod gets a new volume and copies the data.",
   };
 }

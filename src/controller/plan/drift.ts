@@ -6,7 +6,7 @@ import { ownersOf } from "../manifests/managed-fields.ts";
 import { type Difference, differences } from "../manifests/subset.ts";
 import { DESIRED_ANNOTATION } from "../resource/names.ts";
 import type { Reason } from "./step.ts";
-import { parseRfc3339 } from "./time.ts";
+import { parseRfc3339 } from "../../base/text/rfc3339.ts";
 
 /** A manager that changes a field this soon after the controller has set it is reacting to the controller. */
 const REACTION_MS = 2_000;

@@ -1,19 +1,11 @@
+import { isPlainObject } from "../../base/input/checks.ts";
+
 /** Deep equality of JSON values. Key order does not matter, and an undefined field equals a missing one. */
 export function equalJson(one: unknown, other: unknown): boolean {
   if (one === other) return true;
-  if (Array.isArray(one) || Array.isArray(other)) {
-    return (
-      Array.isArray(one) &&
-      Array.isArray(other) &&
-      one.length === other.length &&
-      one.every((element, index) => equalJson(element, other[index]))
-    );
-  }
-  if (!isRecord(one) || !isRecord(other)) return false;
+  if (Array.isArray(one) && Array.isArray(other))
+    return one.length === other.length && one.every((element, index) => equalJson(element, other[index]));
+  if (!isPlainObject(one) || !isPlainObject(other)) return false;
   const names = new Set([...Object.keys(one), ...Object.keys(other)]);
   return [...names].every((name) => equalJson(one[name], other[name]));
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
 }

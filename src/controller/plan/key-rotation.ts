@@ -4,7 +4,7 @@ import { podOrdinalOf } from "./configured-members.ts";
 import type { ObservedMember, ObservedSecret } from "./observed.ts";
 import { lackingCredentials } from "./security.ts";
 import { ordinalsBelow, type Situation } from "./situation.ts";
-import { type Step, wait } from "./step.ts";
+import { type Step, wait, nameList } from "./step.ts";
 
 /** After this long, ask a kubelet again to mount the key: it may have read the old Secret, or have been offline. */
 const ANNOUNCE_MS = 15_000;
@@ -63,7 +63,7 @@ function announceKey(situation: Situation, { current, madeMs }: ObservedSecret):
 export function awaitKey({ members, observed: { secret, nowMs }, name }: Situation): Step | null {
   const lacking = secret === null ? [] : lackingKey(members, secret.current);
   if (secret === null || lacking.length === 0) return null;
-  const names = lacking.map((member) => member.name).join(", ");
+  const names = nameList(lacking);
   const meanwhile =
     secret.previous !== null
       ? "Meanwhile they use the previous key."

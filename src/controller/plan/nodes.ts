@@ -3,7 +3,7 @@ import { podName } from "../resource/names.ts";
 import { isLive, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, Observed } from "./observed.ts";
 import { byOrdinal, configuredAt, type Situation } from "./situation.ts";
-import { parseRfc3339 } from "./time.ts";
+import { parseRfc3339 } from "../../base/text/rfc3339.ts";
 
 /** A member that is silent for this long is reported. Kubernetes needs about 50 s to notice a dead node. */
 const SILENT_MS = 10_000;

@@ -1,6 +1,6 @@
 import type { KubernetesObject, V1Taint } from "@kubernetes/client-node";
 import type { Condition, AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
-import type { Health, Status } from "../../api/types.ts";
+import type { Status } from "../../api/types.ts";
 import type { SecurityStatus } from "../../security/access/security-status.ts";
 import type { Installation } from "../resource/installation.ts";
 
@@ -79,25 +79,14 @@ export interface ObservedNode {
 }
 
 /** The member process in a pod, as it describes itself when asked directly. */
-export interface ObservedMember {
+export interface ObservedMember extends Pick<
+  Status,
+  "name" | "id" | "cluster" | "role" | "fence" | "chosen" | "health" | "keys" | "cpuThrottled" | "security"
+> {
   readonly ordinal: number;
   /** The uid of the pod that responded. */
   readonly podUid: string;
-  readonly name: string;
-  readonly id: string;
-  /** Null while the member belongs to no cluster. */
-  readonly cluster: string | null;
-  readonly role: "leader" | "follower" | "candidate" | "learner" | "removed" | "fenced";
-  readonly fence: Status["fence"];
-  /** The highest slot that it knows to be chosen. */
-  readonly chosen: number;
   readonly forks?: readonly { readonly name: string }[] | undefined;
-  readonly health: Health;
-  /** Fingerprints of the keys that the member accepts. The first is the one it signs its own calls with. */
-  readonly keys: readonly string[];
-  /** The fraction of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
-  readonly cpuThrottled: number;
-  readonly security: SecurityStatus;
   readonly origin?: Status["origin"];
   readonly archive?: Status["archive"];
   readonly archives?: Status["archives"];

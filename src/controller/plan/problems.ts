@@ -20,7 +20,7 @@ import {
   type Situation,
   unreadyMs,
 } from "./situation.ts";
-import type { Problem, Reason } from "./step.ts";
+import { type Problem, type Reason, nameList } from "./step.ts";
 import { unmetFields } from "./unmet-fields.ts";
 import { startAfresh, withVolumeCure } from "./volume-advice.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
@@ -148,7 +148,7 @@ function majorityLost({ configuration, members, name, observed }: Situation): Re
     : {
         reason: "MajorityLost",
         message:
-          `The volumes of ${lost.map((voter) => voter.name).join(", ")} are lost. The other members are too few to serve, ` +
+          `The volumes of ${nameList(lost)} are lost. The other members are too few to serve, ` +
           "and the cluster cannot recover by itself. Restore the volumes if you can. Otherwise run " +
           `${recoverCommand(observed.cluster)}. Writes may be lost.${found}`,
       };

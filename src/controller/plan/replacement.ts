@@ -1,15 +1,13 @@
 import { isLive, podOrdinalOf, votersOf } from "./configured-members.ts";
 import { joinStep } from "./joining.ts";
-import type { ConfiguredMember, ObservedConfiguration, ObservedMember } from "./observed.ts";
+import type { ConfiguredMember, ObservedConfiguration } from "./observed.ts";
 import { configuredAt, isForeign, type Situation } from "./situation.ts";
 import { type Step, wait } from "./step.ts";
 
 interface LostVoter {
   readonly ordinal: number;
   readonly voter: ConfiguredMember;
-  /** The new member in the voter's pod. */
-  readonly successor: ObservedMember;
-  /** Whether the successor has already joined as a learner. */
+  /** Whether the new member in the voter's pod has already joined as a learner. */
   readonly joining: boolean;
 }
 
@@ -43,6 +41,6 @@ function lostVoters(situation: Situation, stable: ObservedConfiguration): LostVo
     if (ordinal === null || ordinal >= desired || successor === undefined) return [];
     if (successor.id === voter.id || isForeign(situation, successor)) return [];
     const joining = configuredAt(situation, stable, ordinal).some(({ id }) => id === successor.id);
-    return [{ ordinal, voter, successor, joining }];
+    return [{ ordinal, voter, joining }];
   });
 }

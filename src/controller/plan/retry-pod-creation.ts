@@ -2,7 +2,7 @@ import { objectKey } from "../manifests/desired-objects.ts";
 import { namesOf, POD_RETRY_ANNOTATION } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
 import { ordinalsBelow, type Situation, unreadyMs } from "./situation.ts";
-import { parseRfc3339, rfc3339 } from "./time.ts";
+import { parseRfc3339, rfc3339 } from "../../base/text/rfc3339.ts";
 
 /** Retry when members have been unready for this long. */
 const UNREADY_MS = 5_000;

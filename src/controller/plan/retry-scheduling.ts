@@ -1,6 +1,6 @@
 import type { Action } from "./actions.ts";
 import type { Situation } from "./situation.ts";
-import { rfc3339 } from "./time.ts";
+import { rfc3339 } from "../../base/text/rfc3339.ts";
 
 /** The delay between retries, and between the pod's creation and the first retry. */
 const RETRY_MS = 10_000;

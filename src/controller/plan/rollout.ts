@@ -2,8 +2,8 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { isLive, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedPod } from "./observed.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
-import { act, type Step, STOPPED, wait } from "./step.ts";
-import { parseRfc3339 } from "./time.ts";
+import { act, type Step, STOPPED, wait, nameList } from "./step.ts";
+import { parseRfc3339 } from "../../base/text/rfc3339.ts";
 
 /** After this long without a majority, replacing an unready member cannot make things worse. */
 const HOPELESS_MS = 120_000;
@@ -27,7 +27,7 @@ export function planRollout(situation: Situation): Step | null {
   const all = podsBelow(situation, desired);
   const awaited = all === null ? null : all.filter((pod) => pod.terminating || (!pod.ready && !outdated.includes(pod)));
   if (all === null || awaited === null || awaited.length > 0) {
-    const missing = awaited === null ? "Kubernetes to create the missing pods" : `${namesOf(awaited)} to be ready`;
+    const missing = awaited === null ? "Kubernetes to create the missing pods" : `${nameList(awaited)} to be ready`;
     return wait(`${outdated.length} of ${desired} pods are still outdated. Waiting for ${missing}.`);
   }
   const unready = outdated.filter(({ ready }) => !ready);
@@ -40,7 +40,7 @@ export function planRollout(situation: Situation): Step | null {
  */
 function replaceUnready(situation: Situation, unready: readonly ObservedPod[]): Step {
   const { stable } = situation;
-  const waiting = wait(`Waiting for ${namesOf(unready)} to be ready, or for the other members to form a majority.`);
+  const waiting = wait(`Waiting for ${nameList(unready)} to be ready, or for the other members to form a majority.`);
   if (stable === null) {
     const [pod] = leaderLast(situation, unready);
     return pod !== undefined && quorumLostMs(situation) >= HOPELESS_MS ? replace(pod) : waiting;
@@ -126,8 +126,4 @@ function quorumLostMs({ observed: { cluster, nowMs } }: Situation): number {
   const quorate = cluster.status?.conditions?.find(({ type }) => type === "Quorate");
   if (quorate?.status !== "False" || quorate.reason === STOPPED.reason) return 0;
   return Math.max(0, nowMs - (parseRfc3339(quorate.lastTransitionTime) ?? nowMs));
-}
-
-function namesOf(pods: readonly ObservedPod[]): string {
-  return pods.map(({ name }) => name).join(", ");
 }

@@ -3,7 +3,7 @@ import { hasLiveQuorum, isLive, learnersOf, podOrdinalOf, votersOf } from "./con
 import { joinStep } from "./joining.ts";
 import type { ConfiguredMember } from "./observed.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
-import { act, refuse, type Step, wait } from "./step.ts";
+import { act, refuse, type Step, wait, nameList } from "./step.ts";
 import { keepsFork } from "./forks.ts";
 
 /**
@@ -25,7 +25,8 @@ export function planScaleDown(situation: Situation): Step | null {
       `Removing ${member.name} to scale down to ${desired}.`,
     );
   const kept = leaving(stable.members).filter((member) => keepsFork(situation, ordinalOf(member)));
-  if (kept.length > 0) return wait(`Waiting for somebody to clear the alarm about the fork of ${namesOf(kept)}.`, null);
+  if (kept.length > 0)
+    return wait(`Waiting for somebody to clear the alarm about the fork of ${nameList(kept)}.`, null);
   const [learner] = leaving(learnersOf(stable)).sort((one, other) => ordinalOf(other) - ordinalOf(one));
   if (learner !== undefined) return remove(learner);
 
@@ -41,12 +42,12 @@ export function planScaleDown(situation: Situation): Step | null {
   if (next === undefined) return null;
   const staying = voters.filter((member) => ordinalOf(member) < desired);
   if (staying.length === 0)
-    return wait(`Waiting for a remaining member to become a voter before ${namesOf(going)} can be removed.`);
+    return wait(`Waiting for a remaining member to become a voter before ${nameList(going)} can be removed.`);
   if (!hasLiveQuorum(staying)) {
-    const silent = namesOf(staying.filter((member) => !isLive(member)));
+    const silent = nameList(staying.filter((member) => !isLive(member)));
     return refuse(
       "ScaleDownRefused",
-      `Cannot scale down to ${desired}: the remaining members (${namesOf(staying)}) would have no live majority. ` +
+      `Cannot scale down to ${desired}: the remaining members (${nameList(staying)}) would have no live majority. ` +
         `No contact with: ${silent}. Bring them back, or restore spec.replicas.`,
     );
   }
@@ -69,8 +70,4 @@ export function planScaleUp(situation: Situation): Step | null {
     `Waiting for ${missing.map((ordinal) => podName(name, ordinal)).join(", ")} to start and answer.`,
   );
   return steps.find(({ actions }) => actions.length > 0) ?? steps[0] ?? waiting;
-}
-
-function namesOf(members: readonly ConfiguredMember[]): string {
-  return members.map(({ name }) => name).join(", ");
 }

@@ -1,7 +1,7 @@
 import type { Action } from "./actions.ts";
 import type { ObservedMember } from "./observed.ts";
 import type { Situation } from "./situation.ts";
-import { cannotTell, holds, type Reason, type Step, type Verdict, wait } from "./step.ts";
+import { cannotTell, holds, type Reason, type Step, type Verdict, wait, nameList } from "./step.ts";
 
 const FILES = ["access", "tls", "ca"] as const;
 /** Time between passes until all members have loaded the new files. */
@@ -33,7 +33,7 @@ export function awaitCredentials(situation: Situation): Step | null {
   // Waiting does not help a member that rejects a file. The Secure condition reports that case.
   const lacking = lackingCredentials(situation).filter(({ security }) => security.problems.length === 0);
   if (lacking.length === 0) return null;
-  const message = `Waiting for ${listOf(lacking)} to load the new certificate or access rules.`;
+  const message = `Waiting for ${nameList(lacking)} to load the new certificate or access rules.`;
   return wait(message, POLL_MS);
 }
 
@@ -63,8 +63,4 @@ function problemOf({ name, security }: ObservedMember, nowMs: number): Reason | 
     reason: "CredentialsUnusable",
     message: `${name} has no valid certificate. The controller issues one, unless spec.paused is true.`,
   };
-}
-
-function listOf(members: readonly ObservedMember[]): string {
-  return members.map(({ name }) => name).join(", ");
 }

@@ -1,7 +1,7 @@
 import { podName } from "../resource/names.ts";
 import { hasLiveQuorum, podOrdinalOf, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, Observed, ObservedConfiguration, ObservedMember, ObservedPod } from "./observed.ts";
-import { parseRfc3339 } from "./time.ts";
+import { parseRfc3339 } from "../../base/text/rfc3339.ts";
 import { recovering } from "./recovery.ts";
 import { writtenRecovery } from "../resource/recovery.ts";
 

@@ -9,7 +9,7 @@ import type { ObservedConfiguration } from "./observed.ts";
 import { originOf, restoredFrom } from "./restore-outcome.ts";
 import { restoredAccess } from "./restore.ts";
 import type { Situation } from "./situation.ts";
-import { rfc3339 } from "./time.ts";
+import { rfc3339 } from "../../base/text/rfc3339.ts";
 
 /** The new status of the resource, or null if the current one is right. */
 export function planStatus(situation: Situation, findings: Findings): PaxosClusterStatus | null {
@@ -32,12 +32,7 @@ function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus 
   const origin = originOf(situation);
   const source = restoredFrom(situation);
   const restored = restoredAccess(situation.observed);
-  const rotatedAt =
-    secret === null
-      ? cluster.status?.keyRotatedAt
-      : secret.previous === null
-        ? secret.rotatedAt
-        : cluster.status?.keyRotatedAt;
+  const rotatedAt = secret?.previous === null ? secret.rotatedAt : cluster.status?.keyRotatedAt;
   return {
     observedGeneration: cluster.metadata.generation,
     ...(installation === undefined ? {} : { controllerNamespace: installation.leaseNamespace }),

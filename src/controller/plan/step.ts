@@ -57,3 +57,8 @@ export function wait(message: string, againMs: number | null = AWAIT_MS): Step {
 export function refuse(reason: Reason["reason"], message: string): Step {
   return { ...NOTHING, problem: { reason, message }, againMs: AWAIT_MS };
 }
+
+/** The names of pods, claims or members, for a message. */
+export function nameList(all: readonly { readonly name: string }[]): string {
+  return all.map(({ name }) => name).join(", ");
+}

@@ -2,8 +2,8 @@ import { quantity, sameQuantity } from "../manifests/quantity.ts";
 import type { Action } from "./actions.ts";
 import type { KeptObject, ObservedClaim } from "./observed.ts";
 import { configuredAt, type Situation } from "./situation.ts";
-import type { Reason } from "./step.ts";
-import { rfc3339 } from "./time.ts";
+import { type Reason, nameList } from "./step.ts";
+import { rfc3339 } from "../../base/text/rfc3339.ts";
 import { claimMetadata, recordIn } from "../manifests/claim-metadata.ts";
 import { keepsFork } from "./forks.ts";
 
@@ -88,7 +88,7 @@ export function heldBackVolumes(situation: Situation): Reason | null {
   return {
     reason: "ObjectConflict",
     message:
-      `The controller requested ${size} for ${claims.map(({ name }) => name).join(", ")}, but an admission policy or ` +
+      `The controller requested ${size} for ${nameList(claims)}, but an admission policy or ` +
       `somebody else made it ${first.size}. Allow ${size} there. The controller asks again every hour.`,
   };
 }

@@ -3,13 +3,13 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { type Credentials, writeCredentials } from "../credentials/credentials.ts";
 import type { KubeClient } from "../kube/client.ts";
-import { isOutcome, KubeError } from "../kube/kube-error.ts";
-import { isKind } from "../kube/resources.ts";
+import { KubeError, tolerate } from "../kube/kube-error.ts";
+import { isKind, type Kind, type Place } from "../kube/resources.ts";
 import { protection } from "../manifests/kept-objects.ts";
 import { claimSelectorText } from "../manifests/labels.ts";
 import { ownerReference } from "../manifests/owner.ts";
 import type { MemberCalls } from "../member-api/member-calls.ts";
-import type { Action } from "../plan/actions.ts";
+import type { Action, MemberInPod } from "../plan/actions.ts";
 import type { KeptObject, Observed } from "../plan/observed.ts";
 import {
   claimName,
@@ -24,11 +24,12 @@ import {
   SCHEDULING_RETRY_ANNOTATION,
 } from "../resource/names.ts";
 import { bootstrapOf, makeBootstrap } from "./bootstrap-config-map.ts";
-import { announcement, drawKey, makeSecret, readKeys, secretPatch } from "./key-secret.ts";
-import type { KeyMemory } from "./key-memory.ts";
+import { announcement, drawKey, makeSecret, readKeys, secretPatch, type KeyOrigin } from "./key-secret.ts";
 import { observePod } from "./observe-objects.ts";
 import type { UrlOf } from "./observe-members.ts";
 import { claimMetadataPatch } from "../manifests/claim-metadata.ts";
+import type { ClusterKeys } from "../member-api/cluster-keys.ts";
+import type { MemberClient } from "../../engine/calls/member-client.ts";
 
 type Of<Type extends Action["type"]> = Extract<Action, { readonly type: Type }>;
 
@@ -37,8 +38,7 @@ export interface ActorOptions {
   readonly calls: MemberCalls;
   readonly credentials: Credentials;
   readonly urlOf: UrlOf;
-  readonly keyMemory: KeyMemory;
-  readonly nowMs: number;
+  readonly lastKeys: ClusterKeys | null;
   /** Throws `SYNOD_ERR_STOPPING` if this process no longer holds the Lease. Called immediately before each write. */
   readonly assertHeld: () => void;
 }
@@ -62,22 +62,20 @@ export class Actor {
   }
 
   async act(action: Action): Promise<void> {
+    const { client } = this.#options;
+    const { nowMs } = this.#observed;
     this.#options.assertHeld();
     switch (action.type) {
       case "apply":
-        return void (await this.#options.client.apply(action.object));
+        return void (await client.apply(action.object));
       case "recreateStatefulSet":
-        await this.#options.client.apply(action.dryRun, { dryRun: true });
+        await client.apply(action.dryRun, { dryRun: true });
         this.#options.assertHeld();
-        return this.#options.client.delete(
-          { kind: "StatefulSet", namespace: this.#namespace, name: namesOf(this.#name).statefulSet },
-          { uid: action.uid },
-          "Orphan",
-        );
+        return client.delete(this.#at("StatefulSet", namesOf(this.#name).statefulSet), { uid: action.uid }, "Orphan");
       case "deleteObject":
         return this.#deleteObject(action);
       case "writeCredentials":
-        return writeCredentials(this.#options.client, this.#options.credentials, this.#options.assertHeld);
+        return writeCredentials(client, this.#options.credentials, this.#options.assertHeld);
       case "createKey":
         return this.#createKey(action);
       case "rotateKey":
@@ -89,15 +87,9 @@ export class Actor {
       case "deleteBootstrap":
         return this.#deleteBootstrap(action);
       case "deletePod":
-        return this.#options.client.delete(
-          { kind: "Pod", namespace: this.#namespace, name: action.name },
-          { uid: action.uid },
-        );
+        return client.delete(this.#at("Pod", action.name), { uid: action.uid });
       case "deleteClaim":
-        return this.#options.client.delete(
-          { kind: "PersistentVolumeClaim", namespace: this.#namespace, name: action.name },
-          { uid: action.uid },
-        );
+        return client.delete(this.#at("PersistentVolumeClaim", action.name), { uid: action.uid });
       case "abandonClaim":
         return this.#abandonClaim(action);
       case "labelClaim":
@@ -120,16 +112,15 @@ export class Actor {
       case "own":
         return this.#own(action);
       case "protect":
-        return void (await this.#options.client.patch(
-          { kind: "PersistentVolumeClaim", namespace: this.#namespace, name: action.name },
-          { metadata: { uid: action.uid, ...protection(this.#name) } },
-        ));
+        return void (await client.patch(this.#at("PersistentVolumeClaim", action.name), {
+          metadata: { uid: action.uid, ...protection(this.#name) },
+        }));
       case "announceKey":
-        return this.#announceKey(action);
+        return this.#patchPod(action.pod, { annotations: { [KEY_ANNOTATION]: announcement(action.key, nowMs) } });
       case "labelLeader":
-        return this.#labelLeader(action);
+        return this.#patchPod(action.pod, { labels: { [ROLE_LABEL]: action.leads ? "leader" : null } });
       case "forgetArchive":
-        return this.#options.calls.changes(this.#contactUrl()).forgetArchive();
+        return this.#contact().forgetArchive();
       default:
         return this.#actOnMember(action);
     }
@@ -149,16 +140,14 @@ export class Actor {
       case "changeAddress":
         return this.#addMember(action);
       case "promote":
-        return void (await calls.changes(this.#contactUrl()).promote(action.id, {
+        return void (await this.#contact().promote(action.id, {
           configuration: action.configuration,
           replaces: action.replaces ?? undefined,
         }));
       case "removeMember":
-        return void (await calls
-          .changes(this.#contactUrl())
-          .remove(action.id, { configuration: action.configuration }));
+        return void (await this.#contact().remove(action.id, { configuration: action.configuration }));
       case "transferLeadership":
-        return void (await calls.changes(this.#contactUrl()).transferLeadership(action.to));
+        return void (await this.#contact().transferLeadership(action.to));
       case "resetMember":
         // The plan has checked the quorum. A damaged member may no longer know whom to ask.
         return void (await calls.changes(await this.#verifyPod(action)).reset(action.memberId, { force: true }));
@@ -167,20 +156,21 @@ export class Actor {
 
   async #deleteObject({ kind, name, uid }: Of<"deleteObject">): Promise<void> {
     if (!isKind(kind)) throw new KubeError("invalid", `The controller does not manage objects of kind "${kind}".`);
-    await this.#options.client.delete({ kind, namespace: this.#namespace, name }, { uid });
+    await this.#options.client.delete(this.#at(kind, name), { uid });
   }
 
   async #createKey({ rotatedAt }: Of<"createKey">): Promise<void> {
-    const { client, credentials, keyMemory, nowMs } = this.#options;
-    const { cluster } = this.#observed;
-    const known = keyMemory.of(cluster.metadata.uid);
-    const keys = { current: drawKey(), previous: known?.current ?? null };
-    await ignoreExisting(client.create(makeSecret(cluster, keys, { madeMs: nowMs, rotatedAt }, credentials.keyFiles)));
+    const { client, credentials, lastKeys } = this.#options;
+    const { cluster, nowMs } = this.#observed;
+    const keys = { current: drawKey(), previous: lastKeys?.current ?? null };
+    const secret = makeSecret(cluster, keys, { madeMs: nowMs, rotatedAt }, credentials.keyFiles);
+    // If another process was first, the next pass reads its object.
+    await client.create(secret).catch(tolerate("alreadyExists"));
   }
 
   async #rotateKey({ rotatedAt }: Of<"rotateKey">): Promise<void> {
     await this.#patchSecret((secret) => {
-      const made = { madeMs: this.#options.nowMs, rotatedAt };
+      const made = { madeMs: this.#observed.nowMs, rotatedAt };
       return { keys: { current: drawKey(), previous: readKeys(secret)?.current ?? null }, made };
     });
   }
@@ -197,12 +187,10 @@ export class Actor {
    * read.
    */
   async #patchSecret(
-    change: (
-      secret: V1Secret,
-    ) => { keys: Parameters<typeof secretPatch>[1]; made: Parameters<typeof secretPatch>[2] } | null,
+    change: (secret: V1Secret) => { keys: ClusterKeys; made: KeyOrigin | null } | null,
   ): Promise<void> {
     const { client, assertHeld } = this.#options;
-    const place = { kind: "Secret", namespace: this.#namespace, name: namesOf(this.#name).keySecret } as const;
+    const place = this.#at("Secret", namesOf(this.#name).keySecret);
     const secret = await client.get<V1Secret>(place);
     if (secret === null || secret.metadata?.uid !== this.#observed.secret?.uid) throw outdated(place.name);
     const changed = change(secret);
@@ -212,8 +200,8 @@ export class Actor {
   }
 
   async #createBootstrap({ cluster, members }: Of<"createBootstrap">): Promise<void> {
-    const clusterId = cluster ?? drawClusterId();
-    await ignoreExisting(this.#options.client.create(makeBootstrap(this.#observed.cluster, clusterId, members)));
+    const record = makeBootstrap(this.#observed.cluster, cluster ?? drawClusterId(), members);
+    await this.#options.client.create(record).catch(tolerate("alreadyExists"));
   }
 
   /** The record must exist for as long as there is a volume, or a StatefulSet that could create one. */
@@ -225,19 +213,19 @@ export class Actor {
         { kind: "PersistentVolumeClaim", namespace: this.#namespace },
         { labelSelector: claimSelectorText() },
       ),
-      client.get({ kind: "StatefulSet", namespace: this.#namespace, name: names.statefulSet }),
+      client.get(this.#at("StatefulSet", names.statefulSet)),
     ]);
     const left = claims.items.some(({ metadata }) => claimOrdinalOf(this.#name, metadata?.name ?? "") !== null);
     if (left || statefulSet !== null) throw outdated(names.bootstrapConfigMap);
     assertHeld();
-    await client.delete({ kind: "ConfigMap", namespace: this.#namespace, name: names.bootstrapConfigMap }, { uid });
+    await client.delete(this.#at("ConfigMap", names.bootstrapConfigMap), { uid });
   }
 
   /** Reads the record again, because it alone decides which members form the cluster. */
   async #bootstrap({ ordinal, memberId }: Of<"bootstrap">): Promise<void> {
     const { client, calls, urlOf, assertHeld } = this.#options;
     const name = namesOf(this.#name).bootstrapConfigMap;
-    const record = await client.get<V1ConfigMap>({ kind: "ConfigMap", namespace: this.#namespace, name });
+    const record = await client.get<V1ConfigMap>(this.#at("ConfigMap", name));
     const pod = this.#observed.pods.find((one) => one.ordinal === ordinal);
     if (record === null || pod === undefined || pod.ip === null) throw outdated(name);
     assertHeld();
@@ -246,32 +234,20 @@ export class Actor {
   }
 
   /** Adds a learner, or changes a member's address. */
-  async #addMember({
-    address,
-    memberId,
-    configuration,
-    ...pod
-  }: Of<"addLearner"> | Of<"changeAddress">): Promise<void> {
-    await this.#verifyPod({ ...pod, memberId });
-    await this.#options.calls.changes(this.#contactUrl()).add(address, { id: memberId, configuration });
+  async #addMember(action: Of<"addLearner" | "changeAddress">): Promise<void> {
+    const { address, memberId, configuration } = action;
+    await this.#verifyPod(action);
+    await this.#contact().add(address, { id: memberId, configuration });
   }
 
   /**
    * The URL of a member, after checking that the API server still has the same pod and that the process in it still has
    * the same member id. A member must not be added or reset on the basis of an earlier observation.
    */
-  async #verifyPod({
-    ordinal,
-    podUid,
-    memberId,
-  }: {
-    readonly ordinal: number;
-    readonly podUid: string;
-    readonly memberId: string;
-  }): Promise<string> {
+  async #verifyPod({ ordinal, podUid, memberId }: MemberInPod): Promise<string> {
     const { client, calls, urlOf, assertHeld } = this.#options;
     const name = podName(this.#name, ordinal);
-    const object = await client.get<V1Pod>({ kind: "Pod", namespace: this.#namespace, name });
+    const object = await client.get<V1Pod>(this.#at("Pod", name));
     const [pod] = object === null ? [] : observePod(this.#name, object);
     if (pod === undefined || pod.uid !== podUid || pod.terminating || pod.ip === null) throw outdated(name);
     const url = urlOf({ ...pod, ip: pod.ip });
@@ -280,8 +256,8 @@ export class Actor {
     return url;
   }
 
-  /** The URL of the leader if it is known, otherwise of any member that is serving requests. */
-  #contactUrl(): string {
+  /** The leader if it is known, otherwise any member that is serving requests. */
+  #contact(): MemberClient {
     const { members, pods, bootstrap } = this.#observed;
     const serving = members.filter(
       ({ role, cluster }) =>
@@ -294,7 +270,11 @@ export class Actor {
     const pod = pods.find(({ uid }) => uid === contact?.podUid);
     if (pod === undefined || pod.ip === null)
       throw new SynodError("SYNOD_ERR_NO_LEADER", `No member of ${this.#name} answered.`);
-    return this.#options.urlOf({ ...pod, ip: pod.ip });
+    return this.#options.calls.changes(this.#options.urlOf({ ...pod, ip: pod.ip }));
+  }
+
+  #at(kind: Kind, name: string): Place & { readonly name: string } {
+    return { kind, namespace: this.#namespace, name };
   }
 
   #patchClaim(name: string, change: (claim: V1PersistentVolumeClaim) => object): Promise<void> {
@@ -307,7 +287,7 @@ export class Actor {
     change: (live: KubernetesObject) => object,
   ): Promise<void> {
     const { client, assertHeld } = this.#options;
-    const place = { kind, namespace: this.#namespace, name };
+    const place = this.#at(kind, name);
     const live = await client.get(place);
     if (live === null || live.metadata?.uid !== uid) throw outdated(name);
     assertHeld();
@@ -340,36 +320,15 @@ export class Actor {
   async #touchStatefulSet({ at }: Of<"touchStatefulSet">): Promise<void> {
     const name = namesOf(this.#name).statefulSet;
     const uid = this.#observed.statefulSet?.uid;
-    await this.#options.client.patch(
-      { kind: "StatefulSet", namespace: this.#namespace, name },
-      { metadata: { uid, annotations: { [POD_RETRY_ANNOTATION]: at } } },
-    );
-  }
-
-  async #announceKey({ pod, key }: Of<"announceKey">): Promise<void> {
-    await this.#patchPod(pod, { annotations: { [KEY_ANNOTATION]: announcement(key, this.#options.nowMs) } });
-  }
-
-  async #labelLeader({ pod, leads }: Of<"labelLeader">): Promise<void> {
-    await this.#patchPod(pod, { labels: { [ROLE_LABEL]: leads ? "leader" : null } });
+    await this.#options.client.patch(this.#at("StatefulSet", name), {
+      metadata: { uid, annotations: { [POD_RETRY_ANNOTATION]: at } },
+    });
   }
 
   /** The uid precondition avoids patching a recreated pod with the same name. */
   async #patchPod(pod: string, metadata: object): Promise<void> {
     const uid = this.#observed.pods.find(({ name }) => name === pod)?.uid;
-    await this.#options.client.patch(
-      { kind: "Pod", namespace: this.#namespace, name: pod },
-      { metadata: { uid, ...metadata } },
-    );
-  }
-}
-
-/** Ignores the error if another process created the object first. The next pass reads that object. */
-async function ignoreExisting(creation: Promise<unknown>): Promise<void> {
-  try {
-    await creation;
-  } catch (error) {
-    if (!isOutcome(error, "alreadyExists")) throw error;
+    await this.#options.client.patch(this.#at("Pod", pod), { metadata: { uid, ...metadata } });
   }
 }
 

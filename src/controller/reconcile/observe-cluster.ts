@@ -10,13 +10,13 @@ import type { Observed } from "../plan/observed.ts";
 import { namesOf, withLoadBalancer } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Introduction } from "./introductions.ts";
-import type { KeyMemory } from "./key-memory.ts";
 import { observeBackupPods } from "./observe-backup-pods.ts";
 import { observeMembers, type UrlOf } from "./observe-members.ts";
 import type { NodeReader } from "./observe-nodes.ts";
 import { observeKept, observeObjects } from "./observe-objects.ts";
 import { observeReferences } from "./observe-references.ts";
 import { observeReports } from "./observe-reports.ts";
+import type { ClusterKeys } from "../member-api/cluster-keys.ts";
 
 export interface Observation {
   readonly observed: Omit<Observed, "rejection">;
@@ -26,34 +26,25 @@ export interface Observation {
   readonly introductions: readonly Introduction[];
 }
 
+interface Sources {
+  readonly client: Pick<KubeClient, "get" | "list" | "assignsUsers">;
+  readonly urlOf: UrlOf;
+  readonly memory: { keys: ClusterKeys | null };
+  readonly tokenIssuer: TokenIssuer;
+  readonly nodeReader: NodeReader;
+  readonly nowMs: number;
+  /** The check of an idle cluster accepts older answers. */
+  readonly idle: boolean;
+}
+
 /** Reads the current state of one cluster, from the API server and from its members. */
-export async function observe(
-  {
-    client,
-    urlOf,
-    keyMemory,
-    tokenIssuer,
-    nodeReader,
-    nowMs,
-    idle = false,
-  }: {
-    readonly client: Pick<KubeClient, "get" | "list" | "assignsUsers">;
-    readonly urlOf: UrlOf;
-    readonly keyMemory: KeyMemory;
-    readonly tokenIssuer: TokenIssuer;
-    readonly nodeReader: NodeReader;
-    readonly nowMs: number;
-    /** The check of an idle cluster accepts older answers. */
-    readonly idle?: boolean;
-  },
-  resource: PaxosCluster,
-): Promise<Observation> {
+export async function observe(sources: Sources, resource: PaxosCluster): Promise<Observation> {
+  const { client, urlOf, memory, tokenIssuer, nodeReader, nowMs, idle } = sources;
   const { keys, keySecret, ...objects } = await observeObjects(client, resource);
   const service = objects.objects.get(`Service/${namesOf(resource.metadata.name).client}`);
   const cluster = inheritRestoredAccess(withLoadBalancer(resource, service), objects.claims, filesOf(keySecret));
-  const { uid } = cluster.metadata;
-  if (keys !== null) keyMemory.remember(uid, keys);
-  const calls = new MemberCalls(keys ?? keyMemory.of(uid));
+  memory.keys = keys ?? memory.keys;
+  const calls = new MemberCalls(memory.keys);
   const [stored, issuerKeys, { introductions, ...members }, reports, assignsUsers, backupPods, nodes, missing] =
     await Promise.all([
       readCredentials(client, cluster, keySecret),

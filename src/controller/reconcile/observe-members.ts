@@ -1,7 +1,7 @@
 import { compareBallots } from "../../paxos/ballot.ts";
 import type { Members, Status } from "../../api/types.ts";
 import type { MemberCalls, PodAddress } from "../member-api/member-calls.ts";
-import type { Observed, ObservedConfiguration, ObservedMember, ObservedPod } from "../plan/observed.ts";
+import type { Observed, ObservedConfiguration, ObservedPod } from "../plan/observed.ts";
 import { type Introduction, introductionsAmong } from "./introductions.ts";
 
 /** The URL of the member in a pod that has an IP address. */
@@ -27,7 +27,7 @@ export async function observeMembers(
     ({ status }) => status.cluster !== null && (bootstrap === null || status.cluster === bootstrap.cluster),
   );
   return {
-    members: answers.map(describeMember),
+    members: answers.map(({ pod, status }) => ({ ...status, ordinal: pod.ordinal, podUid: pod.uid })),
     configuration: await askConfiguration(calls, bootstrapped),
     introductions: introductionsAmong(bootstrapped),
   };
@@ -38,30 +38,6 @@ async function ask(calls: MemberCalls, urlOf: UrlOf, pod: ObservedPod): Promise<
   const url = urlOf({ ...pod, ip: pod.ip });
   const status = await calls.status(url).catch(() => null);
   return status === null || typeof status.id !== "string" ? null : { pod, url, status };
-}
-
-function describeMember({ pod, status }: Answer): ObservedMember {
-  const { name, id, cluster, role, fence, health, keys, cpuThrottled, security } = status;
-  const { ordinal, uid: podUid } = pod;
-  return {
-    ordinal,
-    podUid,
-    name,
-    id,
-    cluster,
-    role,
-    fence,
-    chosen: status.chosen,
-    forks: status.forks,
-    health,
-    keys,
-    cpuThrottled,
-    security,
-    archive: status.archive,
-    archives: status.archives,
-    origin: status.origin,
-    etcd: status.etcd,
-  };
 }
 
 /**

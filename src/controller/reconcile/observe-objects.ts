@@ -65,9 +65,7 @@ export async function observeObjects(
   const { name, namespace } = cluster.metadata;
   const names = namesOf(name);
   const [managed, pods, allClaims, bootstrap, secret] = await Promise.all([
-    Promise.all([
-      ...managedObjects(cluster).map(([kind, objectName]) => client.get({ kind, namespace, name: objectName })),
-    ]),
+    Promise.all(managedObjects(cluster).map(([kind, objectName]) => client.get({ kind, namespace, name: objectName }))),
     client.list<V1Pod>({ kind: "Pod", namespace }, { labelSelector: selectorText(name) }),
     client.list<V1PersistentVolumeClaim>(
       { kind: "PersistentVolumeClaim", namespace },

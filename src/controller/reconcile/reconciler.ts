@@ -15,13 +15,13 @@ import { type Condition, KIND, type PaxosCluster, type PaxosClusterStatus } from
 import { Actor } from "./act.ts";
 import { describeAction } from "./describe-action.ts";
 import { introduce } from "./introductions.ts";
-import { KeyMemory } from "./key-memory.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
 import { type Observation, observe } from "./observe-cluster.ts";
 import type { UrlOf } from "./observe-members.ts";
 import { NodeReader } from "./observe-nodes.ts";
 import { type Reader, ReadMemory } from "./read-cache.ts";
 import type { Installation } from "../resource/installation.ts";
+import type { ClusterKeys } from "../member-api/cluster-keys.ts";
 
 /** Identifies a cluster: "namespace/name". */
 export type ClusterKey = string;
@@ -42,9 +42,22 @@ export interface ReconcilerOptions {
   /** Called when a condition has got another status or reason, or Degraded another message. */
   readonly onCondition?: (key: ClusterKey, condition: Condition) => void;
   readonly onWarning?: (key: ClusterKey, notice: Notice) => void;
-  readonly resyncMs?: number;
   /** The DNS domain of the Kubernetes cluster; absent or null if this machine does not know it. */
   readonly clusterDomain?: string | null;
+}
+
+/** What outlasts a pass. */
+interface Memory {
+  readonly uid: string;
+  /** They make the loss of a Secret harmless: the new one lists the lost key as the previous one, which members accept. */
+  keys: ClusterKeys | null;
+  /** The reasons of the notices of the last pass. */
+  reported: readonly string[];
+  /** The API server's message for the last action that it rejected permanently, and the spec's generation. */
+  rejection: { readonly message: string; readonly generation: number } | null;
+  claims: ClaimContents;
+  /** Whether another controller manages the cluster. */
+  leftAlone: boolean;
 }
 
 /** Maximum time between two passes for a cluster. Secrets are not watched, and members do not report every change. */
@@ -61,19 +74,10 @@ const NEW_REJECTION_MS = 250;
  */
 export class Reconciler {
   readonly #options: ReconcilerOptions;
-  readonly #keyMemory = new KeyMemory();
   readonly #tokenIssuer: TokenIssuer;
   readonly #nodeReader: NodeReader;
   readonly #reads: ReadMemory;
-  readonly #claims = new Map<ClusterKey, ClaimContents>();
-  /** The reasons of the notices of the last pass, by uid. */
-  readonly #reported = new Map<string, readonly string[]>();
-  /** The API server's message for the last action that it rejected permanently, and the spec's generation, by uid. */
-  readonly #rejections = new Map<string, { readonly message: string; readonly generation: number | undefined }>();
-  /** Clusters that another controller manages. */
-  readonly #leftAlone = new Set<ClusterKey>();
-  /** The uid of each cluster, by key, so that its cached data can be dropped once it is deleted. */
-  readonly #uids = new Map<ClusterKey, string>();
+  readonly #memories = new Map<ClusterKey, Memory>();
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
@@ -84,7 +88,7 @@ export class Reconciler {
 
   /** Whether another controller managed the cluster during the last pass. */
   leavesAlone(key: ClusterKey): boolean {
-    return this.#leftAlone.has(key);
+    return this.#memories.get(key)?.leftAlone === true;
   }
 
   /** Makes the next `poll` of this cluster run a pass. */
@@ -104,7 +108,7 @@ export class Reconciler {
   async #isStillIdle(key: ClusterKey, reader: Reader): Promise<boolean> {
     const cluster = await this.#readCluster(key, reader);
     if (cluster === null) return false;
-    if (await this.#leaveAlone(key, cluster)) return true;
+    if (await this.#leaveAlone(cluster)) return true;
     const { observed, credentials } = await this.#observe(cluster, reader, true);
     // While a namespace refuses its ConfigMap, or does not exist, a pass would not help.
     const tryOut: KubeClient["apply"] = async (object) => {
@@ -129,46 +133,36 @@ export class Reconciler {
   }
 
   async #pass(key: ClusterKey, reader: Reader): Promise<number | null> {
-    const { client, clock, plan, urlOf, assertHeld, resyncMs = RESYNC_MS } = this.#options;
+    const { client, clock, plan, urlOf, assertHeld } = this.#options;
     const askedAt = clock.nowMs();
     const cluster = await this.#readCluster(key, reader);
     const requestMs = clock.nowMs() - askedAt;
     if (cluster === null) return this.#forget(key);
-    const lastUid = this.#uids.get(key);
-    // No pass sees the deletion if the PaxosCluster is created again at once.
-    if (lastUid !== undefined && lastUid !== cluster.metadata.uid)
-      for (const memory of [this.#rejections, this.#reported]) memory.delete(lastUid);
-    this.#uids.set(key, cluster.metadata.uid);
-    if (await this.#leaveAlone(key, cluster)) return resyncMs;
+    const memory = this.#memoryOf(cluster);
+    if (await this.#leaveAlone(cluster)) return RESYNC_MS;
     const { observed: seen, ...secrets } = await this.#observe(cluster, reader, false);
-    const earlier = this.#rejections.get(cluster.metadata.uid);
+    const earlier = memory.rejection;
     const observed = { ...seen, requestMs, rejection: earlier?.message ?? null };
     const planned = plan(observed);
     if (!isIdle(observed, planned)) this.#reads.forget(key);
-    const notices = [...planned.notices, ...this.#noteClaims(key, observed)];
+    const claims = claimContents(observed);
+    const notices = [...planned.notices, ...adoptedVolumes(memory.claims, claims)];
+    memory.claims = new Map([...memory.claims, ...claims]);
+    const actor = new Actor({ client, ...secrets, urlOf, lastKeys: memory.keys, assertHeld }, observed);
     const failures = await runAll([
       // The leader comes first, because a ballot that the status already shows does not count as an election.
       () => this.#publishLeader(observed),
       () => this.#writeStatus(cluster, planned.status),
-      () =>
-        this.#carryOut(
-          planned.actions,
-          observed,
-          new Actor(
-            { client, ...secrets, urlOf, keyMemory: this.#keyMemory, nowMs: observed.nowMs, assertHeld },
-            observed,
-          ),
-        ),
+      () => this.#carryOut(planned.actions, observed, actor),
       async () => void notices.push(...(await shareConnect(client, observed, secrets.credentials.connect, assertHeld))),
     ]);
     this.#report(cluster, notices);
-    const rejected = this.#rejections.get(cluster.metadata.uid);
+    const rejected = memory.rejection;
     // The status still describes the previous spec, so run again soon. After many failures, the back-off would delay
     // the next pass by half a minute.
-    if (earlier !== undefined && rejected !== undefined && rejected.generation !== earlier.generation)
-      return NEW_REJECTION_MS;
+    if (earlier !== null && rejected !== null && rejected.generation !== earlier.generation) return NEW_REJECTION_MS;
     if (failures.length > 0) throw failures[0];
-    return Math.min(planned.againMs ?? resyncMs, resyncMs);
+    return Math.min(planned.againMs ?? RESYNC_MS, RESYNC_MS);
   }
 
   /** Null if the cluster does not exist, or is being deleted. */
@@ -185,7 +179,7 @@ export class Reconciler {
       {
         client: { ...reader, assignsUsers: () => client.assignsUsers() },
         urlOf,
-        keyMemory: this.#keyMemory,
+        memory: this.#memoryOf(cluster),
         tokenIssuer: this.#tokenIssuer,
         nodeReader: this.#nodeReader,
         nowMs: clock.wallMs(),
@@ -199,14 +193,11 @@ export class Reconciler {
     return { ...observation, observed: { ...observation.observed, installation, detectedDomain } };
   }
 
-  async #leaveAlone(key: ClusterKey, cluster: PaxosCluster): Promise<boolean> {
+  async #leaveAlone(cluster: PaxosCluster): Promise<boolean> {
     const { managedElsewhere } = this.#options;
     const manager = (await managedElsewhere?.(cluster)) ?? null;
-    if (manager === null) {
-      this.#leftAlone.delete(key);
-      return false;
-    }
-    this.#leftAlone.add(key);
+    this.#memoryOf(cluster).leftAlone = manager !== null;
+    if (manager === null) return false;
     this.#report(cluster, [
       {
         type: "Normal",
@@ -219,17 +210,22 @@ export class Reconciler {
     return true;
   }
 
-  #noteClaims(key: ClusterKey, observed: Observed): readonly Notice[] {
-    const [before, now] = [this.#claims.get(key) ?? new Map(), claimContents(observed)];
-    this.#claims.set(key, new Map([...before, ...now]));
-    return adoptedVolumes(before, now);
+  /** No pass sees the deletion if a PaxosCluster is created again at once. So a new uid also clears the memory. */
+  #memoryOf({ metadata }: PaxosCluster): Memory {
+    const known = this.#memories.get(keyOf(metadata));
+    if (known?.uid === metadata.uid) return known;
+    const { claims = new Map(), leftAlone = false } = known ?? {};
+    const memory = { uid: metadata.uid, keys: null, reported: [], rejection: null, claims, leftAlone };
+    this.#memories.set(keyOf(metadata), memory);
+    return memory;
   }
 
   /** Reports each reason once, until it clears. A fault changes its message as it reaches one pod after another. */
   #report(cluster: PaxosCluster, notices: readonly Notice[]): void {
-    const before = this.#reported.get(cluster.metadata.uid) ?? [];
+    const memory = this.#memoryOf(cluster);
+    const before = memory.reported;
     const now = Map.groupBy(notices, ({ reason }) => reason);
-    this.#reported.set(cluster.metadata.uid, [...now.keys()]);
+    memory.reported = [...now.keys()];
     for (const [reason, same] of now) {
       if (before.includes(reason)) continue;
       const type = same.some((each) => each.type === "Warning") ? "Warning" : "Normal";
@@ -260,7 +256,7 @@ export class Reconciler {
       if (text !== null) this.#record(observed.cluster, text);
     }
     if (rejection !== null) throw rejection;
-    this.#rejections.delete(observed.cluster.metadata.uid);
+    this.#memoryOf(observed.cluster).rejection = null;
   }
 
   /**
@@ -268,8 +264,10 @@ export class Reconciler {
    * Degraded condition instead.
    */
   #noteFailure(cluster: PaxosCluster, action: Action, error: unknown): void {
-    const { uid, generation } = cluster.metadata;
-    if (isRejection(error)) return void this.#rejections.set(uid, { message: error.serverMessage, generation });
+    if (isRejection(error)) {
+      this.#memoryOf(cluster).rejection = { message: error.serverMessage, generation: cluster.metadata.generation };
+      return;
+    }
     if (!(error instanceof SynodError) || isOutcome(error, "conflict", "unavailable") || isPassing(error)) return;
     this.#record(cluster, {
       type: "Warning",
@@ -319,16 +317,8 @@ export class Reconciler {
   }
 
   #forget(key: ClusterKey): null {
-    const uid = this.#uids.get(key);
-    this.#uids.delete(key);
-    this.#claims.delete(key);
+    this.#memories.delete(key);
     this.#reads.forget(key);
-    this.#leftAlone.delete(key);
-    if (uid !== undefined) {
-      this.#reported.delete(uid);
-      this.#rejections.delete(uid);
-      this.#keyMemory.forget(uid);
-    }
     return null;
   }
 }

@@ -50,52 +50,33 @@ export const GIVEN_METADATA_ANNOTATION = "synod.dev/given-metadata";
 
 export const ZONE_LABEL = "topology.kubernetes.io/zone";
 
-export interface ClusterNames {
-  /** The StatefulSet has the cluster's name, so its pods are NAME-0, NAME-1, … */
-  readonly statefulSet: string;
-  /** The headless Service of all members, ready or not. */
-  readonly members: string;
-  /** The Service for clients, which selects ready members. */
-  readonly client: string;
-  /** The Service that selects the leader. */
-  readonly leader: string;
-  readonly podDisruptionBudget: string;
-  readonly networkPolicy: string;
-  readonly leaderConfigMap: string;
-  readonly bootstrapConfigMap: string;
-  readonly keySecret: string;
-  /** Only the controller reads it. */
-  readonly caSecret: string;
-  /** The CA, URL and token audience for clients. */
-  readonly connectConfigMap: string;
-  readonly serviceAccount: string;
-  /** The Deployment that writes the archive. */
-  readonly archiver: string;
-  /** The identity of the pods that save and restore backups. */
-  readonly backupServiceAccount: string;
-  /** The NetworkPolicy of those pods. Its name has a dot, so it cannot be the name of another cluster's policy. */
-  readonly backupNetworkPolicy: string;
-  /** The job that restores a backup before the cluster starts. */
-  readonly restoreJob: string;
-}
-
-export function namesOf(cluster: string): ClusterNames {
+export function namesOf(cluster: string) {
   return {
+    /** The StatefulSet has the cluster's name, so its pods are NAME-0, NAME-1, … */
     statefulSet: cluster,
+    /** The headless Service of all members, ready or not. */
     members: `${cluster}-members`,
+    /** The Service for clients, which selects ready members. */
     client: cluster,
+    /** The Service that selects the leader. */
     leader: `${cluster}-leader`,
     podDisruptionBudget: cluster,
     networkPolicy: cluster,
     leaderConfigMap: `${cluster}-leader`,
     bootstrapConfigMap: `${cluster}-bootstrap`,
     keySecret: `${cluster}-key`,
+    /** Only the controller reads it. */
     caSecret: `${cluster}-ca`,
+    /** The CA, URL and token audience for clients. */
     connectConfigMap: `${cluster}-connect`,
     serviceAccount: `${cluster}-member`,
+    /** The identity of the pods that save and restore backups. */
     backupServiceAccount: `${cluster}-backup`,
+    /** The Deployment that writes the archive. */
     archiver: `${cluster}-backup`,
+    /** The NetworkPolicy of those pods. Its name has a dot, so it cannot be the name of another cluster's policy. */
     backupNetworkPolicy: `${cluster}.backup`,
+    /** The job that restores a backup before the cluster starts. */
     restoreJob: `${cluster}-restore`,
   };
 }

@@ -76,18 +76,14 @@ export function statusDigest(node: ViewNode): string {
 
 /** One line about an event, or null for a type that is not shown. */
 export function eventLine(event: ServiceEvent, paint: Paint): string | null {
-  const description = describe(event);
+  const description = describeEvent(event);
   if (description === null) return null;
   const [style, sentence] = description;
   return `${paint("dim", clock(event.timeMs))}  ${paint("name", event.memberName.padEnd(3))} ${paint(style, sentence)}`;
 }
 
-/** Describes an event, as text to print after the node's name. Null for event types that are not shown. */
-export function eventText(event: ServiceEvent): string | null {
-  return describe(event)?.[1] ?? null;
-}
-
-function describe(event: ServiceEvent): [Style, string] | null {
+/** The text to print after the node's name. */
+export function describeEvent(event: ServiceEvent): [Style, string] | null {
   const named = event["ballot"] as Status["ballot"] | undefined;
   const ballot = ballotText(named ?? ZERO_BALLOT);
   switch (event.type) {
@@ -192,8 +188,7 @@ function text(value: number | undefined): string {
 /** Local time of day, to the millisecond. */
 function clock(timeMs: number): string {
   const date = new Date(timeMs);
-  const two = (value: number): string => String(value).padStart(2, "0");
-  return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}.${String(date.getMilliseconds()).padStart(3, "0")}`;
+  return `${date.toTimeString().slice(0, 8)}.${String(date.getMilliseconds()).padStart(3, "0")}`;
 }
 
 const CA_FLAG = '--cacert "$SYNOD_CREDENTIALS/ca.crt"';

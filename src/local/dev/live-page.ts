@@ -92,7 +92,8 @@ export class LivePage {
   #connect(): SynodClient {
     if (this.#client === null) {
       this.#client = new SynodClient({ endpoints: this.#cluster.list().map(({ url }) => url) });
-      this.#client.on("warning", ignore);
+      // The page itself shows an outage.
+      this.#client.on("warning", () => {});
     }
     return this.#client;
   }
@@ -157,6 +158,3 @@ export function liveEvent(event: ServiceEvent): LiveEvent[] {
 function isReceipt(receipt: Partial<Receipt> | null): receipt is Receipt {
   return Number.isSafeInteger(receipt?.revision) && typeof receipt?.value === "string";
 }
-
-/** The page itself shows an outage. */
-function ignore(): void {}

@@ -27,8 +27,6 @@ export interface MemberView {
   readonly campaigns: boolean;
   /** The highest ballot that it has promised. */
   readonly promised: string;
-  /** Whether that promise is on disk. */
-  readonly promiseIsDurable: boolean;
   readonly cells: ReadonlyMap<number, Cell>;
   /** Slots up to here are covered by its snapshot. */
   readonly snapshotSlot: number;
@@ -49,15 +47,12 @@ export function viewMember(member: SimulatedMember, before: MemberView | undefin
   if (before?.version === version) return before;
   const { number, disk } = member;
   const status = member.running ? member.status() : null;
-  const onDisk = ballotName(disk.promised);
-  const promised = status === null ? onDisk : ballotName(status.ballot);
   return {
     number,
     role: status?.role ?? (member.exists ? "down" : "absent"),
     serves: status?.ready ?? false,
     campaigns: member.campaigns,
-    promised,
-    promiseIsDurable: promised === onDisk,
+    promised: ballotName(status?.ballot ?? disk.promised),
     cells: cellsOf(member, status?.chosenThrough ?? disk.chosenThrough),
     snapshotSlot: disk.snapshot?.handle.slot ?? 0,
     chosenThrough: status?.chosenThrough ?? disk.chosenThrough,

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MAX_MEMBERS } from "../../../src/base/limits.ts";
@@ -89,6 +90,17 @@ it("a member that has asked to be added founds nothing, because the record may s
 it("a member asks for no change while the others have no working majority", async () => {
   const events = await play([IN_CLUSTER], { third: { health: { ...WORKS, works: false } } });
   expect(events).toEqual(["Only 1 of 3 voters work, which is no majority."]);
+});
+
+it("a member listens for former peers before it founds a cluster", async () => {
+  const steps: unknown[] = [];
+  await play([], {
+    listenMs: 1_200,
+    wantsVote: () => !steps.includes("found"),
+    pause: async (ms) => void steps.push(await nextTurn(ms)),
+    accept: async () => void steps.push("found"),
+  });
+  expect(steps).toEqual([1_200, "found"]);
 });
 
 it("a member founds nothing if a former peer calls while it waits for a slow answer", async () => {

@@ -1,7 +1,7 @@
 import type { V1PersistentVolume, V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import type { Status } from "../../../api/types.ts";
 import { MEMBER_PORT } from "../../../base/defaults.ts";
-import { isOutcome } from "../../kube/kube-error.ts";
+import { tolerate } from "../../kube/kube-error.ts";
 import { PodTunnel } from "../../kube/pod-tunnel.ts";
 import { MemberCalls } from "../../member-api/member-calls.ts";
 import type { Observed, ObservedClaim } from "../../plan/observed.ts";
@@ -50,13 +50,9 @@ async function ask({ config, namespace }: Target, calls: MemberCalls, pod: strin
 
 async function isMovable({ client }: Target, { spec }: V1PersistentVolumeClaim): Promise<boolean> {
   if (spec?.volumeName === undefined) return false;
-  try {
-    const volume = await client.get<V1PersistentVolume>({ kind: "PersistentVolume", name: spec.volumeName });
-    const terms = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
-    const keys = terms.flatMap(({ matchExpressions = [], matchFields = [] }) => [...matchExpressions, ...matchFields]);
-    return volume !== null && keys.every(({ key }) => /(zone|region)$/.test(key));
-  } catch (error) {
-    if (isOutcome(error, "forbidden")) return false;
-    throw error;
-  }
+  const place = { kind: "PersistentVolume", name: spec.volumeName } as const;
+  const volume = await client.get<V1PersistentVolume>(place).catch(tolerate("forbidden"));
+  const terms = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const keys = terms.flatMap(({ matchExpressions = [], matchFields = [] }) => [...matchExpressions, ...matchFields]);
+  return volume !== null && keys.every(({ key }) => /(zone|region)$/.test(key));
 }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parseRfc3339, rfc3339 } from "../../../src/controller/plan/time.ts";
+import { parseRfc3339, rfc3339 } from "../../../src/base/text/rfc3339.ts";
 
 describe("a time in the format of Kubernetes", () => {
   it("matches Date for every second of three centuries", () => {
