@@ -1,6 +1,5 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Status } from "../../src/api/types.ts";
-import { serviceAccount } from "../../src/controller/manifests/service-account.ts";
 import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { drawKey, makeSecret } from "../../src/controller/reconcile/key-secret.ts";
 import { claimName, podName } from "../../src/controller/resource/names.ts";
@@ -12,6 +11,7 @@ import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.
 import { Release } from "../../tools/harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
 import { until } from "../../tools/harness/kubernetes/until.ts";
+import { serviceAccount } from "../../src/controller/manifests/desired-objects.ts";
 
 const START_BOUND_MS = 120_000;
 

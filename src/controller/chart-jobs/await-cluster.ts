@@ -1,12 +1,12 @@
-import type { V1Pod } from "@kubernetes/client-node";
+import type { V1Pod, V1Deployment } from "@kubernetes/client-node";
 import { fetchWithoutCredentials } from "../../security/credentials/fetch-with.ts";
-import { selectorText } from "../manifests/labels.ts";
+import { selectorText, chartLabels, textOf } from "../manifests/labels.ts";
 import { podUrl } from "../member-api/member-calls.ts";
-import { podName } from "../resource/names.ts";
+import { podName, INSTANCE_LABEL } from "../resource/names.ts";
 import { KIND, type PaxosCluster } from "../resource/paxos-cluster.ts";
-import { obstacleOfDemo } from "./await-demo.ts";
 import { missedChanges } from "./missed-changes.ts";
 import { type Job, poll } from "./poll.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 
 const ANSWER_MS = 5_000;
 
@@ -67,4 +67,33 @@ function obstacleOf({ metadata, status }: PaxosCluster): string | null {
   if (upToDate && ready.status === "True") return null;
   if (degraded?.status === "True") return degraded.message;
   return upToDate ? ready.message : progressing.message;
+}
+
+/**
+ * Why the demo of a release does not run yet, or null. Throws if an image cannot be pulled, because Helm prints a job's
+ * log only when the job fails.
+ */
+export async function obstacleOfDemo({ client }: Job, namespace: string, release: string): Promise<string | null> {
+  const query = { labelSelector: textOf({ ...chartLabels("demo"), [INSTANCE_LABEL]: release }) };
+  const deployments = await client.list<V1Deployment>({ kind: "Deployment", namespace }, query);
+  // Until then, a pod may still have the image that this upgrade corrects.
+  const outdated = deployments.items.find(
+    ({ metadata, status }) => status?.observedGeneration !== metadata?.generation || !status?.updatedReplicas,
+  );
+  if (outdated === undefined) requireImages((await client.list<V1Pod>({ kind: "Pod", namespace }, query)).items);
+  const name = (outdated ?? deployments.items.find(({ status }) => !status?.readyReplicas))?.metadata?.name;
+  return name ? `synod is ready, but the Deployment ${name} is not. See: kubectl -n ${namespace} get events` : null;
+}
+
+function requireImages(pods: readonly V1Pod[]): void {
+  const failures = pods.flatMap(({ metadata, status }) =>
+    (status?.containerStatuses ?? [])
+      .filter(({ state }) => /Image/.test(state?.waiting?.reason ?? "") && !metadata?.deletionTimestamp)
+      .map(({ image, state }) => `The pod ${metadata?.name} cannot pull ${image}: ${state?.waiting?.message}`),
+  );
+  if (failures.length === 0) return;
+  const cure =
+    "Load that image into the cluster, or name a mirror in demo.grafana.image and demo.prometheus.image. Then delete that pod, and repeat the command.";
+  const lines = ["synod is ready, and you can use it. Only the demo lacks an image.", ...failures, cure];
+  throw new SynodError("SYNOD_ERR_NOT_ROLLED_OUT", lines.join("\n"));
 }

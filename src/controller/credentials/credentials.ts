@@ -1,10 +1,17 @@
 import { MEMBER_PORT } from "../../base/defaults.ts";
-import { ACCESS_FILE, type AccessFile, CA_FILE, fileFingerprint, TLS_FILE } from "../../security/access/access-file.ts";
+import {
+  ACCESS_FILE,
+  type AccessFile,
+  CA_FILE,
+  fileFingerprint,
+  TLS_FILE,
+  parseAccessFile,
+} from "../../security/access/access-file.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { nameConflict } from "../plan/objects.ts";
 import type { ObservedCredentials } from "../plan/observed.ts";
 import type { Reason } from "../plan/step.ts";
-import { audienceOf } from "../resource/access.ts";
+import { audienceOf, accessRules } from "../resource/access.ts";
 import { clientHost } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { bundleOf, caFiles, desiredCa } from "./cluster-ca.ts";
@@ -12,6 +19,7 @@ import type { Files } from "./files.ts";
 import { clientCertificate, EXTERNAL_CA_FILE, serverCertificate } from "./leaf-certificates.ts";
 import { copyRestoredAccess } from "./restored-access.ts";
 import { isNeeded, nameOf, type StoredCredentials, write, type Write } from "./stored-objects.ts";
+import type { IssuerKeys } from "./token-issuer.ts";
 
 /** A cluster's desired certificates and rules. They include private keys, so the plan gets only `observed`. */
 export interface Credentials {
@@ -103,4 +111,25 @@ async function prepareCertificates(cluster: PaxosCluster, stored: StoredCredenti
     clients.push({ to, files: { ...trusted, ...(await clientCertificate(client, ca, to.files, nowMs)) } });
   const keyFiles = { [TLS_FILE]: pem, [CA_FILE]: bundleOf(ca), [EXTERNAL_CA_FILE]: externalCa };
   return { trust, connect, keyFiles, clients, problems };
+}
+
+/** The content of `access.json`. Keeps the stored signing keys if the API server provides none. */
+export function desiredAccess(cluster: PaxosCluster, keyFiles: Files, issuerKeys: IssuerKeys | null): AccessFile {
+  const { metadata, spec } = cluster;
+  const { issuer, tokenKeys } = issuerKeys ?? readAccess(keyFiles) ?? {};
+  return {
+    clients: spec.security?.clients ?? "Require",
+    audience: audienceOf(metadata.name, metadata.namespace),
+    local: { namespace: metadata.namespace, audience: `synod.dev/${metadata.name}` },
+    ...(issuer === undefined || tokenKeys === undefined ? {} : { issuer, tokenKeys }),
+    rules: accessRules(cluster),
+  };
+}
+
+function readAccess(files: Files): AccessFile | null {
+  try {
+    return parseAccessFile(files[ACCESS_FILE] ?? "");
+  } catch {
+    return null;
+  }
 }

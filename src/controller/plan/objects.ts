@@ -3,17 +3,16 @@ import { desiredObjects, objectKey } from "../manifests/desired-objects.ts";
 import { belonging, controllerOf } from "../manifests/owner.ts";
 import { sameQuantity } from "../manifests/quantity.ts";
 import type { Difference } from "../manifests/subset.ts";
-import { namesOf } from "../resource/names.ts";
+import { namesOf, POD_RETRY_ANNOTATION } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
 import { type Drift, driftOf, problemsOfDrift, stampOf } from "./drift.ts";
 import { needsFinishedJob, planRestore } from "./restore.ts";
-import { retryPodCreation } from "./retry-pod-creation.ts";
-import { retryScheduling } from "./retry-scheduling.ts";
 import { statefulSetReplicas } from "./replicas.ts";
-import type { Situation } from "./situation.ts";
+import { type Situation, ordinalsBelow, unreadyMs } from "./situation.ts";
 import type { Reason } from "./step.ts";
 import { isGrowing } from "./volumes.ts";
 import { recordIn } from "../manifests/claim-metadata.ts";
+import { parseRfc3339, rfc3339 } from "../../base/text/rfc3339.ts";
 
 export interface ObjectsPlan {
   readonly actions: readonly Action[];
@@ -200,4 +199,56 @@ function stateOf({ observed: { cluster, objects } }: Situation, key: string): Ob
   if (live.metadata?.deletionTimestamp !== undefined) return "terminating";
   // Kubernetes will soon garbage-collect the objects of a deleted PaxosCluster of the same name.
   return ({ ours: "ours", deleted: "terminating", other: "taken" } as const)[belonging(cluster, live)];
+}
+
+/** Retry when members have been unready for this long. */
+const UNREADY_MS = 5_000;
+/** The delay between retries, and between the StatefulSet's creation and the first retry. */
+const RECREATE_MS = 10_000;
+
+/**
+ * Makes Kubernetes retry the creation of a missing pod at once. Creating a pod fails while a pod of the same name from
+ * an earlier StatefulSet is still terminating. Kubernetes then retries with a back-off of up to several minutes, and
+ * does not notice when the old pod is gone. Any change to the StatefulSet triggers a retry, so this sets an annotation.
+ * Kubernetes does not notice either when the claim of a pending pod is deleted.
+ */
+function retryPodCreation({ observed, pods, name }: Situation): readonly Action[] {
+  const { nowMs, statefulSet, objects, claims } = observed;
+  if (
+    statefulSet === null ||
+    !statefulSet.specObserved ||
+    ordinalsBelow(statefulSet.replicas).every(
+      (ordinal) => pods.has(ordinal) && claims.some((claim) => claim.ordinal === ordinal),
+    )
+  )
+    return [];
+  const live = objects.get(objectKey({ kind: "StatefulSet", metadata: { name: namesOf(name).statefulSet } }));
+  const retried =
+    live?.metadata?.annotations?.[POD_RETRY_ANNOTATION] ?? (live?.metadata?.creationTimestamp as string | undefined);
+  const retriedMs = retried === undefined ? null : parseRfc3339(retried);
+  if (unreadyMs(observed) < UNREADY_MS || retriedMs === null || nowMs - retriedMs < RECREATE_MS) return [];
+  return [{ type: "touchStatefulSet", at: rfc3339(nowMs) }];
+}
+
+/** The delay between retries, and between the pod's creation and the first retry. */
+const RESCHEDULE_MS = 10_000;
+
+/**
+ * Makes Kubernetes schedule a pod that is still waiting for a volume that is already bound. This works around a race in
+ * the scheduler: when a volume is bound, one handler retries the pod and another updates the cache that the retry
+ * reads. If the retry runs first, it fails, and the next one is five minutes later. Any change to the claim triggers an
+ * immediate retry, so this sets an annotation.
+ */
+function retryScheduling({ observed: { nowMs, claims }, pods }: Situation): readonly Action[] {
+  return claims
+    .filter(({ ordinal, bound, schedulingRetriedMs }) => {
+      const pod = pods.get(ordinal);
+      return (
+        bound &&
+        pod?.unscheduledForVolume === true &&
+        !pod.terminating &&
+        nowMs - Math.max(pod.createdMs, schedulingRetriedMs ?? 0) >= RESCHEDULE_MS
+      );
+    })
+    .map(({ name }) => ({ type: "touchClaim", name, at: rfc3339(nowMs) }));
 }

@@ -20,7 +20,6 @@ import { awaitCredentials, planCredentials } from "./security.ts";
 import { isRecordLeftOver, ordinalsBelow, type Situation, situationOf } from "./situation.ts";
 import { planStatus } from "./status.ts";
 import { AWAIT_MS, inProgress, type Reason, type Step, wait } from "./step.ts";
-import { awaitStop } from "./stop.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
 import { warnings } from "./warnings.ts";
 import { refusalsOf } from "./refused-privileges.ts";
@@ -214,4 +213,14 @@ function upkeepReason(
 function soonest(steps: readonly Step[], actions: readonly Action[], { awaited, restoring }: ObjectsPlan): number {
   const requested = steps.map(({ againMs }) => againMs).filter((ms) => ms !== null);
   return Math.min(IDLE_MS, ...requested, ...(actions.length > 0 || awaited || restoring !== null ? [AWAIT_MS] : []));
+}
+
+/**
+ * The only step while `spec.replicas` is 0. The StatefulSet removes the pods, and no member leaves the configuration.
+ * To Paxos, a stop is a crash of all members, so it is safe at any moment.
+ */
+function awaitStop(situation: Situation): readonly Step[] {
+  if (doomedPods(situation).length > 0)
+    return [wait("The members keep running, because a stop would lose volumes. See Degraded.", null)];
+  return situation.pods.size === 0 ? [] : [wait("Waiting for the members' pods to end.", null)];
 }

@@ -1,5 +1,4 @@
-import { type Credentials, prepareCredentials } from "../credentials/credentials.ts";
-import { desiredAccess } from "../credentials/desired-access.ts";
+import { type Credentials, prepareCredentials, desiredAccess } from "../credentials/credentials.ts";
 import { filesOf } from "../credentials/files.ts";
 import { inheritRestoredAccess } from "../credentials/restored-access.ts";
 import { readCredentials } from "../credentials/stored-objects.ts";

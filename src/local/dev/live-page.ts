@@ -5,7 +5,6 @@ import { SynodClient } from "../../client/client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { DevFollower } from "./dev-follower.ts";
 import { promisedBy, roleOf, type ViewNode } from "./dev-view.ts";
-import { hedge } from "./hedge.ts";
 import { STEPS, withEvents } from "../../page/live/elections.ts";
 import {
   type LiveEvent,
@@ -157,4 +156,16 @@ export function liveEvent(event: ServiceEvent): LiveEvent[] {
 
 function isReceipt(receipt: Partial<Receipt> | null): receipt is Receipt {
   return Number.isSafeInteger(receipt?.revision) && typeof receipt?.value === "string";
+}
+
+/**
+ * Starts `attempt` now and again every `everyMs`, and settles with the outcome of the first to finish. Attempts must
+ * have a timeout, which bounds their number.
+ */
+export function hedge<T>(attempt: () => Promise<T>, everyMs: number): Promise<T> {
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  const start = (): void => void Promise.resolve().then(attempt).then(resolve, reject);
+  const timer = setInterval(start, everyMs);
+  start();
+  return promise.finally(() => clearInterval(timer));
 }

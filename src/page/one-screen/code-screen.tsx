@@ -1,3 +1,4 @@
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { type Agent, agentsOf, type Name, roleOf, textOf } from "../../paxos-made-simple/agents.ts";
 import * as paxos from "../../paxos-made-simple/paxos.ts";
 // oxlint-disable-next-line import/default -- The default export is the file's text.
@@ -8,7 +9,6 @@ import { Ring } from "../pictures/ring.tsx";
 import type { Note, Seat } from "../pictures/scene.ts";
 import { LessonScreen, type Visit } from "../player/script-screen.tsx";
 import { LESSON, lineOf, STEPS } from "./lesson.ts";
-import { Listing } from "./listing.tsx";
 
 const LINES = source.trimEnd().split("\n");
 const FRAMES = [null, ...STEPS].map((_, command) => ({ command, isQuiet: false }));
@@ -76,4 +76,35 @@ function notesOf(agent: Agent, name: Name, at: number): Note[] {
   if ("promised" in agent) return agent.promised === 0 ? [] : [plain(`promised ${agent.promised}`), ...proposal];
   const isAsking = agent.n > 0 && !sent;
   return [plain(`wants ${agent.ownValue}`), ...(isAsking ? [plain(count(agent.promises, "promise"))] : proposal)];
+}
+
+const KEYWORD = /\b(export|class|function|const|let|if|for|of|return|readonly|^type)\b/;
+
+/** The whole file. It scrolls so that the marked line is in the middle. */
+function Listing({ lines, marked }: { lines: readonly string[]; marked: number }) {
+  const root = useRef<HTMLDivElement>(null);
+  // This follows each render, because the words above can change its height.
+  useLayoutEffect(() => {
+    const line = root.current?.querySelector<HTMLElement>("[aria-current]");
+    root.current?.scrollTo(0, line ? line.offsetTop + (line.offsetHeight - root.current.clientHeight) / 2 : 0);
+  });
+  return (
+    <div ref={root} class="listing" role="region" aria-label="The code of paxos.ts" tabIndex={0}>
+      {lines.map((line, index) => {
+        const [code = "", comment] = line.trimStart().split("//");
+        return (
+          <code
+            key={index}
+            style={{ "--indent": line.search(/\S|$/) }}
+            aria-current={index === marked ? "step" : undefined}
+          >
+            <span>
+              {code.split(KEYWORD).map((piece, place) => (place % 2 === 0 ? piece : <b key={place}>{piece}</b>))}
+            </span>
+            {comment !== undefined && <i>{`//${comment}`}</i>}
+          </code>
+        );
+      })}
+    </div>
+  );
 }

@@ -2,9 +2,8 @@ import type { V1PodDisruptionBudget, V1Service, V1StatefulSet } from "@kubernete
 import { describe, expect, it } from "vitest";
 import { archiver } from "../../../src/controller/manifests/archiver.ts";
 import { restoreJob } from "../../../src/controller/manifests/restore-job.ts";
-import { desiredObjects, objectKey } from "../../../src/controller/manifests/desired-objects.ts";
+import { desiredObjects, objectKey, podDisruptionBudget } from "../../../src/controller/manifests/desired-objects.ts";
 import { memberLabels, selectorText } from "../../../src/controller/manifests/labels.ts";
-import { podDisruptionBudget } from "../../../src/controller/manifests/pod-disruption-budget.ts";
 import { statefulSet } from "../../../src/controller/manifests/stateful-set.ts";
 import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { resource } from "../plan/resource.ts";

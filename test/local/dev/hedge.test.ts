@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { hedge } from "../../../src/local/dev/hedge.ts";
+import { hedge } from "../../../src/local/dev/live-page.ts";
 
 it("a write that is stuck at a paused leader does not extend the gap", async () => {
   vi.useFakeTimers();
