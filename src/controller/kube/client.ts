@@ -53,7 +53,6 @@ export interface WatchRequest extends ListQuery {
 
 export interface ApplyOptions {
   readonly fieldManager?: string;
-
   readonly subresource?: "status";
   /** The server checks the request, and changes nothing. */
   readonly dryRun?: boolean;

@@ -35,6 +35,10 @@ export interface PeerCalls {
   remove(id: string, plan: { configuration: number }): Promise<unknown>;
 }
 
+/** This is half of the time that a former peer gets for its handshake. */
+const LATE_MS = 100;
+const MAX_LISTENS = 4;
+
 export interface JoinerParts extends Pace {
   readonly self: MemberInfo;
   /** Sorted by name. The first one writes the founding record. */
@@ -127,7 +131,17 @@ export class Joiner {
     const { existing, listenMs } = this.#parts;
     const mayFound = !existing && this.#parts.record() === null;
     if (listenMs > 0 && (mayFound || this.#parts.wasStopped?.() === true))
-      await (this.#listening ??= this.#parts.pause(listenMs));
+      await (this.#listening ??= this.#listenAwake());
+  }
+
+  /** A process that stands still hears nobody, and its callers give up. So it listens again if its timer was late. */
+  async #listenAwake(): Promise<void> {
+    const { listenMs } = this.#parts;
+    for (let count = 0; count < MAX_LISTENS; count++) {
+      const dueMs = this.#parts.nowMs() + listenMs;
+      await this.#parts.pause(listenMs);
+      if (this.#parts.nowMs() - dueMs < LATE_MS) return;
+    }
   }
 
   /** A member has dialed this one. `configuration` is null until this member runs and has replayed its log. */

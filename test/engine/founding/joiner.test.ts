@@ -92,15 +92,24 @@ it("a member asks for no change while the others have no working majority", asyn
   expect(events).toEqual(["Only 1 of 3 voters work, which is no majority."]);
 });
 
-it("a member listens for former peers before it founds a cluster", async () => {
+it.each([
+  [1, [10]],
+  [2, [3_000]],
+  [4, Array<number>(9).fill(3_000)],
+])("a founder listens %i times for former peers if its timers are late by %j ms", async (count, lateMs) => {
   const steps: unknown[] = [];
+  let nowMs = 0;
   await play([], {
     listenMs: 1_200,
+    nowMs: () => nowMs,
     wantsVote: () => !steps.includes("found"),
-    pause: async (ms) => void steps.push(await nextTurn(ms)),
+    async pause(ms) {
+      nowMs += ms + (lateMs[steps.length] ?? 0);
+      steps.push(await nextTurn(ms));
+    },
     accept: async () => void steps.push("found"),
   });
-  expect(steps).toEqual([1_200, "found"]);
+  expect(steps).toEqual([...Array(count).fill(1_200), "found"]);
 });
 
 it("a member founds nothing if a former peer calls while it waits for a slow answer", async () => {

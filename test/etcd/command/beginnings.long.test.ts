@@ -1,38 +1,12 @@
 import { writeFile } from "node:fs/promises";
-import { once } from "node:events";
-import { connect, createServer } from "node:net";
 import { join } from "node:path";
-import { pipeline } from "node:stream";
-import { expect, test, onTestFinished } from "vitest";
+import { expect, test } from "vitest";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { patientMember, READY } from "../members/processes.ts";
-import { STEP_TIMEOUT_MS } from "../../../tools/harness/process/cluster.ts";
-import { fetchStatus } from "../../../src/engine/calls/member-client.ts";
 
 const KEY = { key: btoa("owner") };
 const ANNA = { kvs: [{ value: btoa("anna") }] };
 const three = () => Promise.all([patientMember("m0"), patientMember("m1"), patientMember("m2")]);
-
-/**
- * A proxy at a founder's listed address. The founder asks itself there before it founds a cluster. That question waits
- * until a peer has called, because peers on a busy machine can miss the time in which the founder listens.
- */
-async function letPeersCallFirst(listed: string, own: string): Promise<void> {
-  const called = Promise.withResolvers<void>();
-  const server = createServer((socket) =>
-    socket
-      .on("error", () => {})
-      .once("data", async (head: Buffer) => {
-        socket.pause().unshift(head);
-        if (head.includes("GET /v1/status")) await called.promise;
-        pipeline(socket, connect(Number(new URL(own).port), "127.0.0.1"), socket, async () => {
-          if ((await fetchStatus(own, STEP_TIMEOUT_MS))?.founding?.calledBy !== undefined) called.resolve();
-        });
-      }),
-  );
-  await once(server.listen(Number(new URL(listed).port), "127.0.0.1"), "listening");
-  onTestFinished(() => void server.close());
-}
 
 test("a first member that lost its folder never serves beside the members that were added to it", async () => {
   const [m0, m1, m2] = await three();
@@ -45,9 +19,7 @@ test("a first member that lost its folder never serves beside the members that w
   const old = (await m0.status()).header.member_id;
 
   await m0.loseDisk();
-  await letPeersCallFirst(m0.peerUrl, m0.spareUrl);
-  const listen = `--listen-peer-urls=${m0.spareUrl}`;
-  const waiting = m0.start(listen);
+  const waiting = m0.start();
   await waiting.says(/remembers a member at the address of m0.*etcdctl member remove/);
   await expect(m0.call("kv/put", KEY)).rejects.toThrow("has not joined");
   await m1.remove(old);
@@ -57,7 +29,7 @@ test("a first member that lost its folder never serves beside the members that w
 
   // This time, the former peers call late.
   await Promise.all([m0.loseDisk(), m1.kill(), m2.kill()]);
-  const alone = m0.start(listen);
+  const alone = m0.start();
   await alone.says(READY);
   await m0.call("kv/put", { ...KEY, value: btoa("ben") });
   m1.start();
@@ -68,9 +40,9 @@ test("a first member that lost its folder never serves beside the members that w
   await alone.ended;
 
   // Each restart asks again.
-  await m0.start(listen).says(/"usurper".*began a second cluster/);
+  await m0.start().says(/"usurper".*began a second cluster/);
   await Promise.all([m0.kill(), m1.kill()]);
-  await m0.start(listen).says(READY);
+  await m0.start().says(READY);
   expect(await m0.call("kv/range", KEY)).toMatchObject({ kvs: [{ value: btoa("ben") }] });
 }, 240_000);
 
