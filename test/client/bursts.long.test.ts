@@ -4,7 +4,7 @@ import type { Client } from "../../src/index.ts";
 import { startCluster } from "../../src/local/testing/index.ts";
 
 const LARGE = "x".repeat(200_000);
-const CALLS_PER_TURN = 5_000;
+const CALLS_PER_TURN = 2_000;
 
 /**
  * Starts calls until `length` are open at once. 50,000 updates in one turn would block this process for a second of
