@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MAX_MEMBERS } from "../../../src/base/limits.ts";
@@ -93,6 +94,26 @@ it("a member that has asked to be added founds nothing, because the record may s
 it("a member asks for no change while the others have no working majority", async () => {
   const events = await play([IN_CLUSTER], { third: { health: { ...WORKS, works: false } } });
   expect(events).toEqual(["Only 1 of 3 voters work, which is no majority."]);
+});
+
+it.each([
+  [1, [10]],
+  [2, [3_000]],
+  [4, Array<number>(9).fill(3_000)],
+])("a founder listens %i times for former peers if its timers are late by %j ms", async (count, lateMs) => {
+  const steps: unknown[] = [];
+  let nowMs = 0;
+  await play([], {
+    listenMs: 1_200,
+    nowMs: () => nowMs,
+    wantsVote: () => !steps.includes("found"),
+    async pause(ms) {
+      nowMs += ms + (lateMs[steps.length] ?? 0);
+      steps.push(await nextTurn(ms));
+    },
+    accept: async () => void steps.push("found"),
+  });
+  expect(steps).toEqual([...Array(count).fill(1_200), "found"]);
 });
 
 it("a member founds nothing if a former peer calls while it waits for a slow answer", async () => {
