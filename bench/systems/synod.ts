@@ -12,6 +12,7 @@ import { SynodWriter } from "./synod-writer.ts";
 import { type FloodResult, FULL_SPEED, type Measurement, type Slowness, type System, type Writer } from "./system.ts";
 import { verifySynod } from "./synod-verify.ts";
 import { waitFor } from "./wait.ts";
+import { MemberClient } from "../../src/engine/calls/member-client.ts";
 
 const SETTLE_MS = 60_000;
 
@@ -174,8 +175,8 @@ export class SynodSystem implements System {
 
   #statuses(): Promise<Status[]> {
     const { credentials } = this.#cluster;
-    const get = credentials === undefined ? fetch : fetchWith(credentials);
-    return Promise.all(this.urls().map(async (url) => (await get(`${url}/v1/status`)).json() as Promise<Status>));
+    const options = { fetch: fetchWith(credentials), timeoutMs: 60_000 };
+    return Promise.all(this.urls().map((url) => new MemberClient(url, options).status()));
   }
 
   writer(member: string): Promise<Writer> {

@@ -34,16 +34,11 @@ export function checkCommand(): Command {
 }
 
 async function follow({ endpoint }: CheckFlags): Promise<void> {
-  const client = connect([await chooseEndpoint(endpoint)]);
+  await using client = connect(await chooseEndpoint(endpoint));
   const stop = new AbortController();
   const forget = onStopSignal(() => stop.abort());
   const print = (line: string): void => void process.stdout.write(`${new Date().toISOString()} ${line}\n`);
-  try {
-    await checkWrites({ client, clock: systemClock, signal: stop.signal, print });
-  } finally {
-    forget();
-    await client.close();
-  }
+  await checkWrites({ client, clock: systemClock, signal: stop.signal, print }).finally(forget);
 }
 
 async function check({ endpoint, wait }: CheckFlags): Promise<void> {
@@ -67,23 +62,19 @@ async function checkMembers(client: MemberClient, untilMs: number): Promise<void
 }
 
 async function checkKey(url: string, waitMs: number): Promise<void> {
-  const client = connect([url]);
+  await using client = connect(url);
   const key = `synod/check/${randomUUID()}`;
-  try {
-    // The client retries until the call times out, so a long timeout on the first write waits for a cluster that is
-    // starting.
-    const { revision } = await timed("wrote", key, () => client.put(key, key, { prevRevision: 0, timeoutMs: waitMs }));
-    const record = await timed("read", key, () => client.get(key));
-    if (record?.modRevision !== revision || record.value !== key) {
-      throw new SynodError(
-        "SYNOD_ERR_WRITE_LOST",
-        `Stale read: ${key} was written at revision ${revision}, but a later read did not return that write.`,
-      );
-    }
-    await timed("deleted", key, () => client.delete(key, { prevRevision: revision }));
-  } finally {
-    await client.close();
+  // The client retries until the call times out, so a long timeout on the first write waits for a cluster that is
+  // starting.
+  const { revision } = await timed("wrote", key, () => client.put(key, key, { prevRevision: 0, timeoutMs: waitMs }));
+  const record = await timed("read", key, () => client.get(key));
+  if (record?.modRevision !== revision || record.value !== key) {
+    throw new SynodError(
+      "SYNOD_ERR_WRITE_LOST",
+      `Stale read: ${key} was written at revision ${revision}, but a later read did not return that write.`,
+    );
   }
+  await timed("deleted", key, () => client.delete(key, { prevRevision: revision }));
 }
 
 async function timed<T>(done: string, key: string, call: () => Promise<T>): Promise<T> {

@@ -1,6 +1,5 @@
 import { Command } from "commander";
 import { connect } from "./connect.ts";
-import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { parseCount } from "./value-parsers.ts";
 
@@ -12,7 +11,7 @@ export function compactCommand(): Command {
 }
 
 async function compact(given: number | undefined, { endpoint }: EndpointFlags): Promise<void> {
-  await using client = connect(clientEndpoints(endpoint));
+  await using client = connect(endpoint);
   const revision = given ?? (await client.range("", { only: "count" })).revision;
   await client.compact(revision);
   process.stdout.write(`deleted the revisions before ${revision}\n`);

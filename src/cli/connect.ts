@@ -1,10 +1,11 @@
 import type { SynodError } from "../base/errors/synod-error.ts";
 import { SynodClient } from "../client/client.ts";
 import { RawClient } from "../client/raw-client.ts";
+import { clientEndpoints } from "./endpoint.ts";
 
 /** A client for a command. It says on standard error why it waits. */
-export function connect(endpoints: readonly string[]): SynodClient {
-  const client = new SynodClient({ endpoints });
+export function connect(endpoint: string | undefined): SynodClient {
+  const client = new SynodClient({ endpoints: clientEndpoints(endpoint) });
   client.on("warning", reportOnce());
   return client;
 }
@@ -20,8 +21,8 @@ export function reportOnce(): (error: SynodError) => void {
 }
 
 /** The same for a command that works with bytes and whole records. */
-export function connectRaw(endpoints: readonly string[]): RawClient & AsyncDisposable {
-  const client = new RawClient({ endpoints });
+export function connectRaw(endpoint: string | undefined): RawClient & AsyncDisposable {
+  const client = new RawClient({ endpoints: clientEndpoints(endpoint) });
   client.calls.events.on("warning", reportOnce());
   return Object.assign(client, { [Symbol.asyncDispose]: () => client.calls.close() });
 }

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { DEFAULT_RANGE_LIMIT } from "../base/defaults.ts";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
-import { get, list } from "./kv/read.ts";
+import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
 import { withPoint } from "./restore-point.ts";
 import { withEndpoint } from "./shared-options.ts";
@@ -40,7 +40,7 @@ export function kvCommand(): Command {
       .argument("[prefix]", "list only keys with this prefix", "")
       .option("--values", "print each key, a tab and its value")
       .option("--limit <count>", "list at most this many keys", parsePositive, DEFAULT_RANGE_LIMIT)
-      .action(list),
+      .action(async (text, flags) => (await import("./kv/read.ts")).list(text, flags)),
     writeCommand("txn")
       .description("run a transaction: check, change and read several keys at once")
       .argument("[file]", "the transaction as JSON; - stands for standard input", "-")

@@ -5,7 +5,6 @@ import { connect } from "./connect.ts";
 import { leaseToText } from "../api/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
 import { toMs } from "../base/time/clock.ts";
-import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { formatTable } from "./table.ts";
 import { parseLease, parsePeriod } from "./value-parsers.ts";
@@ -70,6 +69,6 @@ async function list(client: SynodClient, json: boolean): Promise<string> {
 
 /** Runs `work` with a client and prints the result. */
 async function withClient(endpoint: string | undefined, work: (client: SynodClient) => Promise<string>): Promise<void> {
-  await using client = connect(clientEndpoints(endpoint));
+  await using client = connect(endpoint);
   process.stdout.write(await work(client));
 }

@@ -9,7 +9,6 @@ import { keyText } from "../client/values/key-text.ts";
 import { pagesOf } from "../client/values/pages.ts";
 import { getQuery } from "../store/queries.ts";
 import { connectRaw } from "./connect.ts";
-import { clientEndpoints } from "./endpoint.ts";
 import { companionsIn, type Queue, queuesIn } from "../client/coordination/lock-listing.ts";
 import { printableJson, showBytes } from "../base/text/printable.ts";
 import type { Report } from "../base/text/progress.ts";
@@ -33,7 +32,7 @@ export function locksCommand(): Command {
 }
 
 async function showLocks(prefix: string, { endpoint, json }: EndpointFlags & { readonly json?: true }): Promise<void> {
-  await using client = connectRaw(clientEndpoints(endpoint));
+  await using client = connectRaw(endpoint);
   const locks = await withProgress("looking for locks", (report) => findLocks(client, prefix, report));
   const companionsOf = companionsIn(locks);
   const documents = locks.map((queue) => documentOf(queue, companionsOf));

@@ -25,7 +25,7 @@ async function showUsage(prefix: string, { endpoint }: EndpointFlags): Promise<v
   const endpoints = clientEndpoints(endpoint);
   // Measure the load first, because reading all keys adds to it.
   const loads = await Promise.allSettled(endpoints.map(loadOf));
-  await using client = connect(endpoints);
+  await using client = connect(endpoint);
   process.stdout.write(`${await withProgress("reading the keys", (report) => spaceTable(client, prefix, report))}\n`);
   const measured = loads.flatMap((load) => (load.status === "fulfilled" ? [load.value] : []));
   const members = new Map(measured.map(({ member, clients }) => [member, clients]));

@@ -6,7 +6,7 @@ import { type Entry, leaseIdOf } from "../client/values/entry.ts";
 import { keyBytes } from "../client/values/key-text.ts";
 import type { Change } from "../client/watches/change.ts";
 import type { WatchedRevision } from "../client/watches/watch.ts";
-import { printable, printableJson } from "../base/text/printable.ts";
+import { printable, printableJson, showBytes } from "../base/text/printable.ts";
 import type { Client } from "../client/scoped-client.ts";
 import { pause } from "../base/time/clock.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
@@ -93,16 +93,11 @@ function entryDocument(entry: Entry<Uint8Array>): object {
 function textLines({ changes }: WatchedRevision<Uint8Array>): string {
   return changes
     .map(({ type, revision, key, value }) => {
-      const fields = [String(revision), type.padEnd("current".length), readable(key)];
+      const fields = [String(revision), type.padEnd("current".length), printable(showBytes(keyBytes(key, "key")))];
       if (value !== null) fields.push(quoted(value));
       return `${fields.join("  ")}\n`;
     })
     .join("");
-}
-
-function readable(key: string): string {
-  const document = keyDocument(keyBytes(key, "key"));
-  return "key" in document ? printable(document.key) : `base64:${document.keyBase64}`;
 }
 
 /** The value in quotes on one line, or its size if it is binary. */

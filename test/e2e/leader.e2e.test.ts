@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { defaultFetch } from "../../src/security/credentials/fetch-with.ts";
+import { defaultFetch, readBody } from "../../src/security/credentials/fetch-with.ts";
 import { requestTo } from "../../src/console/server/link-token.ts";
 import { beforeAll, describe, expect, test } from "vitest";
 import { Program } from "../../tools/harness/program.ts";
@@ -68,7 +68,9 @@ describe("changes of leader", () => {
       const old = await cluster.leader();
       expect(nodes).toHaveLength(3);
       for (const { url } of nodes) {
-        const { leader } = (await (await defaultFetch(cluster.keys)(`${url}/v1/status`, {})).json()) as {
+        const { leader } = JSON.parse(
+          String(await readBody(await defaultFetch(cluster.keys)(`${url}/v1/status`, {}))),
+        ) as {
           leader: string;
         };
         expect(leader).toBe(old);

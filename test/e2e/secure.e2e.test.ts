@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { fileFingerprint } from "../../src/security/access/access-file.ts";
 import { createCa, issueServerCertificate } from "../../src/security/certificates/issue.ts";
 import { certificatesIn, joinPem } from "../../src/security/certificates/pem.ts";
-import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
+import { fetchWith, readBody } from "../../src/security/credentials/fetch-with.ts";
 import { type Files, filesOf } from "../../src/controller/credentials/files.ts";
 import type { NetworkPolicyObject } from "../../src/controller/manifests/network-policy.ts";
 import { audienceOf } from "../../src/controller/resource/access.ts";
@@ -52,7 +52,7 @@ describe("a cluster without any security settings", () => {
     withMemberUrl(cluster.pod("synod-0"), async (url) => {
       const send = fetchWith({ ca: connect()["ca.crt"] ?? "", servername: "synod", ...credentials });
       const response = await send(`${url}/v1/kv/a`, {});
-      await response.arrayBuffer();
+      await readBody(response);
       return response.status;
     });
   const untilServed = (what: string, isWanted: (pem: string) => boolean): Promise<number> =>

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { send } from "../../src/engine/calls/http-call.ts";
-import { directFetch } from "../../src/security/credentials/fetch-with.ts";
+import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
 
 /** Sends a write to a program that gives this answer to the first bytes of each connection. */
 async function writeTo(scheme: string, answer: string): Promise<unknown> {
@@ -16,7 +16,7 @@ async function writeTo(scheme: string, answer: string): Promise<unknown> {
     for (const socket of sockets) socket.destroy();
   });
   const url = new URL(`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  return send({ method: "PUT", url, timeoutMs: 5_000, fetch: directFetch(undefined) });
+  return send({ method: "PUT", url, timeoutMs: 5_000, fetch: fetchWith() });
 }
 
 it("fails if the other side switches to another protocol", async () => {

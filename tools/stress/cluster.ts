@@ -2,7 +2,7 @@ import { exec } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
-import { defaultFetch } from "../../src/security/credentials/fetch-with.ts";
+import { defaultFetch, readBody } from "../../src/security/credentials/fetch-with.ts";
 import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import type { Member } from "./door.ts";
@@ -87,8 +87,8 @@ export async function findCluster(urls: string[], etcdUrls: string[], restart: s
 /** Returns a function that looks up a metric of the member. */
 export async function scrape({ url }: Member): Promise<(metric: string) => number> {
   const response = await defaultFetch()(`${url}/metrics`, { signal: AbortSignal.timeout(PATIENCE_MS) });
-  const text = await response.text();
-  if (!response.ok) throw new Error(`GET /metrics returned ${response.status}`);
+  const text = String(await readBody(response));
+  if (response.status !== 200) throw new Error(`GET /metrics returned ${response.status}`);
   return (metric) => Number(new RegExp(`^${metric} (\\S+)$`, "m").exec(text)?.[1]);
 }
 

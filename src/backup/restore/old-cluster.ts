@@ -2,7 +2,7 @@ import { exchange, type Fetch } from "../../engine/calls/http-call.ts";
 import { fetchStatus } from "../../engine/calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
-import { fetchWithoutCredentials, routedFetch } from "../../security/credentials/fetch-with.ts";
+import { fetchWithoutCredentials, fetchWith } from "../../security/credentials/fetch-with.ts";
 import type { RecoveryPlan } from "./recover.ts";
 
 /**
@@ -13,7 +13,7 @@ export async function refuseIfServing(plan: RecoveryPlan, timeoutMs: number): Pr
   // An address does not say whether it names a port or a socket file.
   const signs = plan.others.flatMap((other) => [
     signOfService(plan, other, timeoutMs),
-    signOfService(plan, other, timeoutMs, routedFetch({ unix: true })),
+    signOfService(plan, other, timeoutMs, fetchWith({ route: { unix: true } })),
   ]);
   const reasons = await Promise.all(signs);
   const reason = reasons.find((one) => one !== null);

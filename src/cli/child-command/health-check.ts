@@ -1,4 +1,5 @@
 import { fetchWithoutCredentials } from "../../security/credentials/fetch-with.ts";
+import { EitherSignal } from "../../base/time/abort-signals.ts";
 
 /** A check takes at most this fraction of the TTL, so that two can fail before the lease ends. */
 const TIMEOUT = 1 / 6;
@@ -16,12 +17,15 @@ export function healthCheck(url: string, ttlMs: number): () => Promise<boolean> 
 }
 
 async function problemOf(url: string, timeoutMs: number): Promise<string | null> {
+  const over = new EitherSignal(AbortSignal.timeout(timeoutMs));
   try {
-    const response = await fetchWithoutCredentials(url, { signal: AbortSignal.timeout(timeoutMs) });
-    await response.body?.cancel();
-    return response.ok ? null : `status ${response.status}`;
+    const { status } = await fetchWithoutCredentials(url, { signal: over.signal });
+    return status >= 200 && status < 300 ? null : `status ${status}`;
   } catch (error) {
     const { message, cause } = error as Error & { cause?: { code?: string } };
-    return cause?.code === undefined ? message : `${message} (${cause.code})`;
+    return cause?.code ?? message.replace(/\.$/, "");
+  } finally {
+    // Nobody reads the body, which may never end.
+    over.abort();
   }
 }

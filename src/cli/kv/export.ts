@@ -1,6 +1,5 @@
 import { keyBytes } from "../../client/values/key-text.ts";
 import { connect } from "../connect.ts";
-import { clientEndpoints } from "../endpoint.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 import { writeOrFail } from "../output.ts";
 import { withProgress } from "../progress.ts";
@@ -9,7 +8,7 @@ import { count } from "../../base/text/printable.ts";
 
 /** Leaves out keys with a lease. Without their leases, locks and registrations would stay forever. */
 export async function exportKeys(prefix: string, flags: EndpointFlags & { readonly revision?: number }): Promise<void> {
-  await using client = connect(clientEndpoints(flags.endpoint));
+  await using client = connect(flags.endpoint);
   const all = await client.range(prefix, { only: "count", revision: flags.revision ?? 0, ownKeys: true });
   const revision = flags.revision ?? all.revision;
   let exportedKeys = 0;

@@ -3,7 +3,6 @@ import { rangeOf } from "../../api/bytes.ts";
 import { count, showBytes } from "../../base/text/printable.ts";
 import { recentChanges } from "../../backup/revert/recent-changes.ts";
 import { connectRaw } from "../connect.ts";
-import { clientEndpoints } from "../endpoint.ts";
 import { withProgress } from "../progress.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 import { formatTable } from "../table.ts";
@@ -14,7 +13,7 @@ export async function history(
   flags: EndpointFlags & { readonly limit: number },
   command: Command,
 ): Promise<void> {
-  await using client = connectRaw(clientEndpoints(flags.endpoint));
+  await using client = connectRaw(flags.endpoint);
   const { oldest, total, shown } = await withProgress("reading the history", (report) =>
     recentChanges(client, rangeOf(prefix), flags.limit, report),
   );

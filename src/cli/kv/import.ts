@@ -1,6 +1,5 @@
 import { orAdvise, reading } from "../../backup/files/local-files.ts";
 import { connect } from "../connect.ts";
-import { clientEndpoints } from "../endpoint.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
 import { withProgress } from "../progress.ts";
 import { type GuardFlags, guardOf, OUTSIDE_THE_POD } from "./calls.ts";
@@ -11,7 +10,7 @@ import { standardInput } from "./input.ts";
 /** Reads the export twice, so that an invalid one changes nothing and a large one needs little memory. */
 export async function importKeys(path: string, flags: GuardFlags): Promise<void> {
   const guard = guardOf(flags);
-  await using client = connect(clientEndpoints(flags.endpoint));
+  await using client = connect(flags.endpoint);
   const writer = (guard === null ? client : client.fenced(guard)).bytes();
   await using file = await reading(path, () =>
     path === "-" ? copyOf(standardInput("the export"), withProgress) : openExport(path, withProgress),

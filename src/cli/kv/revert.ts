@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import type { Command } from "commander";
-import { bytesOf, rangeOf } from "../../api/bytes.ts";
-import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
+import { rangeOf } from "../../api/bytes.ts";
+import type { LockGuard } from "../../api/conditional-write.ts";
 import type { Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
@@ -18,11 +18,10 @@ import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
 import { collectUnderPressure } from "../../server/process/collect-under-pressure.ts";
 import { availableBytes } from "../../server/process/process-memory.ts";
 import { connectRaw } from "../connect.ts";
-import { clientEndpoints } from "../endpoint.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
 import { narrator, withProgress } from "../progress.ts";
 import { confirm } from "../question.ts";
-import { type GuardFlags, guardOf, OUTSIDE_THE_POD } from "./calls.ts";
+import { type GuardFlags, OUTSIDE_THE_POD, writeOptionsOf } from "./calls.ts";
 import { undoLine } from "./revert-line.ts";
 
 const { say } = narrator;
@@ -40,9 +39,8 @@ interface RevertFlags extends GuardFlags, PointFlags, Partial<KubernetesFlags> {
 export async function revert(prefix: string, flags: RevertFlags, command: Command): Promise<void> {
   checkUsage(prefix, flags, command);
   const { revision, time, archive, undo, kubernetes } = flags;
-  const guard = guardOf(flags);
-  const guards = guard === null ? [] : [guardCheck(bytesOf)(guard, "guard")];
-  await using client = connectRaw(clientEndpoints(flags.endpoint));
+  const { guards } = writeOptionsOf(flags);
+  await using client = connectRaw(flags.endpoint);
   // This read finds a member that serves, and a missing right, before the long work begins.
   await client.read({ ...rangeOf(prefix), type: "range", revision: 0, limit: 1, only: "count" }, {});
   const { clusterLeft } = client;

@@ -9,31 +9,16 @@ import { executeWhole } from "../../client/values/transaction.ts";
 import { JSON_NOTATION } from "../../server/http/json-body.ts";
 import { transactionDocument } from "../../server/http/record-documents.ts";
 import { connectRaw } from "../connect.ts";
-import { clientEndpoints } from "../endpoint.ts";
 import { CONDITION_FAILED } from "../exit-codes.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 import { type WriteFlags, writeOptionsOf } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
-import { lineOf, type ListedItem, type Page, shownValue } from "./read.ts";
+import { lineOf, shownValue } from "./read.ts";
+import type { OperationResult, TransactionResult } from "../../store/transactions/transaction.ts";
 
 const MAX_BYTES = LIMITS.transactionBodyBytes.value;
 
-interface Outcome {
-  readonly revision: number;
-  readonly succeeded: boolean;
-  readonly results: readonly StepResult[];
-}
-
-type StepResult =
-  | { readonly type: "put"; readonly previous?: ListedItem }
-  | {
-      readonly type: "delete";
-      readonly revision: number;
-      readonly deleted: number;
-      readonly previous: readonly ListedItem[];
-    }
-  | ({ readonly type: "range"; readonly count: number } & Page)
-  | ({ readonly type: "transaction" } & Outcome);
+type Outcome = TransactionResult & { readonly repeated: boolean };
 
 export async function txn(file: string, flags: WriteFlags): Promise<void> {
   const input = file === "-" ? standardInput("the transaction as JSON") : createReadStream(file);
@@ -41,11 +26,12 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   if (bytes === null) throw badRequest(`The transaction has more than ${MAX_BYTES} bytes.`);
   if (!isUtf8(bytes)) throw badRequest('The transaction is not UTF-8. Write other bytes as {"base64": "…"}.');
   const outcome = await sendTransaction(anyObject(parseJson(bytes.toString()), "The transaction"), flags);
-  process.stdout.write(flags.json === true ? `${printableJson(outcome)}\n` : describe(outcome));
+  const document = { ...transactionDocument(outcome, null), repeated: outcome.repeated };
+  process.stdout.write(flags.json === true ? `${printableJson(document)}\n` : describe(outcome));
   if (!outcome.succeeded) process.exitCode = CONDITION_FAILED;
 }
 
-/** The request and the outcome have the form of the HTTP API. */
+/** The request has the form of the HTTP API. */
 export async function sendTransaction(request: object, flags: WriteFlags): Promise<Outcome> {
   const options = writeOptionsOf(flags);
   if (options.guards.length > 0 && "guard" in request)
@@ -53,22 +39,19 @@ export async function sendTransaction(request: object, flags: WriteFlags): Promi
       "The transaction has a guard, and --lock-key or SYNOD_LOCK_KEY gives another. Remove one of them.",
     );
   const { transaction, guard } = transactionCheck(JSON_NOTATION)(request, "");
-  await using raw = connectRaw(clientEndpoints(flags.endpoint));
+  await using raw = connectRaw(flags.endpoint);
   const guards = options.guards.concat(guard ?? []);
-  return await executeWhole(raw, transaction, { ...options, guards }, (result, repeated) => ({
-    ...(transactionDocument(result, null) as Outcome),
-    repeated,
-  }));
+  return await executeWhole(raw, transaction, { ...options, guards }, (result, repeated) => ({ ...result, repeated }));
 }
 
-function describe({ revision, succeeded, results }: Outcome): string {
+function describe({ revision, succeeded, results }: TransactionResult): string {
   return `revision ${revision} (${succeeded ? "succeeded" : "a condition failed"})\n${results.map(describeStep).join("")}`;
 }
 
-function describeStep(result: StepResult): string {
+function describeStep(result: OperationResult): string {
   switch (result.type) {
     case "put":
-      return `wrote 1 key${result.previous === undefined ? "" : `, which was\t${shownValue(result.previous)}`}\n`;
+      return `wrote 1 key${result.previous === null ? "" : `, which was\t${shownValue(result.previous)}`}\n`;
     case "delete":
       return `deleted ${count(result.deleted, "key")}\n${result.previous.map(lineOf).join("")}`;
     case "range":

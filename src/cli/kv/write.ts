@@ -7,7 +7,6 @@ import { writable } from "../../client/own-keys.ts";
 import { putWithTtl } from "../../client/values/put-with-ttl.ts";
 import { NO_LEASE } from "../../store/records.ts";
 import { connectRaw } from "../connect.ts";
-import { clientEndpoints } from "../endpoint.ts";
 import { count } from "../../base/text/printable.ts";
 import { toMs } from "../../base/time/clock.ts";
 import { type WriteFlags, writeOptionsOf } from "./calls.ts";
@@ -28,7 +27,7 @@ export async function put(
   const { endpoint, ttl, lease = NO_LEASE } = flags;
   const [key, options] = [writable(keyOf(name)), writeOptionsOf(flags)];
   const value = text === undefined || text === "-" ? await readValue() : Buffer.from(text);
-  await using raw = connectRaw(clientEndpoints(endpoint));
+  await using raw = connectRaw(endpoint);
   const written = await (ttl === undefined
     ? raw.writeKey({ type: "put", key, value, lease }, options)
     : putWithTtl(
@@ -52,7 +51,7 @@ export async function del(
   command: Command,
 ): Promise<void> {
   if (flags.prefix === true) return await deletePrefix(key, flags, command);
-  await using raw = connectRaw(clientEndpoints(flags.endpoint));
+  await using raw = connectRaw(flags.endpoint);
   const written = await raw.writeKey({ type: "delete", key: keyOf(key) }, writeOptionsOf(flags));
   print(written, flags, written.deleted === 0 ? " (the key did not exist)" : "");
 }

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { quickFetch, readBody } from "../../security/credentials/fetch-with.ts";
 import { fetchStatus } from "../../engine/calls/member-client.ts";
 import { patience, SLOWEST_CONNECTION_MS } from "../connect-timeouts.ts";
+import { exchange } from "../../engine/calls/http-call.ts";
 
 /** How long a member may take to respond on a fast link, in milliseconds. */
 const PROBE_MS = 2_000;
@@ -47,12 +47,7 @@ async function participates(url: string): Promise<boolean> {
 
 /** Null if there is no response. */
 async function isReady(url: string, signal: AbortSignal): Promise<boolean | null> {
-  try {
-    const either = AbortSignal.any([signal, AbortSignal.timeout(SLOWEST_CONNECTION_MS)]);
-    const response = await quickFetch(new URL("/readyz", url).href, { signal: either });
-    await readBody(response);
-    return response.status === 200;
-  } catch {
-    return null;
-  }
+  const call = { method: "GET", url: new URL("/readyz", url), timeoutMs: SLOWEST_CONNECTION_MS, signal } as const;
+  const answer = await exchange(call).catch(() => null);
+  return answer && answer.status === 200;
 }

@@ -1,7 +1,6 @@
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { defaultFetch, readBody } from "../../security/credentials/fetch-with.ts";
-import { type Fetch, noAnswer, requireOk } from "../../engine/calls/http-call.ts";
+import { noAnswer, requireOk } from "../../engine/calls/http-call.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 
 export interface Download {
@@ -10,7 +9,6 @@ export interface Download {
   readonly keys: KeyRing | null;
   /** How long to wait for each part of the response, in milliseconds. */
   readonly timeoutMs: number;
-  readonly fetch?: Fetch;
   readonly signal?: AbortSignal;
 }
 
@@ -19,11 +17,11 @@ export interface Download {
  * is no response or it is truncated.
  */
 export async function* download(options: Download): AsyncGenerator<Uint8Array, void, undefined> {
-  const { url, timeoutMs, fetch = defaultFetch(options.keys) } = options;
+  const { url, timeoutMs, keys } = options;
   const abort = new EitherSignal(options.signal);
   const late = setTimeout(() => abort.abort(new DOMException("", "TimeoutError")), timeoutMs);
   try {
-    const response = await fetch(url.href, { signal: abort.signal });
+    const response = await defaultFetch(keys)(url.href, { signal: abort.signal });
     const { status, headers } = response;
     if (status < 200 || status > 299) requireOk(url, { status, headers, body: await readBody(response) });
     for await (const part of response.body ?? []) {
@@ -31,7 +29,7 @@ export async function* download(options: Download): AsyncGenerator<Uint8Array, v
       yield part;
     }
   } catch (error) {
-    throw error instanceof SynodError ? error : noAnswer({ method: "GET", url, timeoutMs }, error);
+    throw noAnswer({ method: "GET", url, timeoutMs }, error);
   } finally {
     clearTimeout(late);
     abort.abort();

@@ -1,9 +1,9 @@
-import { type IncomingMessage, request } from "node:http";
-import { connect } from "../../net/dialer.ts";
+import { setTimeout as pause } from "node:timers/promises";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { defaultCredentials } from "../../security/credentials/credentials.ts";
-import { dial, type Dialed } from "../../security/credentials/dial.ts";
+import { fetchWith } from "../../security/credentials/fetch-with.ts";
+import { EitherSignal } from "../../base/time/abort-signals.ts";
 
 /** One server-sent event. */
 export interface StreamEvent {
@@ -84,56 +84,28 @@ export interface FollowOptions {
 
 /** Follows an event stream. Resolves when the connection ends for any reason, including `signal`. Never rejects. */
 export async function followStream(options: FollowOptions): Promise<void> {
-  const credentials = defaultCredentials(options.keys) ?? (options.url.startsWith("https:") ? {} : undefined);
-  if (credentials === undefined) return follow(options, null);
-  const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), options.idleMs ?? DIAL_MS);
-  const signal = AbortSignal.any([options.signal, late.signal]);
-  const dialed = await dial(new URL(options.url), credentials, signal).catch(() => null);
-  clearTimeout(timer);
-  if (dialed !== null) await follow(options, dialed);
-}
-
-function follow(
-  { url, lastEventId, onOpen, onEvent, signal, idleMs, bytesPerMs }: FollowOptions,
-  dialed: Dialed | null,
-): Promise<void> {
-  const connection = { protocol: "http:", createConnection: () => dialed?.socket ?? connect(new URL(url)) };
-  return new Promise((ended) => {
-    const headers = {
-      ...dialed?.headers,
-      accept: "text/event-stream",
-      ...(lastEventId === undefined ? {} : { "last-event-id": lastEventId }),
-    };
-    const sent = request(url, { headers, ...connection, signal }, (response) => {
-      if (response.statusCode !== 200) return void response.destroy();
-      const parser = new EventStreamParser(onEvent);
-      onOpen?.();
-      response.on("data", (bytes: Buffer) => {
-        try {
-          parser.push(bytes);
-        } catch {
-          response.destroy();
-        }
-      });
-      if (bytesPerMs !== undefined) throttle(response, bytesPerMs);
-      response.on("error", () => {});
-    });
-    if (idleMs !== undefined) sent.setTimeout(idleMs, () => sent.destroy());
-    sent
-      .on("error", () => {})
-      .on("close", ended)
-      .end();
-  });
-}
-
-function throttle(response: IncomingMessage, bytesPerMs: number): void {
-  let bytes = 0;
-  response.on("data", ({ length }: Buffer) => {
-    bytes += length;
-    if (bytes < BURST_BYTES) return;
-    response.pause();
-    setTimeout(() => response.resume(), bytes / bytesPerMs);
-    bytes = 0;
-  });
+  const { url, keys, lastEventId, onOpen, onEvent, idleMs, bytesPerMs } = options;
+  const over = new EitherSignal(options.signal);
+  const idle = idleMs === undefined ? undefined : setTimeout(() => over.abort(), idleMs);
+  const headers = { accept: "text/event-stream", ...(lastEventId !== undefined && { "last-event-id": lastEventId }) };
+  try {
+    const { status, body } = await fetchWith(defaultCredentials(keys), DIAL_MS)(url, { headers, signal: over.signal });
+    if (status !== 200) return;
+    onOpen?.();
+    const parser = new EventStreamParser(onEvent);
+    let burst = 0;
+    for await (const bytes of body ?? []) {
+      idle?.refresh();
+      parser.push(bytes);
+      burst += bytes.length;
+      if (bytesPerMs === undefined || burst < BURST_BYTES) continue;
+      await pause(burst / bytesPerMs, null, { signal: over.signal });
+      burst = 0;
+    }
+  } catch {
+    // The caller connects again, whatever has ended the stream.
+  } finally {
+    clearTimeout(idle);
+    over.abort();
+  }
 }

@@ -1,58 +1,37 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { send } from "../../engine/calls/http-call.ts";
 import type { ClientLoad } from "../../api/types.ts";
-import { SLOWEST_CONNECTION_MS } from "../../client/connect-timeouts.ts";
+import { memberAt } from "./members.ts";
+import type { MemberClient } from "../../engine/calls/member-client.ts";
 
 /** The time between the two samples from which the rates follow. */
 export const SAMPLE_SECONDS = 2;
 const MAX_ATTEMPTS = 20;
 
-interface MemberLoad {
-  readonly member: string;
-  readonly clients: readonly ClientLoad[];
-}
-
 /** The requests of each client to one member during the sample. */
-export async function loadOf(endpoint: string): Promise<MemberLoad> {
-  const first = await ask(endpoint);
+export async function loadOf(endpoint: string): ReturnType<MemberClient["usage"]> {
+  const member = memberAt(endpoint);
+  const first = await member.usage();
   await pause(SAMPLE_SECONDS * 1_000);
-  let second = await ask(endpoint);
+  let second = await member.usage();
   // Behind a load balancer, each request can reach another member.
-  for (let left = MAX_ATTEMPTS; second.member !== first.member && left > 0; left--) second = await ask(endpoint);
+  for (let left = MAX_ATTEMPTS; second.member !== first.member && left > 0; left--) second = await member.usage();
   if (second.member !== first.member) throw new Error(`${first.member} answered once, and then only other members.`);
   const earlier = new Map(first.clients.map((load) => [load.client, load]));
-  const clients = second.clients.map((load) => {
-    const since = (name: Exclude<keyof ClientLoad, "client">): number =>
-      Math.max(0, load[name] - (earlier.get(load.client)?.[name] ?? 0));
-    const [reads, writes, writtenBytes, watches] = [
-      since("reads"),
-      since("writes"),
-      since("writtenBytes"),
-      since("watches"),
-    ];
-    return { client: load.client, reads, writes, writtenBytes, watches };
-  });
+  const clients = second.clients.map((load) =>
+    loadFrom(load.client, (counter) => Math.max(0, load[counter] - (earlier.get(load.client)?.[counter] ?? 0))),
+  );
   return { member: first.member, clients };
-}
-
-async function ask(endpoint: string): Promise<MemberLoad> {
-  const { body } = await send({ method: "GET", url: new URL("/v1/usage", endpoint), timeoutMs: SLOWEST_CONNECTION_MS });
-  return JSON.parse(body.toString("utf8")) as MemberLoad;
 }
 
 /** Adds up the samples of all members, per second. The busiest client comes first, and idle ones are left out. */
 export function ratesOf(loads: readonly ClientLoad[]): ClientLoad[] {
-  const rates = [...Map.groupBy(loads, ({ client }) => client)].map(([client, parts]) => {
-    const rate = (field: Exclude<keyof ClientLoad, "client">): number =>
-      Math.ceil(parts.reduce((sum, part) => sum + part[field], 0) / SAMPLE_SECONDS);
-    return {
-      client,
-      reads: rate("reads"),
-      writes: rate("writes"),
-      writtenBytes: rate("writtenBytes"),
-      watches: rate("watches"),
-    };
-  });
+  const rates = [...Map.groupBy(loads, ({ client }) => client)].map(([client, parts]) =>
+    loadFrom(client, (counter) => Math.ceil(parts.reduce((sum, part) => sum + part[counter], 0) / SAMPLE_SECONDS)),
+  );
   const requests = ({ reads, writes, watches }: ClientLoad): number => reads + writes + watches;
   return rates.filter((rate) => requests(rate) > 0).sort((a, b) => requests(b) - requests(a));
+}
+
+function loadFrom(client: string, of: (counter: Exclude<keyof ClientLoad, "client">) => number): ClientLoad {
+  return { client, reads: of("reads"), writes: of("writes"), writtenBytes: of("writtenBytes"), watches: of("watches") };
 }

@@ -51,7 +51,7 @@ async function unreadyMember({ client }: Job, { metadata, spec }: PaxosCluster, 
     const signal = AbortSignal.timeout(ANSWER_MS);
     const answer = await fetchWithoutCredentials(`${urlOf({ name, ip })}/readyz`, { signal }).catch(() => null);
     if (answer === null) return `${name} does not answer. Check its node, and that no NetworkPolicy blocks this job.`;
-    if (!answer.ok) return `${name} is not ready.`;
+    if (answer.status !== 200) return `${name} is not ready.`;
   }
   return null;
 }

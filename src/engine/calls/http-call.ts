@@ -27,16 +27,6 @@ export interface RawAnswer extends Answer {
 /** An HTTP error without a synod error code: something other than a synod process responded. */
 export class ForeignAnswer extends SynodError {}
 
-/** Failures that happen before any byte of the request is sent. */
-const NOT_CONNECTED = new Set([
-  "ECONNREFUSED",
-  "EADDRNOTAVAIL",
-  "ENOTFOUND",
-  "EAI_AGAIN",
-  "EHOSTUNREACH",
-  "ENETUNREACH",
-]);
-
 /**
  * Errors from a failed TLS handshake, which mean that the member has not seen the request: it responded in plain text,
  * or it has only the certificate that members generate for the links between them.
@@ -82,7 +72,6 @@ export function noAnswer(
   { method, url, timeoutMs }: Pick<Call, "method" | "url" | "timeoutMs">,
   error: unknown,
 ): SynodError {
-  if (error instanceof SynodError) return error;
   const cause = (error as { cause?: { code?: string; message?: string } }).cause;
   if (NO_HTTPS.has(cause?.code ?? ""))
     return new SynodError(
@@ -94,22 +83,17 @@ export function noAnswer(
       "SYNOD_ERR_UNREACHABLE",
       `Cannot verify the certificate of ${url.host} (${cause?.code}). Set SYNOD_CREDENTIALS to a folder with the cluster's ca.crt and a token.`,
     );
+  if (error instanceof SynodError) return error;
   const why = isTimeout(error)
     ? `no response within ${timeoutMs} ms`
     : (cause?.code ?? cause?.message ?? String(error));
-  if (method === "GET" || NOT_CONNECTED.has(cause?.code ?? "")) {
+  if (method === "GET") {
     return new SynodError("SYNOD_ERR_UNREACHABLE", `Cannot reach ${url.origin} (${why}).`);
   }
   return new SynodError(
     "SYNOD_ERR_OUTCOME_UNKNOWN",
     `The connection to ${url.origin} broke before the response arrived (${why}).`,
   );
-}
-
-/** Whether a `Fetch` failed before it had a connection, so that another address can get the same request. */
-export function neverConnected(error: unknown): boolean {
-  if (error instanceof SynodError) return error.code === "SYNOD_ERR_UNREACHABLE";
-  return NOT_CONNECTED.has((error as { cause?: { code?: string } }).cause?.code ?? "");
 }
 
 function isTimeout(error: unknown): boolean {

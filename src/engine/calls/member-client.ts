@@ -5,6 +5,7 @@ import { defaultFetch } from "../../security/credentials/fetch-with.ts";
 import { type Answer, type Call, type Fetch, send } from "./http-call.ts";
 import type {
   CallerRights,
+  ClientLoad,
   MemberIdentity,
   Members,
   OpenWatches,
@@ -84,6 +85,10 @@ export class MemberClient {
     return this.#read("/v1/watches");
   }
 
+  usage(): Promise<{ readonly member: string; readonly clients: readonly ClientLoad[] }> {
+    return this.#read("/v1/usage");
+  }
+
   async identity(): Promise<MemberIdentity> {
     const { name, id, machine, cluster, newestStateVersion } =
       await this.#read<Partial<Record<keyof MemberIdentity, unknown>>>("/v1/bootstrap");
@@ -142,7 +147,7 @@ export class MemberClient {
     address: string,
     { id, ...options }: ChangeOptions & { readonly id?: string | undefined } = {},
   ): Promise<Members & { readonly added: string }> {
-    return this.#change("POST", "/v1/members", { address, ...(id === undefined ? {} : { id }), ...fieldsOf(options) });
+    return this.#change("POST", "/v1/members", { address, id, ...fieldsOf(options) });
   }
 
   /** Promotes a learner to voter. With `replaces`, it takes that voter's place. */
@@ -150,10 +155,7 @@ export class MemberClient {
     id: string,
     { replaces, ...options }: ChangeOptions & { readonly replaces?: string | undefined } = {},
   ): Promise<Members> {
-    return this.#change("POST", `/v1/members/${encodeURIComponent(id)}/promote`, {
-      ...fieldsOf(options),
-      ...(replaces === undefined ? {} : { replaces }),
-    });
+    return this.#change("POST", `/v1/members/${encodeURIComponent(id)}/promote`, { ...fieldsOf(options), replaces });
   }
 
   remove(id: string, options: ChangeOptions = {}): Promise<Members> {
@@ -186,9 +188,8 @@ export class MemberClient {
 
   #write(method: "POST" | "DELETE", path: string, body?: object): Promise<Answer> {
     const url = new URL(path, this.#url);
-    const sent = body === undefined ? {} : { body: Buffer.from(JSON.stringify(body)) };
-    const type: Record<string, string> = body === undefined ? {} : { "content-type": "application/json" };
-    return send({ method, url, ...sent, headers: type, ...this.#limits() });
+    const json = body && { body: Buffer.from(JSON.stringify(body)), headers: { "content-type": "application/json" } };
+    return send({ method, url, ...json, ...this.#limits() });
   }
 
   #limits(): Pick<Call, "timeoutMs" | "signal" | "fetch"> {

@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { directFetch } from "../../security/credentials/fetch-with.ts";
+import { fetchWith } from "../../security/credentials/fetch-with.ts";
 import { requestTo } from "../../console/server/link-token.ts";
 import { type Call, exchange, requireOk } from "../../engine/calls/http-call.ts";
 import { readClusterFile } from "../cluster-file.ts";
@@ -34,14 +34,12 @@ export async function callManager(
   timeoutMs = ACTION_MS,
 ): Promise<string> {
   const { url, headers } = requestTo(readClusterFile(folder).manager, path);
-  const answer = await exchange({ method, url, headers, timeoutMs, fetch: directFetch(undefined) }).catch(
-    (error: unknown) => {
-      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNREACHABLE") throw error;
-      throw new SynodError(
-        "SYNOD_ERR_UNREACHABLE",
-        `The local cluster in ${folder} is no longer running. Start it with \`synod dev\`.`,
-      );
-    },
-  );
+  const answer = await exchange({ method, url, headers, timeoutMs, fetch: fetchWith() }).catch((error: unknown) => {
+    if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNREACHABLE") throw error;
+    throw new SynodError(
+      "SYNOD_ERR_UNREACHABLE",
+      `The local cluster in ${folder} is no longer running. Start it with \`synod dev\`.`,
+    );
+  });
   return requireOk(url, answer).body.toString("utf8");
 }

@@ -19,7 +19,7 @@ export function keyDocument(key: Uint8Array): { readonly key: string } | { reado
   return text === null ? { keyBase64: base64(key) } : { key: text };
 }
 
-function itemDocument(item: RangeItem): object {
+export function itemDocument(item: RangeItem): object {
   return { ...keyDocument(item.key), ...recordDocument(item) };
 }
 

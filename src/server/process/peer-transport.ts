@@ -2,12 +2,12 @@ import { randomBytes } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Logger } from "pino";
 import { boundedFetch } from "../../engine/calls/bounded-fetch.ts";
-import { neverConnected } from "../../engine/calls/http-call.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { type DialTls, hostOf, type Route } from "../../net/dialer.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { directFetch, type Fetch, routedFetch } from "../../security/credentials/fetch-with.ts";
+import { fetchWith, type Fetch } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
 import { CLOSE } from "../../engine/transport/handshake.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
@@ -36,12 +36,12 @@ export function fetchForPeers(
   names: NameLookup,
 ): Fetch {
   if (tls === null && !unixPeers) return boundedFetch(fetchByName(names, keys));
-  return boundedFetch(routedFetch({ ...routeOf(tls, unixPeers), lookup: names.forSocket }));
+  return boundedFetch(fetchWith({ route: { ...routeOf(tls, unixPeers), lookup: names.forSocket } }));
 }
 
 /** HTTP calls to other members that resolve host names the same way as links do. */
 export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
-  const send = directFetch(keys === null ? undefined : { keys });
+  const send = fetchWith(keys === null ? undefined : { keys });
   return async (url, init) => {
     const target = new URL(url);
     const addresses = await names.find(hostOf(target));
@@ -52,7 +52,7 @@ export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
       try {
         return await send(target.href, init);
       } catch (error) {
-        if (!neverConnected(error)) throw error;
+        if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNREACHABLE") throw error;
         failure = error;
       }
     }

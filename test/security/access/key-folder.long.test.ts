@@ -51,9 +51,9 @@ describe("a secure member", () => {
     await cluster.start(["a", "b"]);
     await cluster.bootstrap();
     await expect(status(cluster)).rejects.toThrow(/certificate/);
-    await expect(fetchWith({ ca: forged.cert })(cluster.url)).rejects.toThrow(/expired/);
+    await expect(fetchWith({ ca: forged.cert })(cluster.url, {})).rejects.toThrow(/expired/);
     await cluster.setTls(TLS_PEM);
-    await expect(fetchWith({ ca: ca.cert, servername: "other.test" })(cluster.url)).rejects.toThrow(/altnames/);
+    await expect(fetchWith({ ca: ca.cert, servername: "other.test" })(cluster.url, {})).rejects.toThrow(/altnames/);
     const old = connect({ ...addressOf(cluster), rejectUnauthorized: false, maxVersion: "TLSv1.2" });
     await expect(once(old, "secureConnect")).rejects.toMatchObject({ code: "ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION" });
     const client = cluster.client(secret("all"));

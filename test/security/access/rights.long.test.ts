@@ -100,8 +100,13 @@ describe("the table of rights", () => {
     const [method = "", path] = route.replace("*", "locks/a").replace(":id", "1".repeat(16)).split(" ");
     for (const url of cluster.members.urls) {
       const passed = await whoPasses(async (token) => {
-        const response = await fetchWith({ ca: ca.cert, token })(url + path, { method, body: JSON.stringify(body) });
-        await response.body?.cancel();
+        const over = new AbortController();
+        const response = await fetchWith({ ca: ca.cert, token })(url + path, {
+          method,
+          signal: over.signal,
+          body: JSON.stringify(body),
+        });
+        over.abort();
         return response.status;
       });
       expect(passed).toEqual(allowed.toSorted());

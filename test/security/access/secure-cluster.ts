@@ -8,7 +8,7 @@ import { createCa, issueServerCertificate } from "../../../src/security/certific
 import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { SynodClient } from "../../../src/client/client.ts";
 import type { TokenCredentials } from "../../../src/security/credentials/credentials.ts";
-import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, readBody, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
 import { STEP_TIMEOUT_MS, until } from "../../../tools/harness/process/cluster.ts";
@@ -117,10 +117,10 @@ export class SecureCluster {
   }
 
   /** Sends a request such as `GET /v1/status` over TLS. Returns the status and the body, as in `200 {…}`. */
-  async call(token: string | undefined, request: string, init: RequestInit = {}): Promise<string> {
+  async call(token: string | undefined, request: string, init: FetchOptions = {}): Promise<string> {
     const [method = "", path] = request.split(" ");
     const response = await fetchWith({ ca: ca.cert, token })(this.url + path, { method, ...init });
-    return `${response.status} ${await response.text()}`;
+    return `${response.status} ${String(await readBody(response))}`;
   }
 
   /** A client that is closed when the test ends. With null, it has no credentials. */

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { BackupReader } from "../../../src/backup/files/backup-reader.ts";
 import { download } from "../../../src/client/admin/download.ts";
-import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, readBody } from "../../../src/security/credentials/fetch-with.ts";
 import { key } from "../../security/cluster-key/keys.ts";
 import { FakeService } from "./fake-service.ts";
 import { errorOf, eventually, rawSocket, startApi } from "./fixture.ts";
@@ -33,8 +33,8 @@ it("requires the cluster's key", async () => {
   const ring = new KeyRing([key(1)]);
   const { url } = await startKeyedApi(ring);
   expect(await errorOf(fetch(`${url}/v1/backup`))).toMatchObject({ status: 401 });
-  const answer = await fetchWith({ keys: ring })(`${url}/v1/backup`);
-  expect([answer.status, (await answer.text()).startsWith("synod backup ")]).toEqual([200, true]);
+  const answer = await fetchWith({ keys: ring })(`${url}/v1/backup`, {});
+  expect([answer.status, String(await readBody(answer)).startsWith("synod backup ")]).toEqual([200, true]);
 });
 
 it("writes one backup at a time, and frees it when the client leaves", async () => {

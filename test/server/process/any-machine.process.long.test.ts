@@ -12,7 +12,7 @@ import { startStore } from "../../../src/server/process/start-store.ts";
 import { MAIN } from "../../../tools/harness/paths.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { count, type CountingMember, KEY, startCounter } from "./counting-member.ts";
-import { directFetch } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { parseKeys } from "../../../src/security/cluster-key/key.ts";
 
@@ -150,7 +150,7 @@ it("a member counts only the limits that its own work reaches", async () => {
   const [a, b] = await Promise.all([alone(), alone()]);
   limitReached("keyBytes");
   await fetch(`${a.url}/v1/status`, { headers: { large: "x".repeat(100_000) } }).catch(() => {});
-  const overTls = directFetch({ keys: new KeyRing(parseKeys(KEY, "key")) });
+  const overTls = fetchWith({ keys: new KeyRing(parseKeys(KEY, "key")) });
   await overTls(`${a.url}/v1/leases`, { method: "POST", body: Buffer.from('{"ttlMs":-1}') });
   const refusals = [];
   while (refusals.length === 0) b.service.barrier("linearizable", (error) => error && refusals.push(error));
