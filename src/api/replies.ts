@@ -101,7 +101,7 @@ export function readReply(reader: ByteReader): Reply {
     case WATCHING:
       return { type: "watching", id, from: readPosition(reader) };
     case CHANGES:
-      return { type: "changes", id, ids: readIds(reader), batch: readChanges(reader) };
+      return { type: "changes", id, ids: reader.list(4, () => reader.u32()), batch: readChanges(reader) };
     case UNWATCHED:
       return { type: "unwatched", id };
     case LEAVING:
@@ -109,10 +109,6 @@ export function readReply(reader: ByteReader): Reply {
     default:
       throw new DecodeError(`unknown reply ${kind}`);
   }
-}
-
-function readIds(reader: ByteReader): readonly number[] {
-  return Array.from({ length: reader.count(4) }, () => reader.u32());
 }
 
 function readError(reader: ByteReader): SynodError {

@@ -13,7 +13,7 @@ export interface Selection {
 
 export type CheckedSelection = Pick<RangeQuery, keyof Selection>;
 
-const NO_BOUNDS: RevisionFilter = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
+export const NO_BOUNDS = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
 
 const bounds = object<Partial<RevisionFilter>>({
   minModRevision: integer,

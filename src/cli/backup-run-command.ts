@@ -1,22 +1,21 @@
 import { resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { toMs } from "../base/time/clock.ts";
-import { retry } from "../engine/calls/http-retry.ts";
-import { MemberClient } from "../engine/calls/member-client.ts";
 import { Archiver, reportable } from "../backup/archiver/archiver.ts";
 import { checkInChild } from "../backup/archiver/check-in-child.ts";
 import { MAX_ARCHIVE_NAME_CHARS } from "../api/archiving.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import { Members } from "../backup/archiver/members.ts";
-import { DEFAULT_BACKUP_RETENTION, DEFAULT_CALL_TIMEOUT_MS } from "../base/defaults.ts";
+import { DEFAULT_BACKUP_RETENTION } from "../base/defaults.ts";
 import { badRequest } from "../base/input/checks.ts";
 import { printable } from "../base/text/printable.ts";
 import { LogOutput } from "../server/process/log-output.ts";
 import type { ScratchFlags } from "../backup/restore/checked-backup.ts";
 import { openStore } from "../backup/archive/backup-location.ts";
-import { callKeys, chooseEndpoint, clientEndpoints } from "./endpoint.ts";
+import { callKeys, clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
 import { parseSeconds } from "./value-parsers.ts";
+import { connectAdmin } from "./connect.ts";
 
 /** How long the last lines may take. An upload that hangs must not keep the process alive either. */
 const EXIT_MS = 1_000;
@@ -71,10 +70,7 @@ async function run(archive: string, { endpoint, retention, scratch, ...keyFlags 
   }
 }
 
-async function forget({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags): Promise<void> {
-  const options = { timeoutMs: DEFAULT_CALL_TIMEOUT_MS, keys: await callKeys(keyFlags, endpoint) };
-  await retry({ forMs: DEFAULT_CALL_TIMEOUT_MS }, async () =>
-    new MemberClient(await chooseEndpoint(endpoint), options).forgetArchive(),
-  );
+async function forget(flags: EndpointFlags & KeyFlags): Promise<void> {
+  await (await connectAdmin(flags)).call((member) => member.forgetArchive());
   process.stdout.write("The cluster expects no archiver, until one reports again.\n");
 }

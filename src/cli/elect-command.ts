@@ -1,5 +1,4 @@
 import { Command, Option } from "commander";
-import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 import type { Coordination } from "../client/coordination/coordination.ts";
 import { processName, whileLeading } from "../client/coordination/with-lock.ts";
 import type { Leader } from "../client/coordination/leader.ts";
@@ -7,13 +6,13 @@ import type { Lock } from "../client/coordination/lock.ts";
 import type { Work } from "../client/coordination/term.ts";
 import { EitherSignal, untilAborted } from "../base/time/abort-signals.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
-import { type Contest, COMMAND_EXIT_HELP, refuseOwnLock, runContest } from "./holding-commands.ts";
+import { type Contest, COMMAND_EXIT_HELP, refuseOwnLock, runContest, ttlOption } from "./holding-commands.ts";
 import { healthCheck } from "./child-command/health-check.ts";
 import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";
 import { requireSeparator } from "./separator.ts";
 import { serveStatus } from "./child-command/status-server.ts";
 import { toMs } from "../base/time/clock.ts";
-import { parseAddress, parsePageUrl, parsePeriod } from "./value-parsers.ts";
+import { parseAddress, parsePageUrl } from "./value-parsers.ts";
 
 interface ElectFlags extends EndpointFlags {
   readonly ttl: number;
@@ -37,12 +36,7 @@ export function electCommand(): Command {
     .description("run a command only while this process is the elected leader")
     .argument("<name>", "name of the election")
     .argument("[command...]", "the command with its arguments, after --")
-    .option(
-      "--ttl <duration>",
-      "time after which another process can lead if the leader dies",
-      parsePeriod,
-      DEFAULT_TTL_MS / 1_000,
-    )
+    .addOption(ttlOption("another process can lead if the leader dies"))
     .addOption(
       new Option("--value <text>", "value that identifies this process to others while it leads").default(
         processName(),

@@ -1,9 +1,6 @@
 import { Command } from "commander";
-import { AdminClient } from "../client/admin/admin.ts";
-import { callKeys, chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
-
-const RETRY_MS = 10_000;
+import { connectAdmin } from "./connect.ts";
 
 const STEPS = `save the keys of a member whose history differs, and clear the alarm
 
@@ -37,9 +34,8 @@ export function forkCommand(): Command {
     );
 }
 
-async function clear({ endpoint, ...keyFlags }: KeyFlags & EndpointFlags): Promise<void> {
-  const keys = await callKeys(keyFlags, endpoint);
-  const client = new AdminClient(() => chooseEndpoint(endpoint), { keys, retry: { forMs: RETRY_MS } });
-  const names = (await client.clearForks()).map(({ name }) => name).join(", ");
+async function clear(flags: KeyFlags & EndpointFlags): Promise<void> {
+  const client = await connectAdmin(flags);
+  const names = (await client.call((member) => member.clearForks())).map(({ name }) => name).join(", ");
   process.stdout.write(names === "" ? "No alarm about a fork is raised.\n" : `Cleared the alarm about ${names}.\n`);
 }

@@ -1,3 +1,4 @@
+import { Option } from "commander";
 import { RawClient } from "../client/raw-client.ts";
 import { closeScope, rootScope, type Scope } from "../client/scope.ts";
 import { reportOnce } from "./connect.ts";
@@ -6,6 +7,8 @@ import { clientEndpoints } from "./endpoint.ts";
 import { reportFailure } from "./exit-codes.ts";
 import { addVariable } from "./child-command/environment.ts";
 import { exitCodeOf, onStopSignal, type StopSignal } from "./child-command/signals.ts";
+import { parsePeriod } from "./value-parsers.ts";
+import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 
 /** Exit codes of `synod lock` and `synod elect` themselves. Shells and common tools do not use the first three. */
 export const EXIT = {
@@ -35,6 +38,13 @@ Exit codes:
   114       the lock was not free in time (with --wait)
   115       the lock was lost while the command ran
 ${COMMAND_EXITS}`;
+
+/** `event` says what happens when the TTL is over. */
+export function ttlOption(event: string): Option {
+  return new Option("--ttl <duration>", `time after which ${event}`)
+    .argParser(parsePeriod)
+    .default(DEFAULT_TTL_MS / 1_000);
+}
 
 /** These warnings are news each time. */
 const NEWS = new Set([

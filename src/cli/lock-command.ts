@@ -1,12 +1,11 @@
 import { Command } from "commander";
-import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { withLock } from "../client/coordination/with-lock.ts";
 import { LastTick, RECORD_MS } from "../client/coordination/last-tick.ts";
 import type { Lock } from "../client/coordination/lock.ts";
 import type { HeldScope } from "../client/coordination/term.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
-import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest } from "./holding-commands.ts";
+import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest, ttlOption } from "./holding-commands.ts";
 import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";
 import { printable } from "../base/text/printable.ts";
 import { toMs } from "../base/time/clock.ts";
@@ -33,12 +32,7 @@ export function lockCommand(): Command {
     .description("run a command while holding a lock")
     .argument("<name>", "name of the lock")
     .argument("<command...>", "the command with its arguments, after --")
-    .option(
-      "--ttl <duration>",
-      "time after which the lock is free if its holder dies",
-      parsePeriod,
-      DEFAULT_TTL_MS / 1_000,
-    )
+    .addOption(ttlOption("the lock is free if its holder dies"))
     .option(
       "--wait <duration>",
       "give up if the lock is not free after this time (default: wait forever)",

@@ -1,18 +1,19 @@
 import { Command } from "commander";
 import { toMs } from "../base/time/clock.ts";
 import { moveMembers } from "../client/admin/move-members.ts";
-import { AdminClient, type CatchUpOptions } from "../client/admin/admin.ts";
+import type { AdminClient, CatchUpOptions } from "../client/admin/admin.ts";
 import { defaultFetch } from "../security/credentials/fetch-with.ts";
 import { membersNamed } from "../engine/cluster/members-named.ts";
 import type { MemberEntry, Members, ResetOptions } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
 import { count, printableJson } from "../base/text/printable.ts";
-import { callKeys, chooseEndpoint, givenKeys } from "./endpoint.ts";
+import { givenKeys } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
 import { formatTable } from "./table.ts";
 import { parseMemberAddress, parseCount, parseUrls, parseSeconds } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
+import { connectAdmin } from "./connect.ts";
 
 /** How long to retry a change whose outcome is unknown, in milliseconds. */
 const RETRY_MS = 60_000;
@@ -222,12 +223,8 @@ async function transfer(member: string, flags: Flags): Promise<void> {
   show(await (await clientFor(flags)).transferLeadership(member));
 }
 
-async function clientFor({ endpoint, ...keyFlags }: Flags): Promise<AdminClient> {
-  const keys = await callKeys(keyFlags, endpoint);
-  return new AdminClient(() => chooseEndpoint(endpoint), {
-    keys,
-    retry: { forMs: RETRY_MS, onOutcomeUnknown: printRetry },
-  });
+function clientFor(flags: Flags): Promise<AdminClient> {
+  return connectAdmin(flags, { forMs: RETRY_MS, onOutcomeUnknown: printRetry });
 }
 
 function printRetry({ code, message }: SynodError): void {

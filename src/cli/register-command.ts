@@ -1,14 +1,13 @@
 import { Command } from "commander";
-import { DEFAULT_TTL_MS } from "../base/defaults.ts";
 import { writable } from "../client/own-keys.ts";
 import { untilAborted } from "../base/time/abort-signals.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
-import { COMMAND_EXIT_HELP, type Contest, runContest } from "./holding-commands.ts";
+import { COMMAND_EXIT_HELP, type Contest, runContest, ttlOption } from "./holding-commands.ts";
 import { healthCheck } from "./child-command/health-check.ts";
 import { runCommand } from "./child-command/run-command.ts";
 import { toMs } from "../base/time/clock.ts";
 import { requireSeparator } from "./separator.ts";
-import { parsePageUrl, parsePeriod } from "./value-parsers.ts";
+import { parsePageUrl } from "./value-parsers.ts";
 
 interface RegisterFlags extends EndpointFlags {
   readonly ttl: number;
@@ -28,12 +27,7 @@ export function registerCommand(): Command {
     .argument("<key>", "the key to write")
     .argument("<value>", "its value, for example the address of the process")
     .argument("[command...]", "the command with its arguments, after --")
-    .option(
-      "--ttl <duration>",
-      "time after which the key expires if this process dies",
-      parsePeriod,
-      DEFAULT_TTL_MS / 1_000,
-    )
+    .addOption(ttlOption("the key expires if this process dies"))
     .option("--health <url>", "write the key only while this URL answers with a 2xx status", parsePageUrl)
     .addHelpText("after", EXAMPLE + COMMAND_EXIT_HELP)
     .hook("preAction", requireSeparator)
@@ -54,10 +48,5 @@ async function register(
   const failed = new Promise<never>((_, reject) => {
     scope.coordination.register(key, value, options).catch((error: unknown) => stop.aborted || reject(error));
   });
-  return command.length > 0 ? runCommand(command, failed) : Promise.race([failed, stopped(stop)]);
-}
-
-async function stopped(stop: AbortSignal): Promise<number> {
-  await untilAborted(stop);
-  return 0;
+  return command.length > 0 ? runCommand(command, failed) : Promise.race([failed, untilAborted(stop).then(() => 0)]);
 }

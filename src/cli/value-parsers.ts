@@ -5,35 +5,13 @@ import { endpointOrigin, splitEndpoints } from "../client/endpoint.ts";
 import { isDialable, parseHostPort } from "../net/host-port.ts";
 import { leaseFromText } from "../api/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
-import { isNodeCount } from "../local/dev-folder.ts";
 import { isMemberId, isMemberName } from "../paxos/ids.ts";
 
-export function parseNodeCount(text: string): number {
-  const count = parseWhole(text);
-  if (count === null || !isNodeCount(count))
-    throw new InvalidArgumentError(`It must be a whole number from 1 to ${MAX_MEMBERS}.`);
-  return count;
-}
-
+export const parseCount = wholeNumber(0);
+export const parsePositive = wholeNumber(1);
+export const parseNodeCount = wholeNumber(1, MAX_MEMBERS);
 /** The upper bound leaves room for the ports of further nodes. */
-export function parseFirstPort(text: string): number {
-  const port = parseWhole(text);
-  if (port === null || port > 65_000) throw new InvalidArgumentError("It must be a whole number from 0 to 65000.");
-  return port;
-}
-
-export function parseCount(text: string): number {
-  const count = parseWhole(text);
-  if (count === null) throw new InvalidArgumentError("It must be a whole number, 0 or more.");
-  return count;
-}
-
-/** Parses a positive count, such as how many items to show or keep. */
-export function parsePositive(text: string): number {
-  const count = parseWhole(text);
-  if (count === null || count < 1) throw new InvalidArgumentError("It must be a whole number, 1 or more.");
-  return count;
-}
+export const parseFirstPort = wholeNumber(0, 65_000);
 
 /** The units that a duration may have. */
 const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -142,7 +120,11 @@ export function parseKubernetesName(text: string): string {
   throw new InvalidArgumentError('It must be a name as Kubernetes allows it: lower-case letters, digits, "-" and ".".');
 }
 
-function parseWhole(text: string): number | null {
-  const value = Number(text);
-  return /^\d{1,16}$/.test(text) && Number.isSafeInteger(value) ? value : null;
+function wholeNumber(min: number, max?: number): (text: string) => number {
+  const range = max === undefined ? `, ${min} or more` : ` from ${min} to ${max}`;
+  return (text) => {
+    const value = Number(text);
+    if (/^\d{1,16}$/.test(text) && value >= min && value <= (max ?? Number.MAX_SAFE_INTEGER)) return value;
+    throw new InvalidArgumentError(`It must be a whole number${range}.`);
+  };
 }

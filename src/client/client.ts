@@ -6,7 +6,7 @@ import { type Lease, leaseHandle } from "./coordination/handles.ts";
 import type { ClientEvents } from "./events.ts";
 import * as check from "./option-checks.ts";
 import type { CallOptions, ClientOptions, CloseOptions, LeaseOptions, OwnKeysOption, ReadOptions } from "./options.ts";
-import { isOwnKey } from "./own-keys.ts";
+import { isOwnKey } from "../store/own-keys.ts";
 import { RawClient } from "./raw-client.ts";
 import { closeScope, rootScope, type Scope } from "./scope.ts";
 import { Client } from "./scoped-client.ts";

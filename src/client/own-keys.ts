@@ -3,8 +3,6 @@ import { isOneKey, type KeyRange } from "../store/key-range.ts";
 import { type DataRange, isOwnKey, OWN_MARK } from "../store/own-keys.ts";
 import type { OwnKeysOption } from "./options.ts";
 
-export { isOwnKey };
-
 /** Marks a key as one of synod's own. The result must have a form that `isOwnKey` knows. */
 export function ownKey(text: string): string {
   return text + OWN_MARK;

@@ -36,6 +36,9 @@ const SESSION_REST_MS = 60_000;
 /** A retry runs again once the cluster has forgotten its idempotency key. The other half is for a slow last attempt. */
 const KEYED_TIMEOUT_MS = LIMITS.idempotencyWindowMs.value / 2;
 
+/** See `paced`. */
+const STARTS_PER_TURN = 256;
+
 /** These writes skip the queue and have their own limit, because a burst of calls must not cost locks. */
 function isReserved(work: Work): boolean {
   return work.op === "write" && (work.write.type === "renewLease" || work.write.type === "revokeLease");
@@ -101,6 +104,8 @@ export class Calls {
   readonly #unconnected = new Set<Subscription>();
   #session: Session | null = null;
   #sessionUsedMs = 0;
+  #starts = 0;
+  #turn = Promise.resolve();
   #left = new AbortController();
   /** Whether any cluster has answered a call. Until then, the caller has learned nothing that a move could outdate. */
   #wasServed = false;
@@ -189,6 +194,13 @@ export class Calls {
       clusterLeft.throwIfAborted();
       return { signal, timeoutMs: Math.max(0, Math.ceil(endMs - this.clock.nowMs())) };
     };
+  }
+
+  /** Spreads a burst of costly methods over turns of the event loop. */
+  paced(): Promise<void> {
+    if (++this.#starts % STARTS_PER_TURN === 0)
+      this.#turn = this.#turn.then(() => new Promise<void>(systemClock.defer));
+    return this.#turn;
   }
 
   /** Resolves with the response. Rejects with a `SynodError`, or with the signal's reason. */

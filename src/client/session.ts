@@ -12,19 +12,22 @@ const MAX_STEPS = MAX_SESSION_WINDOW - DEFAULT_STATE_LIMITS.sessionWindow - LIMI
 /** The client's side of one session: assigns sequence numbers and tracks which ones are finished. */
 export class Session {
   readonly id: number;
+  readonly #window: number;
   /** The writes above `#acknowledged`, oldest first. `#allSteps` is the sum of their steps. */
   readonly #writes: { readonly steps: number; isFinished: boolean }[] = [];
   #allSteps = 0;
   /** All writes up to this one are finished. */
   #acknowledged = 0;
 
-  constructor(id: number) {
+  /** `window` is how many writes may be under way at once. */
+  constructor(id: number, window = DEFAULT_STATE_LIMITS.sessionWindow) {
     this.id = id;
+    this.#window = window;
   }
 
   /** False while the next write would be too far ahead of the oldest unfinished one, outside the session's window. */
   get hasRoom(): boolean {
-    return this.#writes.length < DEFAULT_STATE_LIMITS.sessionWindow && this.#allSteps < MAX_STEPS;
+    return this.#writes.length < this.#window && this.#allSteps < MAX_STEPS;
   }
 
   get isIdle(): boolean {

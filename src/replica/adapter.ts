@@ -1,6 +1,6 @@
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { crc32 } from "../base/codec/crc32.ts";
-import { Digest, mix, mixInteger } from "../base/codec/digest.ts";
+import { Digest, mix } from "../base/codec/digest.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import type { Refusal, ResultRules, StateMachine, Steps } from "../engine/state-machine.ts";
 import { encodeEngineCommand, readSessionToken } from "../engine/state/commands.ts";
@@ -100,9 +100,8 @@ export class UserState extends ReplicatedState<UserResult> {
     return this.#table.historyChecksum;
   }
 
-  override begin(slot: number, command: Uint8Array) {
-    this.#table.historyChecksum = crc32(command, mixInteger(this.historyChecksum, slot));
-    return super.begin(slot, command);
+  protected override commandEnded(): void {
+    this.#table.historyChecksum = this.mixCommand(this.historyChecksum) >>> 0;
   }
 
   protected execute(command: Uint8Array): Execution<UserResult> {

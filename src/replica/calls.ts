@@ -18,6 +18,7 @@ import { type Call, Retrier } from "./retrier.ts";
 import { screened } from "./state/built-ins.ts";
 import { encode } from "./state/encoding.ts";
 import { copy } from "./state/plain-data.ts";
+import { Session } from "../client/session.ts";
 
 type Outcome = ResultOf<UserState> | SynodError;
 
@@ -26,14 +27,6 @@ export interface OwnMember {
   submit(command: Uint8Array, done: (outcome: Outcome) => void): void;
   barrier(consistency: "linearizable" | "local", done: (error: SynodError | null) => void): void;
   readonly member: { readonly state: UserState } | null;
-}
-
-interface Session {
-  readonly id: number;
-  last: number;
-  acknowledged: number;
-  /** The sequence numbers whose results are still needed. */
-  readonly open: Set<number>;
 }
 
 /** So many commands are under way at once. Even if all are rejected, their session has room for that. */
@@ -115,14 +108,14 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
     let session: Session | undefined;
     let sequence = 0;
     const release = (): void => {
-      session?.open.delete(sequence);
+      session?.finish(sequence);
       this.#sendWaiting();
     };
-    const send = (call: Call, { id, acknowledged }: Session): void => {
+    const send = (call: Call, current: Session): void => {
       const { mayHaveRun } = call;
       call.mayHaveRun = true;
       const writer = this.#writer.u8(options.shrinks ? COMMAND.shrink : COMMAND.execute);
-      writeSessionToken(writer, { session: id, sequence, acknowledged });
+      writeSessionToken(writer, current.tokenOf(sequence));
       this.#own().submit(writer.raw(body).take(), (outcome) => {
         if ("outcome" in outcome) return call.settle(() => resultOf(outcome.outcome));
         const error = errorOf(outcome);
@@ -142,7 +135,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
         // A shared signal ends the older calls first, which makes room for this one.
         if (options.signal?.aborted) return call.fail(options.signal.reason);
         session = current;
-        session.open.add((sequence = ++session.last));
+        sequence = session.take().sequence;
         send(call, session);
       });
       this.#sendWaiting();
@@ -157,12 +150,11 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
   #sendWaiting(): void {
     const session = this.#session;
     if (session === null) return this.#openSession();
-    while (session.acknowledged < session.last && !session.open.has(session.acknowledged + 1)) session.acknowledged++;
     // A member can refuse at once, which leads back here.
     if (this.#isSending) return;
     this.#isSending = true;
     for (const [call, send] of this.#waiting) {
-      if (session.last - session.acknowledged >= WINDOW) break;
+      if (!session.hasRoom) break;
       this.#waiting.delete(call);
       send(session);
     }
@@ -175,7 +167,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
     const opened = (outcome: Outcome): void => {
       this.#isOpening = false;
       if ("session" in outcome) {
-        this.#session = { id: outcome.session, last: 0, acknowledged: 0, open: new Set() };
+        this.#session = new Session(outcome.session, WINDOW);
         return this.#sendWaiting();
       }
       const calls = [...this.#waiting.keys()];

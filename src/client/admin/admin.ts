@@ -1,5 +1,4 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Fork } from "../../engine/state/commands.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
@@ -112,12 +111,7 @@ export class AdminClient {
 
   /** Makes the member at the endpoint delete its data and exit, provided that its id is `id`. */
   reset(id: string, options?: ResetOptions): Promise<{ readonly name: string; readonly reset: string }> {
-    return this.#call((member) => member.reset(id, options));
-  }
-
-  /** Clears the alarms about forks, and returns them. */
-  clearForks(): Promise<readonly Fork[]> {
-    return this.#call((member) => member.clearForks());
+    return this.call((member) => member.reset(id, options));
   }
 
   /**
@@ -162,12 +156,13 @@ export class AdminClient {
   }
 
   async #callForMembers<T extends Members>(call: (member: MemberClient) => Promise<T>): Promise<T> {
-    const members = await this.#call(call);
+    const members = await this.call(call);
     this.#latest = Math.max(this.#latest, members.configuration);
     return members;
   }
 
-  #call<T>(call: (member: MemberClient) => Promise<T>): Promise<T> {
+  /** Makes any call that is safe to repeat. */
+  call<T>(call: (member: MemberClient) => Promise<T>): Promise<T> {
     return retry(this.#retry, async () => {
       for (;;) {
         const url = await this.#endpoint();

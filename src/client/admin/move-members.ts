@@ -4,13 +4,14 @@ import { AdminClient } from "./admin.ts";
 import type { Fetch } from "../../engine/calls/http-call.ts";
 import type { RetryOptions } from "../../engine/calls/http-retry.ts";
 import type { Members } from "../../api/types.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { SynodError, asSentence } from "../../base/errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
-import { askIdentity } from "../../engine/calls/attempt.ts";
-import { introduce, requireReach } from "./reach.ts";
+import { askIdentity, attempt } from "../../engine/calls/attempt.ts";
+import { MemberClient } from "../../engine/calls/member-client.ts";
 
-/** For a member's identity: four round trips and no sync. */
+/** Longer than a member takes to check its peers. */
 const CALL_MS = 5_000;
+const ATTEMPTS = 3;
 
 export interface MoveOptions {
   /** URLs of members of one cluster, at their current addresses. Members that did not move may be included. */
@@ -33,9 +34,7 @@ export interface MoveOptions {
  */
 export async function moveMembers({ urls, fetch, keys = null, retry }: MoveOptions): Promise<Members> {
   const members = await identifyAll(urls, fetch);
-  await requireReach(members, () =>
-    Promise.all(urls.map(async (url) => (await introduce(url, members, fetch)) ?? noAnswer(url))),
-  );
+  await requireReach(urls, members, fetch);
   let turn = 0;
   const client = new AdminClient(() => urls[turn++ % urls.length] ?? "", { retry, keys });
   const { members: recorded } = await client.members();
@@ -68,6 +67,34 @@ async function identifyAll(urls: readonly string[], fetch: Fetch): Promise<reado
     );
   }
   return found.map(({ id, name }, index) => ({ id, name, address: addressOf(urls[index] ?? "") }));
+}
+
+/**
+ * Tells each member where its peers are. Throws `SYNOD_ERR_BAD_REQUEST` if one cannot reach another there in several
+ * attempts, because a peer may just be busy.
+ *
+ * A typical cause is an address that only works on the caller's machine: localhost, or the published ports of
+ * containers.
+ */
+async function requireReach(urls: readonly string[], members: readonly MemberInfo[], fetch: Fetch): Promise<void> {
+  const introduce = async (url: string) => {
+    const met = await attempt(url, () => new MemberClient(url, { fetch, timeoutMs: CALL_MS }).probePeers(members));
+    return "result" in met ? met.result : noAnswer(url);
+  };
+  for (let attempts = 1; ; attempts++) {
+    const unreachable = await Promise.all(urls.map(introduce));
+    const index = unreachable.findIndex((peers) => peers.length > 0);
+    const [gap] = unreachable[index] ?? [];
+    if (gap === undefined) return;
+    if (attempts < ATTEMPTS) continue;
+    const peer = members.find(({ id }) => id === gap.id);
+    throw new SynodError(
+      "SYNOD_ERR_BAD_REQUEST",
+      `${members[index]?.name} cannot reach ${peer?.name} at ${gap.address}. Nothing was changed. ` +
+        "Give URLs that the members can use among themselves, not localhost. For containers, run this command inside " +
+        `one of them, with the names or addresses of their network. The reason: ${asSentence(gap.problem)}`,
+    );
+  }
 }
 
 /** A member accepts only host names that it knows, but it would only learn the new names from this command. */

@@ -17,7 +17,7 @@ export interface Holder {
 
 /** All that one client holds or waits for, and the stages in which `close` ends it. */
 export class Holdings {
-  readonly warn: (error: SynodError) => void;
+  readonly #warn: (error: SynodError) => void;
   readonly #clock: Clock;
   readonly #unreleased = new Set<Promise<void>>();
   readonly #running = new Set<Holder>();
@@ -29,7 +29,7 @@ export class Holdings {
 
   constructor(clock: Clock, warn: (error: SynodError) => void) {
     this.#clock = clock;
-    this.warn = warn;
+    this.#warn = warn;
   }
 
   /** Aborted when the client takes no new work. */
@@ -40,6 +40,11 @@ export class Holdings {
   /** Aborted when the client stops renewing its leases. */
   get closed(): AbortSignal {
     return this.#closed.signal;
+  }
+
+  /** Warns about the lock, job, partition or registration with this name. */
+  warn(key: string, code: SynodError["code"], message: string, more: { readonly cause?: unknown } = {}): void {
+    this.#warn(Object.assign(new SynodError(code, message), { key }, more));
   }
 
   isLeading(name: string): boolean {

@@ -1,4 +1,3 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyFromText } from "../../store/key.ts";
 import { getQuery } from "../../store/queries.ts";
 import { NO_LEASE } from "../../store/records.ts";
@@ -9,6 +8,7 @@ import { processName } from "./with-lock.ts";
 import { SLOW_DRAIN_MS } from "./holdings.ts";
 import type { Lock } from "./lock.ts";
 import type { HeldScope } from "./term.ts";
+import type { Scope } from "../scope.ts";
 
 /** One run of a job. All times are in milliseconds since 1970. */
 export interface Attempt {
@@ -90,7 +90,7 @@ export class LastTick {
     this.#begun = last.begun;
     if (last.at > Date.now() + this.#periodMs) {
       const problem = `lies in the future, so earlier ticks are skipped. Check the clocks, and delete the key ${this.#key}`;
-      raw.calls.events.warn(skippedTick(this.#lock.name, last.at, problem));
+      warnSkipped(this.#scope, this.#lock.name, last.at, problem);
     }
     return last;
   }
@@ -153,8 +153,8 @@ export class LastTick {
   }
 }
 
-/** The warning about a tick that does not run. */
-export function skippedTick(name: string, at: number, problem: string): SynodError {
+/** Warns about a tick that does not run. */
+export function warnSkipped({ coordination }: Scope<unknown>, name: string, at: number, problem: string): void {
   const message = `The tick of ${new Date(at).toISOString()} of the job ${JSON.stringify(name)} ${problem}.`;
-  return Object.assign(new SynodError("SYNOD_ERR_TICK_SKIPPED", message), { key: name });
+  coordination.holdings.warn(name, "SYNOD_ERR_TICK_SKIPPED", message);
 }

@@ -57,7 +57,7 @@ interface Sending {
  * Time counts from when the last acknowledged renewal was first sent, on the monotonic clock. After a pause of the
  * process or its machine, the lease is in doubt until a renewal that was sent afterward is acknowledged.
  */
-export class KeptLease implements AsyncDisposable {
+export class KeptLease {
   readonly id: LeaseId;
   readonly ttlMs: number;
   /** The keys of the contenders on this lease. */
@@ -181,10 +181,6 @@ export class KeptLease implements AsyncDisposable {
     if (this.keys.isEmpty) await this.end();
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.end();
-  }
-
   /** Stops renewing the lease, which is then lost. */
   lose(why: string): void {
     if (this.#over) return;
@@ -193,7 +189,7 @@ export class KeptLease implements AsyncDisposable {
     this.#closing.abort(this.lost.reason);
   }
 
-  /** Loses the lease if its time is over, without waiting for the timer. */
+  /** Loses the lease if its time is over, without waiting for the timer, which a blocked event loop delays. */
   checkTime(): void {
     if (this.#msUntil(LOST_AFTER) <= 0) this.lose(NOT_RENEWED);
   }

@@ -63,7 +63,7 @@ export class LifeCycle {
   }
 
   warn(code: SynodError["code"], message: string, more: { readonly cause?: unknown } = {}): void {
-    this.#holdings.warn(Object.assign(new SynodError(code, message), { key: this.name }, more));
+    this.#holdings.warn(this.name, code, message, more);
   }
 
   #enter(state: HoldState): boolean {

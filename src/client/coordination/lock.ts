@@ -16,7 +16,7 @@ const WATCH_AFTER_MS = 50;
  * A running process learns of the loss before anybody else can take the lock. But a process that was paused learns of
  * it too late, and a write can still be in flight. Only the fencing token stops such writes (rule 23, fencing tokens).
  */
-export class Lock implements AsyncDisposable {
+export class Lock {
   readonly name: string;
   readonly #context: LeaseContext;
   readonly #place: Place;
@@ -100,10 +100,6 @@ export class Lock implements AsyncDisposable {
     return this.#released;
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
-  }
-
   /** Changes the value that others see. */
   proclaim(value: string, options: CallOptions = {}): Promise<void> {
     return this.#place.contender.setValue(value, options);
@@ -112,11 +108,6 @@ export class Lock implements AsyncDisposable {
   /** Asks the cluster whether the key is still there. Never rejects. */
   async check(options: Pick<CallOptions, "timeoutMs"> = {}): Promise<void> {
     if ((await this.#place.contender.seenAt(this.lost, options).catch(() => {})) === null) this.#gone();
-  }
-
-  /** Notices a loss now if its timer is overdue, as after code that has blocked the event loop. */
-  checkTime(): void {
-    this.#place.lease.checkTime();
   }
 
   /** Somebody can delete the key or revoke its lease. The next waiter then takes the lock at once. */

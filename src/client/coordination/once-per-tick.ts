@@ -4,7 +4,7 @@ import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { whileLeading } from "./with-lock.ts";
-import { type Attempt, isLater, LastTick, RECORD_MS, skippedTick, type TickRecord } from "./last-tick.ts";
+import { type Attempt, isLater, LastTick, RECORD_MS, warnSkipped, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";
 import { hasCause, type HeldScope } from "./term.ts";
 
@@ -105,7 +105,7 @@ class Tick<V> {
     if (last?.outcome === "unknown" && last.at !== this.ranAt) {
       const problem = `was interrupted ${MAX_ATTEMPTS} times, so nobody runs it again`;
       if (last.attempt < MAX_ATTEMPTS) await run({ at: last.at, attempt: last.attempt + 1 });
-      else scope.raw.calls.events.warn(skippedTick(lock.name, last.at, problem));
+      else warnSkipped(scope, lock.name, last.at, problem);
     }
     if (record.hasBegun(at)) return;
     // A scheduler that waits for each call sends no later tick. Each such replica would add a stale run to a slow one.
@@ -115,9 +115,9 @@ class Tick<V> {
     else await run({ at, attempt: 1 });
   }
 
-  warnStale({ raw }: Scope<V>, name: string): void {
+  warnStale(scope: Scope<V>, name: string): void {
     const problem = "is stale, so this process skips it. To run late ticks too, pass catchUp";
-    raw.calls.events.warn(skippedTick(name, this.#schedule.at, problem));
+    warnSkipped(scope, name, this.#schedule.at, problem);
   }
 
   async #run(record: LastTick, lock: Lock, scope: HeldScope<V>, attempt: Attempt): Promise<void> {

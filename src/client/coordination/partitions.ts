@@ -1,5 +1,4 @@
 import { randomUUID } from "node:crypto";
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import { pause } from "../../base/time/clock.ts";
 import type { LeaseId } from "../../store/records.ts";
@@ -100,8 +99,6 @@ export class PartitionWorker<V> {
     const event = signal.aborted ? "has failed while it drained" : "has stopped, and will start again";
     const message = `The partition ${JSON.stringify(partition)} of ${JSON.stringify(name)} ${event}. ${why}`;
     const key = partName(name, "partition", partition);
-    this.#scope.raw.calls.events.warn(
-      Object.assign(new SynodError("SYNOD_ERR_PARTITION_STOPPED", message), { key }, more),
-    );
+    this.#scope.coordination.holdings.warn(key, "SYNOD_ERR_PARTITION_STOPPED", message, more);
   }
 }

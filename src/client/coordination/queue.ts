@@ -5,8 +5,7 @@ import type { ReadOptions } from "../options.ts";
 import { pagesOf } from "../values/pages.ts";
 import { lockNameOf } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
-
-const NO_FILTER = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
+import { NO_BOUNDS } from "../../api/selection.ts";
 
 /** The keys under `name/` that can begin with the id of a lease. */
 export function queueRange(name: string): KeyRange {
@@ -35,7 +34,7 @@ export async function readQueue(
     leasedOnly: true,
     only: "keys",
     order: { by: "createRevision", descending: upTo !== undefined },
-    filter: { ...NO_FILTER, maxCreateRevision: upTo ?? 0 },
+    filter: { ...NO_BOUNDS, maxCreateRevision: upTo ?? 0 },
   });
   const queue = contendersIn(items, name);
   if (!more || queue.length === count) return { revision, queue };

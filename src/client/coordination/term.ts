@@ -62,7 +62,7 @@ export class Term<V = unknown> extends LifeCycle implements Holder {
   }
 
   override get state(): HoldState {
-    this.#lock?.checkTime();
+    this.#lock?.lease.checkTime();
     return super.state;
   }
 

@@ -1,7 +1,6 @@
 import { createHash, randomInt } from "node:crypto";
 import { resultOfWrite, transactionOf } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { systemClock } from "../../base/system/system-clock.ts";
 import { getQuery } from "../../store/queries.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { WriteOptions } from "../options.ts";
@@ -11,16 +10,6 @@ import type { Scope } from "../scope.ts";
 const RANDOM_BITS = 32n;
 /** If a clean-up fails, the lease ends by itself. */
 const CLEAN_UP = { timeoutMs: 1_000, hadTurn: true };
-const STARTS_PER_TURN = 256;
-
-let starts = 0;
-let turn = Promise.resolve();
-
-/** Spreads a burst over turns of the event loop. To prepare 50,000 grants at once would block renewals for seconds. */
-function paced(): Promise<void> {
-  if (++starts % STARTS_PER_TURN === 0) turn = turn.then(() => new Promise<void>(systemClock.defer));
-  return turn;
-}
 
 /**
  * Writes a key under a new lease. A key that is written again and again must not use up the cluster's leases. So the id
@@ -33,7 +22,8 @@ export async function putWithTtl(
 ): Promise<{ readonly revision: number }> {
   const { prevRevision = null } = options;
   const left = raw.calls.deadline(options);
-  await paced();
+  // To prepare 50,000 grants at once would block renewals for seconds.
+  await raw.calls.paced();
   const mark = createHash("sha256").update(key).digest().readBigUInt64BE() >> (RANDOM_BITS + 1n);
   for (;;) {
     const lease = (mark << RANDOM_BITS) | BigInt(randomInt(2 ** Number(RANDOM_BITS)));

@@ -318,13 +318,17 @@ export abstract class ReplicatedState<R extends Result = Result> {
     }
   }
 
+  /** Mixes the slot and the digest of the current command into `sum`. */
+  protected mixCommand(sum: number): number {
+    const withHead = mix(mix(mixInteger(sum, this.#slot), this.#head.low), this.#head.high);
+    return mix(mix(withHead, this.#body.low), this.#body.high);
+  }
+
   /** The checksum also covers the number of sessions, because results do not show what expired. */
   #finish(result: R | EngineResult): R | EngineResult {
     this.#sessions.expire(this.#logTimeMs);
     this.commandEnded();
-    let sum = mixInteger(this.#checksum, this.#slot);
-    sum = mix(mix(mix(mix(sum, this.#head.low), this.#head.high), this.#body.low), this.#body.high);
-    sum = mix(mixInteger(sum, this.#logTimeMs), this.#sessions.size);
+    const sum = mix(mixInteger(this.mixCommand(this.#checksum), this.#logTimeMs), this.#sessions.size);
     this.#checksum = mixAnyResult(this.machine.results, sum, result);
     return result;
   }

@@ -5,12 +5,12 @@ import {
   type Check,
   integer,
   listOf,
-  matching,
   nonEmptyText,
   object,
   oneOf,
   theOneField,
   wrong,
+  textLike,
 } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 
@@ -96,10 +96,7 @@ const rule: Check<AccessRule> = (value, path) => {
 
 export const readRules = listOf(rule);
 
-const digest = matching<string>(
-  "64 lowercase hex digits",
-  (value) => typeof value === "string" && /^[0-9a-f]{64}$/.test(value),
-);
+const digest = textLike(/^[0-9a-f]{64}$/, "64 lowercase hex digits");
 
 const accessFile = object<AccessFile>(
   {

@@ -1,5 +1,5 @@
 import { getCiphers } from "node:tls";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { badRequest } from "../../base/input/checks.ts";
 
 /** The values are written as for etcd. */
 export interface TlsPolicyOptions {
@@ -29,23 +29,23 @@ export function tlsPolicy({ cipherSuites, tlsMinVersion, tlsMaxVersion }: TlsPol
   const minVersion = versionOf(tlsMinVersion || "TLS1.2");
   const maxVersion = versionOf(tlsMaxVersion || "TLS1.3");
   if (minVersion > maxVersion)
-    throw invalid(`The min version (${tlsMinVersion}) is greater than max version (${tlsMaxVersion}).`);
+    throw badRequest(`The min version (${tlsMinVersion}) is greater than max version (${tlsMaxVersion}).`);
   if (!cipherSuites) return { minVersion, maxVersion };
-  if (minVersion === "TLSv1.3") throw invalid("The cipher suites cannot be configured when only TLS1.3 is enabled.");
+  if (minVersion === "TLSv1.3") throw badRequest("The cipher suites cannot be configured when only TLS1.3 is enabled.");
   const suites = cipherSuites
     .split(",")
     .map((name) => name.trim())
     .filter((name) => !TLS13_SUITES.includes(name) && !BROKEN_SUITE.test(name))
     .map(openSslName);
   if (suites.length > 0) return { minVersion, maxVersion, ciphers: [...TLS13_SUITES, ...suites].join(":") };
-  if (maxVersion === "TLSv1.2") throw invalid("None of the cipher suites is available for TLS1.2.");
+  if (maxVersion === "TLSv1.2") throw badRequest("None of the cipher suites is available for TLS1.2.");
   return { minVersion: "TLSv1.3", maxVersion };
 }
 
 function versionOf(text: string): Version {
   if (text === "TLS1.2") return "TLSv1.2";
   if (text === "TLS1.3") return "TLSv1.3";
-  throw invalid(`"${text}" is an unexpected TLS version. Use TLS1.2 or TLS1.3.`);
+  throw badRequest(`"${text}" is an unexpected TLS version. Use TLS1.2 or TLS1.3.`);
 }
 
 function openSslName(suite: string): string {
@@ -53,9 +53,7 @@ function openSslName(suite: string): string {
   const short = cipher.replace("AES_", "AES").replace("_CBC", "").replace("POLY1305_SHA256", "POLY1305");
   const name = (exchange + short).replaceAll("_", "-");
   if (getCiphers().includes(name.toLowerCase())) return name;
-  throw invalid(`"${suite}" is an unexpected TLS cipher suite. Use names like TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256.`);
-}
-
-function invalid(message: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
+  throw badRequest(
+    `"${suite}" is an unexpected TLS cipher suite. Use names like TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256.`,
+  );
 }
