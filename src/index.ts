@@ -10,7 +10,7 @@ export type { Change } from "./client/watches/change.ts";
 export type { Lease, LockHandle, Registration } from "./client/coordination/handles.ts";
 export type { HoldState } from "./client/coordination/life-cycle.ts";
 export type { LocksHandle } from "./client/coordination/several-locks.ts";
-export type { Leader } from "./client/coordination/leader.ts";
+export type { Leader } from "./client/coordination/observe-leader.ts";
 export type { Guard } from "./api/conditional-write.ts";
 export type { Condition, Step, TransactionRequest } from "./api/transaction-request.ts";
 export type { StepResult, TransactionResult } from "./client/values/transaction.ts";

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import type { Coordination } from "../client/coordination/coordination.ts";
-import { processName, whileLeading } from "../client/coordination/with-lock.ts";
-import type { Leader } from "../client/coordination/leader.ts";
+import { processName } from "../client/coordination/with-lock.ts";
+import type { Leader } from "../client/coordination/observe-leader.ts";
 import type { Lock } from "../client/coordination/lock.ts";
 import type { Work } from "../client/coordination/term.ts";
 import { EitherSignal, untilAborted } from "../base/time/abort-signals.ts";
@@ -13,6 +13,7 @@ import { requireSeparator } from "./separator.ts";
 import { serveStatus } from "./child-command/status-server.ts";
 import { toMs } from "../base/time/clock.ts";
 import { parseAddress, parsePageUrl } from "./value-parsers.ts";
+import { whileLeading } from "../client/coordination/while-leading.ts";
 
 interface ElectFlags extends EndpointFlags {
   readonly ttl: number;

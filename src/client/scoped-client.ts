@@ -7,8 +7,8 @@ import { isOneKey, rangeAfter } from "../store/key-range.ts";
 import { getQuery } from "../store/queries.ts";
 import { NO_LEASE } from "../store/records.ts";
 import { type LockHandle, lockHandle, type Registration, registrationHandle } from "./coordination/handles.ts";
-import { whileLeading, withLock } from "./coordination/with-lock.ts";
-import type { Leader } from "./coordination/leader.ts";
+import { withLock } from "./coordination/with-lock.ts";
+import type { Leader } from "./coordination/observe-leader.ts";
 import type { Lock } from "./coordination/lock.ts";
 import { PartitionWorker } from "./coordination/partitions.ts";
 import { type LocksHandle, withLocks } from "./coordination/several-locks.ts";
@@ -44,6 +44,7 @@ import { transact, type TransactionResult } from "./values/transaction.ts";
 import { update } from "./values/update.ts";
 import { type Mirror, startMirror } from "./watches/mirror.ts";
 import { Watch } from "./watches/watch.ts";
+import { whileLeading } from "./coordination/while-leading.ts";
 
 /** The argument for the function of `withLock`, `withSemaphore` or `whileLeading`. */
 export interface HeldLock<Value = string> extends LockHandle {

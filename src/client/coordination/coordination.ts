@@ -7,7 +7,7 @@ import { acquire, type AcquireOptions } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { Holdings } from "./holdings.ts";
 import { KeptLease, type LeaseContext } from "./lease-keep-alive.ts";
-import { findLeader, type Leader, watchLeader } from "./leader.ts";
+import { findLeader, type Leader, watchLeader } from "./observe-leader.ts";
 import { Lock } from "./lock.ts";
 import { PauseDetector } from "./pause-detector.ts";
 import { RegisteredKey, type RegisterOptions } from "./registration.ts";

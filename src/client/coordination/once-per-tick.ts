@@ -3,10 +3,10 @@ import { atMost } from "../../base/time/clock.ts";
 import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
-import { whileLeading } from "./with-lock.ts";
 import { type Attempt, isLater, LastTick, RECORD_MS, warnSkipped, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";
 import { hasCause, type HeldScope } from "./term.ts";
+import { whileLeading } from "./while-leading.ts";
 
 export type Job<V> = (lock: Lock, scope: HeldScope<V>, tick: Attempt) => unknown;
 

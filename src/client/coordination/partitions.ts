@@ -6,10 +6,11 @@ import type { ElectionOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { Group } from "./group.ts";
-import { processName, whileLeading } from "./with-lock.ts";
+import { processName } from "./with-lock.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";
 import { partName } from "./recipe-names.ts";
 import type { Work } from "./term.ts";
+import { whileLeading } from "./while-leading.ts";
 
 /** The pause before a function that has ended early runs again. A run that outlasts the longest pause resets it. */
 const BACK_OFF = { firstMs: 200, mostMs: 30_000 };

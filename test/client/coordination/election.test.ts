@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { Coordination } from "../../../src/client/coordination/coordination.ts";
-import type { Leader } from "../../../src/client/coordination/leader.ts";
+import type { Leader } from "../../../src/client/coordination/observe-leader.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { type FakeClient, FakeCluster, pass } from "./fake-cluster.ts";
 
