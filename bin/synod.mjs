@@ -63,7 +63,7 @@ function findNode() {
 
 /**
  * Runs this file again in a child process with the same terminal, environment, signals and exit code. The child stops
- * when this process dies: see src/cli/launcher.ts.
+ * when this process dies: see src/cli/run-program.ts.
  */
 function runWith(node) {
   process.env.SYNOD_LAUNCHER_PID = String(process.pid);

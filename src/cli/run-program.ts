@@ -1,10 +1,12 @@
+import http from "node:http";
 import type { Command } from "commander";
 import { reportFailure } from "./exit-codes.ts";
-import { stopWithLauncher } from "./launcher.ts";
 import { endWhenOutputFails } from "./output.ts";
 import { forgetEmptyVariables, requireReadableArguments } from "./process-input.ts";
-import { avoidProxy } from "./proxy.ts";
 import { rootCommand } from "./root-command.ts";
+
+/** A poll on this machine. It waits for no disk and no link. */
+const CHECK_MS = 100;
 
 /** These commands start sooner without the code of the others, and a member stays smaller. */
 async function loadProgram(name: string | undefined, signal: AbortSignal): Promise<Command> {
@@ -19,7 +21,9 @@ async function loadProgram(name: string | undefined, signal: AbortSignal): Promi
 export async function runProgram(): Promise<void> {
   endWhenOutputFails();
   stopWithLauncher();
-  avoidProxy();
+  // Under NODE_USE_ENV_PROXY, Node's own agent uses the proxy of the environment. A corporate proxy can reach neither
+  // this machine nor the network of the cluster. The environment is left unchanged for commands that synod runs.
+  http.globalAgent = new http.Agent();
   forgetEmptyVariables();
   /** Closes the tunnels of --kubernetes, which would keep the process alive. */
   const finished = new AbortController();
@@ -32,4 +36,19 @@ export async function runProgram(): Promise<void> {
   } finally {
     finished.abort();
   }
+}
+
+/**
+ * Stops this process when its launcher dies. If Node was too old, the launcher (bin/synod.mjs) started this process
+ * with a newer one. A channel to it would not survive `sizeHeap`, so this checks whether the parent has changed.
+ */
+function stopWithLauncher(): void {
+  const launcher = process.env["SYNOD_LAUNCHER_PID"];
+  if (launcher === undefined) return;
+  delete process.env["SYNOD_LAUNCHER_PID"];
+  const timer = setInterval(() => {
+    if (process.ppid === Number(launcher)) return;
+    clearInterval(timer);
+    process.kill(process.pid, "SIGTERM");
+  }, CHECK_MS).unref();
 }

@@ -1,8 +1,12 @@
 import { Worker } from "node:worker_threads";
 import { fromErrorBody } from "../../base/errors/error-body.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { SynodError, type ErrorBody } from "../../base/errors/synod-error.ts";
 import { planHeap } from "../../engine/member/memory/memory-plan.ts";
-import type { Report } from "./messages.ts";
+
+/** A message from the member's thread. The only message in the other direction asks it to stop. */
+export type Report =
+  | { readonly type: "listening"; readonly url: string }
+  | { readonly type: "failed" | "warning"; readonly error: ErrorBody };
 
 const MIB = 1024 * 1024;
 

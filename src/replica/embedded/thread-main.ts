@@ -5,7 +5,7 @@ import { toErrorBody } from "../../base/errors/error-body.ts";
 import { refuseEtcdData, refuseFolderAboveData } from "../../etcd/process/etcd-data.ts";
 import { type Host, keepRunning } from "../../server/process/keep-running.ts";
 import { startStore, type StoreOptions } from "../../server/process/start-store.ts";
-import type { Report } from "./messages.ts";
+import type { Report } from "./member-thread.ts";
 
 /** A worker's `process.stderr` passes through the main thread, so the log goes straight to the descriptor. */
 const STANDARD_ERROR = 2;
