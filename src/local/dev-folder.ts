@@ -156,7 +156,7 @@ export class DevFolder {
   }
 }
 
-export function isNodeCount(value: number): boolean {
+function isNodeCount(value: number): boolean {
   return Number.isInteger(value) && value >= 1 && value <= MAX_MEMBERS;
 }
 

@@ -9,7 +9,7 @@ import { jsonRoutes } from "../../../src/server/http/server.ts";
 import type { SynodClient } from "../../../src/client/client.ts";
 import { ClientConnection } from "../../../src/client/connection.ts";
 import { endpointUrl } from "../../../src/client/endpoint.ts";
-import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
 import { holdLock } from "../../../tools/harness/hold-lock.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { type Command, encodeCommand } from "../../../src/store/commands.ts";
@@ -83,7 +83,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.members.remove());
 
-const asLocks = (request: string, init?: RequestInit): Promise<string> => cluster.call(secret("locks"), request, init);
+const asLocks = (request: string, init?: FetchOptions): Promise<string> => cluster.call(secret("locks"), request, init);
 
 async function whoPasses(statusFor: (token: string) => Promise<number>): Promise<string[]> {
   const statuses = await Promise.all(EVERYBODY.map((name) => statusFor(secret(name))));

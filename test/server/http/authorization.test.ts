@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Key } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
-import { fetchWith, type Fetched } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
 import { key, keyText } from "../../security/cluster-key/keys.ts";
 import { jsonRoutes } from "../../../src/server/http/server.ts";
 import { FakeService, MEMBER_ID } from "./fake-service.ts";
@@ -37,12 +37,12 @@ const OPEN: readonly string[] = [
   "POST /v1/compactions",
 ];
 
-function call(
+function call<Answer>(
   url: string,
   [method, path, body]: (typeof GUARDED)[number],
   headers: Record<string, string>,
-  send: ReturnType<typeof fetchWith> = fetch,
-): Promise<Fetched> {
+  send: (url: string, options: FetchOptions) => Promise<Answer>,
+): Promise<Answer> {
   const form: Record<string, string> = body === null ? {} : { "content-type": "application/json" };
   return send(url + path.replace(":id", "node-1"), {
     method,
