@@ -84,7 +84,7 @@ describe("following a stream", () => {
     expect(Math.max(...times) - Math.min(...times)).toBeGreaterThan(200);
   });
 
-  it("resolves if the connection is refused, the answer is an error, or the signal aborts", async () => {
+  it("resolves if the connection is refused, the answer is an error, the stream is idle, or the signal aborts", async () => {
     const url = await serve((request, response) => {
       if (request.url === "/error") response.writeHead(503).end();
       else response.writeHead(200).write("\n");
@@ -93,6 +93,7 @@ describe("following a stream", () => {
     const options = { signal: over.signal, onEvent: () => {} };
     await followStream({ ...options, url: "http://127.0.0.1:1/" });
     await followStream({ ...options, url: `${url}/error` });
+    await followStream({ ...options, url, idleMs: 20 });
     await followStream({ ...options, url, onOpen: () => over.abort() });
   });
 });

@@ -57,9 +57,9 @@ describe("a cluster with a key", () => {
   it.each(GUARDED)("requires a proof of it for %s %s", async (...guarded) => {
     const { url, service } = await startKeyedApi(ring);
     for (const headers of [{}, { authorization: `Bearer ${keyText(1)}` }, { authorization: "Bearer" }]) {
-      const response = call(url, guarded, headers as Record<string, string>);
+      const response = call(url, guarded, headers as Record<string, string>, fetch);
       expect((await response).headers.get("www-authenticate")).toBe("Bearer");
-      expect(await errorOf(call(url, guarded, headers as Record<string, string>))).toMatchObject({
+      expect(await errorOf(call(url, guarded, headers as Record<string, string>, fetch))).toMatchObject({
         status: 401,
         body: { code: "SYNOD_ERR_UNTRUSTED", retryable: false },
       });
@@ -104,6 +104,6 @@ describe("the table of routes", () => {
 describe("a cluster without a key", () => {
   it.each(GUARDED)("requires no key for %s %s", async (...guarded) => {
     const { url } = await startApi();
-    expect((await call(url, guarded, {})).status).toBe(200);
+    expect((await call(url, guarded, {}, fetch)).status).toBe(200);
   });
 });
