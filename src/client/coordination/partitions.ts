@@ -1,5 +1,4 @@
 import { randomUUID } from "node:crypto";
-import { SynodError } from "../../base/errors/synod-error.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import { pause } from "../../base/time/clock.ts";
 import type { LeaseId } from "../../store/records.ts";
@@ -7,10 +6,11 @@ import type { ElectionOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { Group } from "./group.ts";
-import { processName, whileLeading } from "./with-lock.ts";
+import { processName } from "./with-lock.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";
 import { partName } from "./recipe-names.ts";
 import type { Work } from "./term.ts";
+import { whileLeading } from "./while-leading.ts";
 
 /** The pause before a function that has ended early runs again. A run that outlasts the longest pause resets it. */
 const BACK_OFF = { firstMs: 200, mostMs: 30_000 };
@@ -100,8 +100,6 @@ export class PartitionWorker<V> {
     const event = signal.aborted ? "has failed while it drained" : "has stopped, and will start again";
     const message = `The partition ${JSON.stringify(partition)} of ${JSON.stringify(name)} ${event}. ${why}`;
     const key = partName(name, "partition", partition);
-    this.#scope.raw.calls.events.warn(
-      Object.assign(new SynodError("SYNOD_ERR_PARTITION_STOPPED", message), { key }, more),
-    );
+    this.#scope.coordination.holdings.warn(key, "SYNOD_ERR_PARTITION_STOPPED", message, more);
   }
 }

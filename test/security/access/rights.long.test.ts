@@ -9,7 +9,7 @@ import { jsonRoutes } from "../../../src/server/http/server.ts";
 import type { SynodClient } from "../../../src/client/client.ts";
 import { ClientConnection } from "../../../src/client/connection.ts";
 import { endpointUrl } from "../../../src/client/endpoint.ts";
-import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
 import { holdLock } from "../../../tools/harness/hold-lock.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { type Command, encodeCommand } from "../../../src/store/commands.ts";
@@ -83,7 +83,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.members.remove());
 
-const asLocks = (request: string, init?: RequestInit): Promise<string> => cluster.call(secret("locks"), request, init);
+const asLocks = (request: string, init?: FetchOptions): Promise<string> => cluster.call(secret("locks"), request, init);
 
 async function whoPasses(statusFor: (token: string) => Promise<number>): Promise<string[]> {
   const statuses = await Promise.all(EVERYBODY.map((name) => statusFor(secret(name))));
@@ -100,8 +100,13 @@ describe("the table of rights", () => {
     const [method = "", path] = route.replace("*", "locks/a").replace(":id", "1".repeat(16)).split(" ");
     for (const url of cluster.members.urls) {
       const passed = await whoPasses(async (token) => {
-        const response = await fetchWith({ ca: ca.cert, token })(url + path, { method, body: JSON.stringify(body) });
-        await response.body?.cancel();
+        const over = new AbortController();
+        const response = await fetchWith({ ca: ca.cert, token })(url + path, {
+          method,
+          signal: over.signal,
+          body: JSON.stringify(body),
+        });
+        over.abort();
         return response.status;
       });
       expect(passed).toEqual(allowed.toSorted());
