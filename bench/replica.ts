@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type MemberOptions, startMember } from "synod/embedded";
-import { defineMachine, startReplica } from "synod/engine";
+import { defineMachine, startReplica } from "synod/replica";
 import { freePorts } from "../tools/harness/free-ports.ts";
 import { inTemporaryFolder } from "../tools/programs.ts";
 

@@ -14,7 +14,7 @@ Such a member stops serving and keeps its folder, which may hold the last copy o
 3. Empty its folder: synod member reset ID --discard-fork --endpoint ITS_URL
 4. Clear the alarm: synod fork clear
 
-A replica of synod-engine also raises the alarm if only its state differs. It is then not fenced, and needs none of
+A replica of synod-replica also raises the alarm if only its state differs. It is then not fenced, and needs none of
 these steps: restart it with the others' code. If it is fenced, add --machine FILE in step 1, and compare the output
 with your queries.`;
 
@@ -26,7 +26,7 @@ export function forkCommand(): Command {
       new Command("export")
         .description("print the keys in a data folder, as `synod kv export` does; changes nothing")
         .requiredOption("--data <folder>", "data folder of a member that is fenced or stopped")
-        .option("--machine <file>", "for a replica of synod-engine: a module that exports its machine")
+        .option("--machine <file>", "for a replica of synod-replica: a module that exports its machine")
         .option("--leased", "also print the keys with a lease or a TTL; an import makes them permanent")
         .action(async (flags) => (await import("./kv/export-folder.ts")).exportFolder(flags)),
     )

@@ -39,7 +39,7 @@ export function recoverCommand(): Command {
     )
     .addOption(peersOption())
     .option("--archive <archive>", "say whether this archive is newer than the folder")
-    .option("--machine <file>", "for a replica of synod-engine: a module that exports its machine");
+    .option("--machine <file>", "for a replica of synod-replica: a module that exports its machine");
   const from = new Option("--from <member>", "member whose volume has the state (default: the best one)");
   return orOnKubernetes(local, from.argParser(parseMemberName))
     .addOption(yesOption())

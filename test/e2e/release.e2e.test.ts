@@ -37,8 +37,8 @@ describe.runIf(findTool("buildah") && findTool("syft"))("the files of a release 
     expect(sbom.match(/pkg:npm\/[^@]+/g)).toEqual(["pkg:npm/ws"]);
   });
 
-  test("list the libraries inside the engine, and none for Kubernetes or AWS", async () => {
-    const sbom = await readFile(join(folder, `${packageFile(plan, "synod-engine")}.spdx.json`), "utf8");
+  test("list the libraries inside synod-replica, and none for Kubernetes or AWS", async () => {
+    const sbom = await readFile(join(folder, `${packageFile(plan, "synod-replica")}.spdx.json`), "utf8");
     expect(sbom).toContain("pkg:npm/fastify@");
     expect(sbom).not.toMatch(/pkg:npm\/(%40kubernetes|%40aws|vitest)/);
   });

@@ -10,7 +10,7 @@ const EXPORTS = {
     RangeOptions ReadOptions Registration Schema SemaphoreOptions SignalOption Status Step StepResult SynodClient
     SynodError Tick TickOptions TokenCredentials TransactionRequest TransactionResult UpdateOptions Watch WatchOptions
     WatchedRevision WriteOptions`,
-  "./engine": `ApplyContext ErrorCode ExecuteOptions Machine MemberOptions QueryCalls QueryOptions Replica ReplicaEvents
+  "./replica": `ApplyContext ErrorCode ExecuteOptions Machine MemberOptions QueryCalls QueryOptions Replica ReplicaEvents
     Snapshots SynodError WaitOptions defineMachine startReplica`,
   "./simulate": "Routine SimulateOptions SimulateReport SimulatedClient simulate",
   "./embedded": "Member MemberOptions startMember",

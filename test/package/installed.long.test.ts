@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { freePorts } from "../../tools/harness/free-ports.ts";
 import manifest from "../../package.json" with { type: "json" };
 import { findOldNode } from "../../tools/harness/program.ts";
-import { packEngine } from "../../tools/engine-package/build.ts";
+import { packReplica } from "../../tools/replica-package/build.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const PROGRAM = 'import { SynodClient } from "synod";\nconsole.log(typeof SynodClient.prototype.get);\n';
@@ -24,8 +24,8 @@ const INSTALL_MS = 900_000;
 beforeAll(async () => {
   project = mkdtempSync(join(tmpdir(), "synod-package-"));
   writeFileSync(join(project, "package.json"), "{}");
-  const engine = await packEngine(project);
-  run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `git+file://${ROOT}`, engine, JEST);
+  const replica = await packReplica(project);
+  run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `git+file://${ROOT}`, replica, JEST);
 }, INSTALL_MS);
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
@@ -109,7 +109,7 @@ describe.each(["import", "require"])("the members that a program loads with %s",
     writeFileSync(
       join(project, file),
       'export { startMember } from "synod/embedded";\nexport { startCluster } from "synod/testing";\n' +
-        'export { startReplica } from "synod/engine";\nexport { simulate } from "synod/simulate";\n',
+        'export { startReplica } from "synod/replica";\nexport { simulate } from "synod/simulate";\n',
     );
     run(join(ROOT, "node_modules/.bin/tsc"), "--ignoreConfig", "--noEmit", "--strict", "--module", "node16", file);
   });

@@ -1,6 +1,6 @@
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
-import { defineMachine, startReplica } from "synod-engine";
+import { defineMachine, startReplica } from "synod-replica";
 
 const queue = defineMachine({
   version: 1,

@@ -24,7 +24,7 @@ it("the newest promised major version begins with the release of the clone", () 
   expect(OLDEST.at(-1)?.join(".")).toBe(TESTED);
 });
 
-it.each(["CHANGELOG.md", "docs/how-to/platforms.md", "tools/engine-package/README.md"])(
+it.each(["CHANGELOG.md", "docs/how-to/platforms.md", "tools/replica-package/README.md"])(
   "%s names the range",
   (page) => {
     const text = readFileSync(join(ROOT, page), "utf8");

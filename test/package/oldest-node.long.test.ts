@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { packEngine } from "../../tools/engine-package/build.ts";
+import { packReplica } from "../../tools/replica-package/build.ts";
 import { freePorts } from "../../tools/harness/free-ports.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 import { Program } from "../../tools/harness/program.ts";
@@ -17,7 +17,7 @@ const KEY = "5e".repeat(32);
 
 /** Executes each line of its input, and prints all lines so far. */
 const REPLICA = `import { createInterface } from "node:readline";
-import { defineMachine, startReplica } from "synod-engine";
+import { defineMachine, startReplica } from "synod-replica";
 const machine = defineMachine({
   initial: { lines: new Map<string, object>() },
   apply: ({ lines }, line: string, { timeMs, random }) =>
@@ -31,10 +31,10 @@ for await (const line of createInterface(process.stdin))
 await replica.close();`;
 
 const OTHER_ENTRIES = `import { execFileSync } from "node:child_process";
-import { defineMachine } from "synod-engine";
-import { startMember } from "synod-engine/embedded";
-import { simulate } from "synod-engine/simulate";
-import { startCluster } from "synod-engine/testing";
+import { defineMachine } from "synod-replica";
+import { startMember } from "synod-replica/embedded";
+import { simulate } from "synod-replica/simulate";
+import { startCluster } from "synod-replica/testing";
 const [main, peers] = process.argv.slice(2);
 await simulate(defineMachine({ initial: { sum: 0 }, apply: (state, by) => (state.sum += by) }), { commands: [1], seed: 1, runs: 1 });
 const member = await startMember({ name: "a", data: "embedded", peers, key: "${KEY}", logLevel: "error" });
@@ -58,11 +58,11 @@ function start(...command: string[]): Program {
 
 beforeAll(async () => {
   write("package.json", "{}");
-  await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", await packEngine(cwd), TYPES], { cwd });
+  await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", await packReplica(cwd), TYPES], { cwd });
 });
 afterAll(() => rmSync(cwd, { recursive: true }));
 
-describe.runIf(findTool("node22") && findTool("node24"))("the packed engine (needs node22 and node24)", () => {
+describe.runIf(findTool("node22") && findTool("node24"))("the packed synod-replica (needs node22 and node24)", () => {
   it("survives a killed leader on the oldest Node.js, and then each folder moves through a mixed cluster", async () => {
     write("replica.mts", REPLICA);
     const peers = (await freePorts(3)).map((port, index) => `n${index}=127.0.0.1:${port}`).join();

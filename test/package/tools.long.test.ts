@@ -33,9 +33,9 @@ beforeAll(async () => {
   cluster = await startCluster();
   env = { PATH: String(process.env["PATH"]), SYNOD_ENDPOINT: cluster.endpoints.join(), NEXT_TELEMETRY_DISABLED: "1" };
   const tarball = await run("npm", ["run", "-s", "pack:client", cwd], { cwd: ROOT });
-  const engine = await run("npm", ["run", "-s", "pack:engine", cwd], { cwd: ROOT });
+  const replica = await run("npm", ["run", "-s", "pack:engine", cwd], { cwd: ROOT });
   write("package.json", "{}");
-  await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball, engine, ...TOOLS], { cwd });
+  await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball, replica, ...TOOLS], { cwd });
 }, INSTALL_MS);
 afterAll(async () => {
   await cluster.close();
@@ -83,7 +83,7 @@ describe.each([
       "timers.test.js",
       `test("simulate", async () => {
         ${timers}.useFakeTimers(${options});
-        const { simulate } = await ${load}("synod-engine/simulate");
+        const { simulate } = await ${load}("synod-replica/simulate");
         const apply = (state, read, { timeMs }) => state.set("at", read ? new Date() : new Date(timeMs));
         const run = (read) => simulate({ initial: new Map(), apply }, { commands: [read], seed: 1, runs: 1 });
         await Promise.all([run(false), expect(run(true)).rejects.toThrow("apply calls new Date()")]);

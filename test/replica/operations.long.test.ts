@@ -9,7 +9,7 @@ import { counter } from "./one-log.ts";
 import { KEY, plan } from "./replicas.ts";
 
 const GUIDE = BLOCKS.filter(({ page }) => page === "docs/how-to/state-machines.md").map(({ code }) =>
-  code.replace("synod-engine", join(ROOT, "src/replica/index.ts")),
+  code.replace("synod-replica", join(ROOT, "src/replica/index.ts")),
 );
 
 async function fromGuide(folder: string, index: number): Promise<Machine<unknown, unknown>> {

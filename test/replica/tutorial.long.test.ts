@@ -2,7 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFailed } from "vitest";
 import { freePorts } from "../../tools/harness/free-ports.ts";
-import { packEngine } from "../../tools/engine-package/build.ts";
+import { packReplica } from "../../tools/replica-package/build.ts";
 import { Program, Scratch } from "../../tools/harness/program.ts";
 import { run } from "../../tools/programs.ts";
 import { BLOCKS } from "../docs/snippets/blocks.ts";
@@ -15,7 +15,7 @@ const scratch = new Scratch();
 const cwd = scratch.folder();
 
 beforeAll(async () => {
-  await run("bash", ["-c", `TARBALL=${await packEngine(scratch.folder())}; ${install}`], { cwd });
+  await run("bash", ["-c", `TARBALL=${await packReplica(scratch.folder())}; ${install}`], { cwd });
   writeFileSync(join(cwd, "bank.mts"), source);
 });
 afterAll(() => scratch.clean());

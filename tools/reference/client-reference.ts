@@ -8,11 +8,11 @@ const INTRODUCTION = `# Client reference
 <!-- \`npm run reference\` writes this page from the doc comments in src. -->
 
 Read [the guide](../how-to/client.md) first. The package \`synod\` exports the same names as \`synod-client\`.
-It also has the entries of \`synod-engine\`, as \`synod/engine\`, \`synod/simulate\` and so on.`;
+It also has the entries of \`synod-replica\`, as \`synod/replica\`, \`synod/simulate\` and so on.`;
 
 const ENTRY_POINTS = Object.entries(synod.exports).flatMap(([path, targets]) => {
   if (typeof targets === "string") return [];
-  const title = path === "." ? "synod-client" : path.replace(/^\.(\/engine)?/, "synod-engine");
+  const title = path === "." ? "synod-client" : path.replace(/^\.(\/engine)?/, "synod-replica");
   return [{ title, file: targets["synod-source"].replace("./src/", "") }];
 });
 

@@ -13,7 +13,7 @@ await using client = new SynodClient({ endpoints: [process.argv[2]] });
 await client.put("greeting", "hello");
 `;
 
-const START = `import { startCluster } from "synod-engine/testing";
+const START = `import { startCluster } from "synod-replica/testing";
 await using cluster = await startCluster();
 await cluster.client.put("greeting", "hello");
 `;

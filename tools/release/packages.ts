@@ -8,7 +8,7 @@ import { writeSbom } from "./sbom.ts";
 export async function buildPackages(plan: Plan, output: string): Promise<void> {
   // The job that publishes a release loads this file too, but it has not installed the bundler.
   const { packClient } = await import("../client-package/build.ts");
-  const { packEngine } = await import("../engine-package/build.ts");
+  const { packReplica } = await import("../replica-package/build.ts");
   const release = async (name: string, tarball: string, lockFile: string): Promise<void> => {
     const file = join(output, packageFile(plan, name));
     await rewriteManifest(plan, tarball, file);
@@ -18,8 +18,8 @@ export async function buildPackages(plan: Plan, output: string): Promise<void> {
     await pack(ROOT, join(folder, "synod.tgz"));
     await release("synod", join(folder, "synod.tgz"), await writeBundleLock(folder, join(folder, "synod.tgz")));
     await release("synod-client", await packClient(folder), await writeClientLock(folder));
-    const engine = await packEngine(folder);
-    await release("synod-engine", engine, await writeBundleLock(folder, engine));
+    const replica = await packReplica(folder);
+    await release("synod-replica", replica, await writeBundleLock(folder, replica));
   });
 }
 

@@ -15,7 +15,7 @@ export const IMAGES = ["synod", "etcd"] as const;
 export type Image = (typeof IMAGES)[number];
 
 /** The names of the npm packages, without a scope. */
-export const PACKAGES = ["synod", "synod-client", "synod-engine"];
+export const PACKAGES = ["synod", "synod-client", "synod-replica"];
 
 export const PLAN_FILE = "release.json";
 export const packageFile = (plan: Plan, name: string): string => `${name}-${plan.version}.npm.tgz`;

@@ -1,13 +1,13 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { ENTRIES } from "../../../tools/engine-package/build.ts";
+import { ENTRIES } from "../../../tools/replica-package/build.ts";
 import { inTemporaryFolder, ROOT, run } from "../../../tools/programs.ts";
 import { BLOCKS } from "./blocks.ts";
 
 /** The names that a fragment takes for granted. */
 const GIVEN = `declare const client: import("synod").SynodClient, synod: typeof client;
-declare const board: import("synod-engine").Machine<object, object, unknown, { top(state: object, count: number): [] }>;
+declare const board: import("synod-replica").Machine<object, object, unknown, { top(state: object, count: number): [] }>;
 declare const member: Awaited<ReturnType<typeof import("synod/embedded").startMember>>;`;
 
 it("the TypeScript snippets compile", async () => {
@@ -24,7 +24,7 @@ it("the TypeScript snippets compile", async () => {
     blocks.forEach(({ page, code }, index) =>
       writeFileSync(join(folder, `${page.replaceAll("/", "-")}-${index}.mts`), code),
     );
-    const paths = ENTRIES.map((entry) => [join("synod-engine", entry.path), [join(ROOT, entry["synod-source"])]]);
+    const paths = ENTRIES.map((entry) => [join("synod-replica", entry.path), [join(ROOT, entry["synod-source"])]]);
     const project = {
       extends: join(ROOT, "tsconfig.json"),
       compilerOptions: { noUnusedLocals: false, paths: Object.fromEntries(paths) },

@@ -9,8 +9,8 @@ const [program = "", story = ""] = BLOCKS.filter(({ page }) => page === "docs/ho
 
 function run(code: string): { status: number | null; stdout: string } {
   const input = code
-    .replace("synod-engine/", "synod/")
-    .replace("synod-engine", "synod/engine")
+    .replace("synod-replica/", "synod/")
+    .replace("synod-replica", "synod/replica")
     .replace("invariant:", "seed: 1, $&");
   const flags = ["--conditions=synod-source", "--input-type=module-typescript"];
   return spawnSync(process.execPath, flags, { cwd: ROOT, input, encoding: "utf8" });

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { exitWith } from "../programs.ts";
-import { packEngine } from "./build.ts";
+import { packReplica } from "./build.ts";
 
 const [folder = ".", ...surplus] = process.argv.slice(2);
 if (folder.startsWith("-") || surplus.length > 0) exitWith(new Error("Usage: npm run pack:engine [FOLDER]"));
-await packEngine(resolve(folder)).then(console.log, exitWith);
+await packReplica(resolve(folder)).then(console.log, exitWith);

@@ -5,16 +5,16 @@ import { bundle } from "../bundle/bundle.mjs";
 import { inTemporaryFolder, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 
-/** All entries of `synod` but the client. `synod/engine` takes its place. */
+/** All entries of `synod` but the client. `synod/replica` takes its place. */
 export const ENTRIES = Object.entries(synod.exports).flatMap(([path, targets]) => {
   if (path === "." || typeof targets === "string") return [];
-  return [{ path: path === "./engine" ? "." : path, ...targets }];
+  return [{ path: path === "./replica" ? "." : path, ...targets }];
 });
 
 function manifest(): object {
   const exports = Object.fromEntries(ENTRIES.map(({ path, types, default: code }) => [path, { types, default: code }]));
   return {
-    name: "synod-engine",
+    name: "synod-replica",
     version: synod.version,
     description: "Paxos for your own state machine, with a simulator, an embedded store and a cluster for tests.",
     keywords: synod.keywords,
@@ -27,11 +27,11 @@ function manifest(): object {
   };
 }
 
-/** Builds the package `synod-engine`, and returns the path of its tarball in `destination`. */
-export async function packEngine(destination: string): Promise<string> {
+/** Builds the package `synod-replica`, and returns the path of its tarball in `destination`. */
+export async function packReplica(destination: string): Promise<string> {
   const { files, imports } = await bundle(ENTRIES);
   if (imports.length > 0)
-    throw new Error(`synod-engine has no dependencies, but its sources import ${imports.join(", ")}.`);
+    throw new Error(`synod-replica has no dependencies, but its sources import ${imports.join(", ")}.`);
   const types = await declarationsOf(ENTRIES.map((entry) => entry["synod-source"].replace("./src/", "")));
   return inTemporaryFolder(async (cwd) => {
     const write = async (path: string, text: string): Promise<void> => {

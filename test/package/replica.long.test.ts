@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { freePorts } from "../../tools/harness/free-ports.ts";
 import { ROOT, run } from "../../tools/programs.ts";
 
-const cwd = mkdtempSync(join(tmpdir(), "synod-engine-"));
-const installed = join(cwd, "node_modules/synod-engine");
+const cwd = mkdtempSync(join(tmpdir(), "synod-replica-"));
+const installed = join(cwd, "node_modules/synod-replica");
 const write = (name: string, text: string): void => writeFileSync(join(cwd, name), text);
 const read = (name: string): string => readFileSync(join(installed, name), "utf8");
 
@@ -18,7 +18,7 @@ const COUNTER = `const counter = defineMachine({
 
 /** For each entry, the names that a program takes from it, and code that prints 7. */
 const PROGRAMS: Record<string, readonly [names: string, code: string]> = {
-  "synod-engine": [
+  "synod-replica": [
     "startReplica",
     `await using replica = await startReplica(counter, options);
     // @ts-expect-error The command has the wrong type.
@@ -27,21 +27,21 @@ const PROGRAMS: Record<string, readonly [names: string, code: string]> = {
     await replica.execute(7);
     console.log((await replica.query.count()).toFixed());`,
   ],
-  "synod-engine/simulate": [
+  "synod-replica/simulate": [
     "simulate",
     `const report = await simulate(counter, { commands: [7], invariant: ({ count }) => count % 7 === 0, seed: 7, runs: 1 });
     // @ts-expect-error The command has the wrong type.
     void (() => simulate(counter, { commands: ["7"] }));
     if (report.applied > 0) console.log(report.seed.toFixed());`,
   ],
-  "synod-engine/embedded": [
+  "synod-replica/embedded": [
     "startMember",
     `await using member = await startMember(options);
     // @ts-expect-error The value has the wrong type.
     void (() => member.client.json<number>().put("a", "7"));
     console.log((await member.client.update("a", () => "7", { timeoutMs: 120_000 })).value);`,
   ],
-  "synod-engine/testing": [
+  "synod-replica/testing": [
     "startCluster",
     `await using cluster = await startCluster();
     await cluster.client.put("a", "7");
@@ -60,7 +60,7 @@ it("installs at most 15 MB in blocks of 4 KiB, and no library for Kubernetes or 
   const paths = globSync("node_modules/**", { cwd });
   const bytes = paths.reduce((sum, path) => sum + Math.ceil(statSync(join(cwd, path)).size / 4096) * 4096, 0);
   expect(bytes).toBeLessThanOrEqual(15_000_000);
-  expect(globSync("node_modules/*", { cwd })).toEqual(["node_modules/synod-engine"]);
+  expect(globSync("node_modules/*", { cwd })).toEqual(["node_modules/synod-replica"]);
   expect(paths.filter((path) => /@(kubernetes|aws|smithy)/.test(path))).toEqual([]);
 });
 
@@ -70,8 +70,8 @@ it("has its license, and those of the libraries inside", () => {
 });
 
 it("has a program below for each entry", () => {
-  const entries = Object.keys(JSON.parse(read("package.json")).exports).map((path) => join("synod-engine", path));
-  expect(entries.sort()).toEqual([...Object.keys(PROGRAMS), "synod-engine/package.json"].sort());
+  const entries = Object.keys(JSON.parse(read("package.json")).exports).map((path) => join("synod-replica", path));
+  expect(entries.sort()).toEqual([...Object.keys(PROGRAMS), "synod-replica/package.json"].sort());
 });
 
 it("runs the example of its README", async () => {
@@ -94,7 +94,7 @@ describe.for(Object.entries(PROGRAMS))("%s", ([entry, [names, code]]) => {
     write(
       file,
       `import { ${names} } from "${entry}";
-      import { defineMachine } from "synod-engine";
+      import { defineMachine } from "synod-replica";
       ${COUNTER}
       const options = ${JSON.stringify(options)};
       void (async () => { ${code} })();`,
