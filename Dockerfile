@@ -36,7 +36,7 @@ COPY docs/talk ./docs/talk
 COPY docs/scenarios ./docs/scenarios
 COPY tools/plants ./tools/plants
 # Types are for people who build with the library; nobody does in a container.
-RUN npm run build && rm -r dist/types dist/.sources
+RUN node build.mjs && rm -r dist/types dist/.sources
 
 FROM ${NODE_IMAGE} AS installed
 WORKDIR /opt/synod

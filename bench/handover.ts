@@ -7,7 +7,7 @@ import { Release } from "../tools/harness/kubernetes/release.ts";
 import { until } from "../tools/harness/kubernetes/until.ts";
 
 /*
- * `npm run bench:handover` measures changes of leader on the Kubernetes of the end-to-end tests. It exits with 1 if it
+ * `npm run bench handover` measures changes of leader on the Kubernetes of the end-to-end tests. It exits with 1 if it
  * misses a goal.
  */
 

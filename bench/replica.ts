@@ -1,4 +1,4 @@
-// `npm run bench:replica`: a replicated counter against the embedded store. Each member has a process of its own.
+// `npm run bench replica`: a replicated counter against the embedded store. Each member has a process of its own.
 import { fork } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";

@@ -36,7 +36,7 @@ jobs:
           - name: time limits
             command: npm run bench -- --time-limits
           - name: stress
-            command: npm run stress -- --minutes 30
+            command: npm run check stress -- --minutes 30
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

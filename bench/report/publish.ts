@@ -1,4 +1,4 @@
-// `npm run bench:publish -- FILE` puts this run into the docs. Without a file, it draws the last one again.
+// `npm run bench publish FILE` puts this run into the docs. Without a file, it draws the last one again.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { API_ROWS, CLIENT_COUNTS, COMMANDS } from "../etcd-api/rows.ts";

@@ -1,4 +1,4 @@
-# Generated from the chart by `npm run k8s`. Do not edit.
+# Generated from the chart by `npm run generate k8s`. Do not edit.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

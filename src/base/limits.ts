@@ -105,7 +105,7 @@ const MACHINE = {
   replicaCallBytes: bytes(64 * MIB, "Their commands", "SYNOD_ERR_BUSY"),
 };
 
-/** The limits in the groups of docs/reference/limits.md, which `npm run limits` writes from them. */
+/** The limits in the groups of docs/reference/limits.md, which `npm run generate limits` writes from them. */
 export const LIMIT_GROUPS = { state: STATE, request: REQUEST, member: MEMBER, machine: MACHINE };
 
 /** Every fixed limit that a client can reach. The quota follows from engine/member/memory/memory-plan.ts instead. */

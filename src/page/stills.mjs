@@ -1,4 +1,4 @@
-// Draws still pictures of scripts. `npm run drawings` writes the ones that `drawings.json` lists.
+// Draws still pictures of scripts. `npm run generate drawings` writes the ones that `drawings.json` lists.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runnerImport } from "vite";

@@ -8,4 +8,4 @@ for (const step of story()) {
   console.log(`${step.comment}\n    ${styleText("cyan", rowOf(step))}`);
 }
 console.log("\nThe code is in src/paxos-made-simple/paxos.ts.\nThe sentences above hold only while it is unchanged.");
-console.log("Delete one of its rules, and `npm run paxos:check` shows what goes wrong.");
+console.log("Delete one of its rules, and `npm run check paxos` shows what goes wrong.");

@@ -3,7 +3,7 @@
 // may lose, repeat or reorder messages. Fields survive a crash.
 //
 // Watch a run with `npm run paxos`. Then delete a rule below,
-// and `npm run paxos:check` shows what goes wrong.
+// and `npm run check paxos` shows what goes wrong.
 
 // Everywhere, `n` is a proposal number and `from` an acceptor.
 type Proposal = { n: number; value: string };

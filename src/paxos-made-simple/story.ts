@@ -42,7 +42,7 @@ export function* story(agents: Agents = agentsOf(paxos)): Generator<StoryStep> {
   for (const [move, code, comment] of MOVES) {
     const [from, to, text] = [move[0] as Name, move[2] as Name, move.slice(4)];
     const input = sent.find(([sender, each]) => sender === from && textOf(each).startsWith(text))?.[1];
-    if (input === undefined) throw new Error(`${from} never sent "${text}". Try \`npm run paxos:check\`.`);
+    if (input === undefined) throw new Error(`${from} never sent "${text}". Try \`npm run check paxos\`.`);
     const output = deliver(agents[to], input);
     if (output) sent.push([to, output]);
     yield { from, to, input, output, code, comment, agents: structuredClone(agents) };

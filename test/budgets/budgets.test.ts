@@ -38,7 +38,7 @@ function faultsOf(row: readonly string[], budgets: readonly string[] = []): stri
   });
 }
 
-it("every load keeps its budgets, and needs them: `npm run budgets` writes new ones", async () => {
+it("every load keeps its budgets, and needs them: `npm run generate budgets` writes new ones", async () => {
   const rows: string[][] = [];
   for (const size of [3, 5])
     for (const load of LOADS) {

@@ -18,7 +18,7 @@ interface Schema {
   readonly "x-kubernetes-validations"?: readonly Rule[];
 }
 
-it.each([...(await crdFiles())])("%s is up to date; run `npm run k8s` if not", (path, content) => {
+it.each([...(await crdFiles())])("%s is up to date; run `npm run generate k8s` if not", (path, content) => {
   expect(readFileSync(join(ROOT, path), "utf8")).toBe(content);
 });
 

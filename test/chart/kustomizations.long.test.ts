@@ -8,7 +8,7 @@ const FOLDERS = ["operator", "cluster"];
 const HAS_KUBECTL = run("kubectl", ["version", "--client"]).ok;
 
 describe("the files for kubectl apply -k", () => {
-  it.skipIf(!HAS_HELM)("match what the chart renders; run `npm run k8s` if not (needs helm)", () => {
+  it.skipIf(!HAS_HELM)("match what the chart renders; run `npm run generate k8s` if not (needs helm)", () => {
     const files = FOLDERS.flatMap((folder) =>
       readdirSync(join(ROOT, "k8s", folder)).map((name) => `${folder}/${name}`),
     );

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { PAGE, withTables } from "../../tools/reference/limits.ts";
 import { LIMITS } from "../../src/base/limits.ts";
 
-it("docs/reference/limits.md has the limits of the code; `npm run limits` updates it", () => {
+it("docs/reference/limits.md has the limits of the code; `npm run generate limits` updates it", () => {
   const page = readFileSync(PAGE, "utf8");
   expect(page).toBe(withTables(page));
 });

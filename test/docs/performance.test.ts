@@ -6,7 +6,7 @@ import type { Results } from "../../bench/report/results.ts";
 
 const results = JSON.parse(readFileSync(PUBLISHED, "utf8")) as Results;
 
-it("the charts, the tables and the summary show the published run: `npm run bench:publish` writes them again", () => {
+it("the charts, the tables and the summary show the published run: `npm run bench publish` writes them again", () => {
   for (const [path, text] of publishedFiles(results)) expect(readFileSync(path, "utf8"), path).toBe(text);
 });
 

@@ -4,6 +4,6 @@ import { expect, it } from "vitest";
 import { PAGES } from "../../tools/reference/pages.ts";
 import { ROOT } from "../../tools/harness/paths.ts";
 
-it.each(Object.entries(PAGES))("%s is current; `npm run reference` updates it", async (path, generate) => {
+it.each(Object.entries(PAGES))("%s is current; `npm run generate reference` updates it", async (path, generate) => {
   expect(readFileSync(join(ROOT, path), "utf8")).toBe(await generate());
 });

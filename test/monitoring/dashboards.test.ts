@@ -22,7 +22,7 @@ describe("the dashboards", () => {
     for (const name of NAMES)
       expect(
         readFileSync(new URL(name, DASHBOARD_FOLDER), "utf8"),
-        `${name} is outdated: run "npm run dashboards"`,
+        `${name} is outdated: run "npm run generate dashboards"`,
       ).toBe(DASHBOARD_FILES[name]);
   });
 

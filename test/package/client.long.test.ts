@@ -30,7 +30,7 @@ let secure: SecureCluster;
 let plain: Cluster;
 
 beforeAll(async () => {
-  const tarball = await run("npm", ["run", "-s", "pack:client", cwd], { cwd: ROOT });
+  const tarball = await run("npm", ["run", "-s", "release", "pack-client", cwd], { cwd: ROOT });
   write("package.json", "{}");
   await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball], { cwd });
   plain = await startCluster();

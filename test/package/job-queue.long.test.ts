@@ -38,7 +38,7 @@ function edited(code: string, ...edits: Edit[]): string {
 }
 
 beforeAll(async () => {
-  const tarball = await run("npm", ["run", "-s", "pack:engine", cwd], { cwd: ROOT });
+  const tarball = await run("npm", ["run", "-s", "release", "pack-replica", cwd], { cwd: ROOT });
   writeFileSync(join(cwd, "package.json"), "{}");
   await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball], { cwd });
 });

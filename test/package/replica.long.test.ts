@@ -50,7 +50,7 @@ const PROGRAMS: Record<string, readonly [names: string, code: string]> = {
 };
 
 beforeAll(async () => {
-  const tarball = await run("npm", ["run", "-s", "pack:engine", cwd], { cwd: ROOT });
+  const tarball = await run("npm", ["run", "-s", "release", "pack-replica", cwd], { cwd: ROOT });
   write("package.json", "{}");
   await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball], { cwd });
 });

@@ -32,8 +32,8 @@ function write(name: string, ...lines: string[]): void {
 beforeAll(async () => {
   cluster = await startCluster();
   env = { PATH: String(process.env["PATH"]), SYNOD_ENDPOINT: cluster.endpoints.join(), NEXT_TELEMETRY_DISABLED: "1" };
-  const tarball = await run("npm", ["run", "-s", "pack:client", cwd], { cwd: ROOT });
-  const replica = await run("npm", ["run", "-s", "pack:engine", cwd], { cwd: ROOT });
+  const tarball = await run("npm", ["run", "-s", "release", "pack-client", cwd], { cwd: ROOT });
+  const replica = await run("npm", ["run", "-s", "release", "pack-replica", cwd], { cwd: ROOT });
   write("package.json", "{}");
   await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball, replica, ...TOOLS], { cwd });
 }, INSTALL_MS);

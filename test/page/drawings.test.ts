@@ -18,7 +18,7 @@ beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "src/page/stills
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe.each(drawings)("the drawing $file", ({ file }) => {
-  it("shows what its scenario does today: `npm run drawings` writes it again", () => {
+  it("shows what its scenario does today: `npm run generate drawings` writes it again", () => {
     expect(readFileSync(join(IMAGES, file), "utf8")).toBe(readFileSync(join(folder, file), "utf8"));
   });
 

@@ -1,6 +1,6 @@
 import { defineConfig } from "vitest/config";
 
-// For `npm run paxos:check`. The main configuration would build all of synod again after each edit of paxos.ts.
+// For `npm run check paxos`. The main configuration would build all of synod again after each edit of paxos.ts.
 export default defineConfig({
   test: { include: ["test/paxos-made-simple/paxos.test.ts"], testTimeout: 0, reporters: ["default"] },
 });

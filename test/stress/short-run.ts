@@ -8,7 +8,7 @@ export const HANGS_MS = 10 * 60_000;
 /** A busy machine can stall a member for seconds, and that must not fail a test. */
 const TTL_MS = 30_000;
 
-/** Runs `npm run stress` for two minutes, and prints its output. Rejects with the harm that it has found. */
+/** Runs `npm run check stress` for two minutes, and prints its output. Rejects with the harm that it has found. */
 export async function shortRun(options: readonly string[] = [], env: Record<string, string> = {}): Promise<void> {
   const command = [join(ROOT, "tools/stress/main.ts"), "--seed", String(SEED), "--ttl-ms", String(TTL_MS), ...options];
   try {

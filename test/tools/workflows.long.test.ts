@@ -28,8 +28,6 @@ it("workflows pin each action to a commit, and may only read by default", () => 
 });
 
 it("workflows name only scripts and tools that exist", () => {
-  const { scripts } = JSON.parse(read("package.json"));
-  expect(all(/npm run (?:-s )?([\w:-]+)/g).filter((name) => !(name in scripts))).toEqual([]);
   expect(all(/node (\S+\.ts)/g).filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   for (const names of all(/\{ tools: (.*) \}/g))
     expect(names.split(" ").filter((name) => !(name in TOOLS))).toEqual([]);

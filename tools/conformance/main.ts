@@ -14,7 +14,7 @@ import { reasonFor, type Result } from "./verdict.ts";
 
 const LOGS = join(CACHE, "logs", basename(ROOT));
 const REPORT = process.env["SYNOD_TEST_REPORT"];
-const USAGE = `npm run conformance -- [SUITE…] [--run PATTERN] [--only synod|etcd] [--jobs N]
+const USAGE = `npm run check conformance -- [SUITE…] [--run PATTERN] [--only synod|etcd] [--jobs N]
 
   SUITE    ${Object.keys(SUITES).join(", ")}; without any, all of them
   --run    only the tests whose names match this regular expression

@@ -95,5 +95,5 @@ function kustomization(resources: readonly string[], namespace: string | null): 
 }
 
 function text(object: object): string {
-  return `# Generated from the chart by \`npm run k8s\`. Do not edit.\n${dump(object, { lineWidth: -1, noRefs: true })}`;
+  return `# Generated from the chart by \`npm run generate k8s\`. Do not edit.\n${dump(object, { lineWidth: -1, noRefs: true })}`;
 }

@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import { BaseSequencer, createVitest, type TestCase, type TestSpecification } from "vitest/node";
 import { instrumented, type Mutant, mutantsOf, mutated } from "./mutants.ts";
 
-// `npm run mutants`. See docs/contributing/mutants.md.
+// `npm run check mutants`. See docs/contributing/mutants.md.
 
 const ROOT = resolve(import.meta.dirname, "../..");
 const SOURCES = "src/{paxos,engine/storage}/**/*.ts";

@@ -5,7 +5,7 @@ import { type Declaration, exportsOf, mentionedBy, partsOf } from "./public-name
 
 const INTRODUCTION = `# Client reference
 
-<!-- \`npm run reference\` writes this page from the doc comments in src. -->
+<!-- \`npm run generate reference\` writes this page from the doc comments in src. -->
 
 Read [the guide](../how-to/client.md) first. The package \`synod\` exports the same names as \`synod-client\`.
 It also has the entries of \`synod-replica\`, as \`synod/replica\`, \`synod/simulate\` and so on.`;

@@ -21,6 +21,6 @@ export function prose(text: string): string {
 }
 
 export function page(title: string, source: string, parts: readonly string[]): Promise<string> {
-  const note = `<!-- \`npm run reference\` writes this page from ${source}. -->`;
+  const note = `<!-- \`npm run generate reference\` writes this page from ${source}. -->`;
   return formatted("page.md", [`# ${title}`, note, ...parts].join("\n\n"));
 }

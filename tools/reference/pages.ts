@@ -16,7 +16,7 @@ async function openApi(): Promise<string> {
   return formatted("openapi.json", JSON.stringify(openApiDocument(api.routes)));
 }
 
-/** The files that `npm run reference` writes. */
+/** The files that `npm run generate reference` writes. */
 export const PAGES = {
   "docs/openapi.json": openApi,
   "docs/reference/client-reference.md": clientReference,

@@ -1,4 +1,4 @@
-// `npm run set-version -- VERSION` writes the version into the files that cannot read it from package.json.
+// `npm run release set-version VERSION` writes the version into the files that cannot read it from package.json.
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { exitWith, ROOT, run } from "../programs.ts";
@@ -21,7 +21,7 @@ const PLACES = [
 
 /** Returns the files that it has changed. Throws before the first change if the version is not valid. */
 async function setVersion(version: string): Promise<string[]> {
-  if (!VALID.test(version)) throw new Error("Give one version, as in `npm run set-version -- 1.2.3` or `1.2.3-rc.1`.");
+  if (!VALID.test(version)) throw new Error("Give one version, as in `npm run release set-version 1.2.3` or `1.2.3-rc.1`.");
   const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
   const changed = new Set<string>();
   const replace = (file: string, pattern: RegExp, replacement: string): void => {
@@ -44,4 +44,4 @@ async function setVersion(version: string): Promise<string[]> {
 const version = process.argv.slice(2).join(" ");
 const { length } = await setVersion(version).catch(exitWith);
 console.log(`The version is ${version}, and ${length} files have changed.`);
-console.log("A release also needs its section in CHANGELOG.md, and `npm run fixtures`.");
+console.log("A release also needs its section in CHANGELOG.md, and `npm run release fixtures`.");

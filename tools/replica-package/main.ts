@@ -3,5 +3,5 @@ import { exitWith } from "../programs.ts";
 import { packReplica } from "./build.ts";
 
 const [folder = ".", ...surplus] = process.argv.slice(2);
-if (folder.startsWith("-") || surplus.length > 0) exitWith(new Error("Usage: npm run pack:engine [FOLDER]"));
+if (folder.startsWith("-") || surplus.length > 0) exitWith(new Error("Usage: npm run release pack-replica [FOLDER]"));
 await packReplica(resolve(folder)).then(console.log, exitWith);

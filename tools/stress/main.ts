@@ -9,7 +9,7 @@ import { findCluster, startCluster } from "./cluster.ts";
 import { type StateName, STATES } from "./states.ts";
 import { StressRun } from "./stress-run.ts";
 
-const USAGE = `npm run stress -- [options]
+const USAGE = `npm run check stress -- [options]
   --minutes M           duration of the rounds (default 2); each flood then takes M seconds
   --seed S              seed of the requests (default: from the time)
   --ttl-ms T            TTL of the neighbour's lock (default 5000); its writes may take twice as long
@@ -59,7 +59,7 @@ async function main(): Promise<number> {
     return 0;
   }
   print(`FAILED: ${harm.message}`, "The last attacks, the newest first:");
-  print(...run.recent.toReversed().map((attack) => `  npm run stress -- --replay '${JSON.stringify(attack)}'`));
+  print(...run.recent.toReversed().map((attack) => `  npm run check stress -- --replay '${JSON.stringify(attack)}'`));
   if (values.endpoints === undefined) print(`The logs of the members are in ${FOLDER}.`);
   return 1;
 }

@@ -29,7 +29,7 @@ const long = (name: string, ...patterns: string[]): Suite => ({
 });
 
 const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;
-const CONFORMANCE = ["npm", "run", "conformance", "--"] as const;
+const CONFORMANCE = ["npm", "run", "check", "conformance", "--"] as const;
 
 /** etcd's own tests of keys, transactions, leases and watches. Each tries several kinds of clusters. */
 const CONFORMANCE_SLICE = "^Test(KV(Put|Get|Delete)|Txn(Succ|Fail)|LeaseGrant(TimeToLive|Revoke)|Watch)$";

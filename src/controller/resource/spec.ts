@@ -1,4 +1,4 @@
-// The fields of a PaxosCluster's spec. After a change, run `npm run k8s` to renew the CRD and its reference page.
+// The fields of a PaxosCluster's spec. After a change, run `npm run generate k8s` to renew the CRD and its reference page.
 import type * as k8s from "@kubernetes/client-node";
 import { DEFAULT_BACKUP_RETENTION, DEFAULT_MEMBERS } from "../../base/defaults.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";

@@ -1,4 +1,4 @@
-// The fields of a PaxosCluster's status. After a change, run `npm run k8s` to renew the CRD and its reference page.
+// The fields of a PaxosCluster's status. After a change, run `npm run generate k8s` to renew the CRD and its reference page.
 import type { ReasonName } from "./reasons.ts";
 import { boolean, int32, int64, list, object, oneOf, required, type Schema, string } from "./schema.ts";
 import { accessRule } from "./spec.ts";

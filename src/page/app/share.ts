@@ -67,7 +67,7 @@ export const LOOPBACK: RegExp = /^((.+\.)?localhost|127\.[\d.]+|\[::1\])$/;
 
 /**
  * The URL at which others can open this page: the address set at build time, or else its current location. Null if only
- * this machine can open it. `SYNOD_PAGE_URL=https://… npm run page` sets the address.
+ * this machine can open it. `SYNOD_PAGE_URL=https://… npm run build page` sets the address.
  */
 export function publicAddress(page: Document, { protocol, hostname, href }: Location): string | null {
   const given = page.querySelector<HTMLMetaElement>("meta[name=synod-address]")?.content ?? "";

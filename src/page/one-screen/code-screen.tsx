@@ -23,7 +23,7 @@ export function CodeScreen(visit: Visit) {
     <LessonScreen {...visit} lesson={LESSON} frames={FRAMES} why={(at) => STEPS[at - 1]?.comment} stage={stageAt}>
       <p>
         In a clone, delete a rule from <code>src/paxos-made-simple/paxos.ts</code>. Then{" "}
-        <code>npm run paxos:check</code> shows what goes wrong.
+        <code>npm run check paxos</code> shows what goes wrong.
       </p>
       <a class="button" href="#/multi-paxos">
         Read what Multi-Paxos adds

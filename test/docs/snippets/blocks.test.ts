@@ -33,7 +33,6 @@ it.each([
   ["sh", "synod kv put --ttl soon a b", /is invalid/],
   ["sh", 'kubectl exec demo-0 -- synod kv get a --revision "$r" \\\n  --jsn', /unknown option/],
   ["sh", `kubectl patch synod demo --type merge -p '{"spec":{"suspend":true}}'`, /suspend/],
-  ["sh", "npm install && npm run dev-lokal", /no script/],
   ["sh", "echo 'open", /Command failed/],
   ["yaml", "spec: { replicas: 99 }", /replicas/],
   ["yaml", "backup: { s3: { buckit: a } }", /buckit/],

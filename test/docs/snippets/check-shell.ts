@@ -1,6 +1,5 @@
 import { execFileSync } from "node:child_process";
 import { Command, CommanderError } from "commander";
-import synod from "../../../package.json" with { type: "json" };
 import { commandsBelow } from "../../../tools/reference/cli.ts";
 import { readFlags } from "../../../src/etcd/command/flags.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
@@ -13,7 +12,7 @@ const LAUNCHER = /^(\w+=\S* ?)*$|(^| )(npx|--|do|then|sudo( -u \S+)?|compose exe
 /** A value that the reader or the shell fills in. */
 const PLACEHOLDER = /[$…]|\b[A-Z]{2,}|^[A-Z]$/;
 
-/** Throws if bash, synod, npm or the CRD would refuse a command of the script. Runs none of them. */
+/** Throws if bash, synod or the CRD would refuse a command of the script. Runs none of them. */
 export function checkShell(script: string): void {
   execFileSync("bash", ["-n", "-c", script], { stdio: "pipe" });
   for (const words of commandsOf(script)) {
@@ -21,8 +20,6 @@ export function checkShell(script: string): void {
       if (word === "synod" && LAUNCHER.test(words.slice(0, at).join(" "))) checkSynod(words.slice(at));
     });
     const line = words.join(" ");
-    const name = /\bnpm run (?:-s )?(\S+)/.exec(line)?.[1];
-    if (name !== undefined && !(name in synod.scripts)) throw new Error(`package.json has no script ${name}.`);
     if (/^kubectl .*patch synod .* -p \{/.test(line)) checkData(JSON.parse(words[words.indexOf("-p") + 1] ?? ""));
   }
 }

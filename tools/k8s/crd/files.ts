@@ -6,7 +6,7 @@ import { CRD } from "./definition.ts";
 import { referencePage } from "./reference.ts";
 import { withSpecDefinitions } from "./values-schema.ts";
 
-const HEADER = "# Generated from src/controller/resource by `npm run k8s`. Do not edit.\n";
+const HEADER = "# Generated from src/controller/resource by `npm run generate k8s`. Do not edit.\n";
 const VALUES_SCHEMA = "helm/synod/values.schema.json";
 
 const read = (path: string): string => readFileSync(join(import.meta.dirname, "../../..", path), "utf8");

@@ -5,7 +5,7 @@ import { status } from "../../../src/controller/resource/status.ts";
 import { NAME_RULES } from "./definition.ts";
 import { mustBeSet, oneLine } from "./open-api.ts";
 
-const INTRODUCTION = `<!-- Generated from src/controller/resource by \`npm run k8s\`. Do not edit. -->
+const INTRODUCTION = `<!-- Generated from src/controller/resource by \`npm run generate k8s\`. Do not edit. -->
 
 # The ${KIND} resource
 

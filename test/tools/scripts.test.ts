@@ -1,0 +1,45 @@
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import synod from "../../package.json" with { type: "json" };
+import { ROOT, run } from "../../tools/programs.ts";
+import { findTask, TASKS } from "../../tools/scripts/table.ts";
+
+const start = (...args: string[]) =>
+  spawnSync(process.execPath, ["tools/scripts/main.ts", ...args], { cwd: ROOT, encoding: "utf8" });
+
+it("package.json has at most 20 scripts, so that a newcomer can read them", () => {
+  expect(Object.keys(synod.scripts).length).toBeLessThanOrEqual(20);
+});
+
+it("every file names only scripts and tasks that exist", async () => {
+  // Code passes the words as a list.
+  const gap = String.raw`( |", \[?")`;
+  const command = `npm${gap}run(${gap}-s)?(${gap}[a-z][a-z0-9:-]*){1,2}`;
+  const found = await run("git", ["grep", "-IoE", command], { cwd: ROOT });
+  const unknown = found.split("\n").filter((line) => {
+    const [script = "", task] = line.replaceAll(new RegExp(gap, "g"), " ").replace(/.*?:npm run (-s )?/, "").split(" ");
+    return !(script in synod.scripts) || (script in TASKS && task !== undefined && findTask(script, [task]) === null);
+  });
+  expect(unknown).toEqual([]);
+});
+
+it("scripts and tasks name only files that exist", () => {
+  const steps = Object.values(TASKS).flatMap((tasks) => Object.values(tasks).flatMap((task) => task.steps));
+  const words = [...Object.values(synod.scripts), ...steps].flatMap((step) => step.split(" "));
+  expect(words.filter((word) => word.includes("/") && !existsSync(join(ROOT, word)))).toEqual([]);
+});
+
+it.each(["generate nothing", "generate limits surplus", "build --fast", "bench constructor", "check"])(
+  "`%s` prints the usage and fails",
+  (line) => {
+    const stderr = expect.stringMatching(/^Usage:/);
+    expect(start(...line.split(" "))).toMatchObject({ status: 2, stdout: "", stderr });
+  },
+);
+
+it("a task gets its arguments unchanged, and decides the exit code", () => {
+  const stderr = expect.stringContaining("'--two $words'");
+  expect(start("release", "--two $words")).toMatchObject({ status: 1, stderr });
+});
