@@ -41,10 +41,14 @@ RUN node build.mjs && rm -r dist/types dist/.sources
 FROM ${NODE_IMAGE} AS installed
 WORKDIR /opt/synod
 COPY package.json package-lock.json ./
+# The bundle contains most dependencies, so this stage installs only the others.
+COPY tools/bundle/externals.mjs /tmp/
+RUN node -p 'JSON.stringify(require("/tmp/externals.mjs").shippedManifest(require("./package.json")), null, 2)' > /tmp/package.json \
+  && mv /tmp/package.json .
 # No package of synod needs its install script. Two thirds of what is installed are types, source maps, tests and
 # documentation, so these are deleted. Licenses stay.
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/secrets/ca \
-  NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) npm install --omit=dev --ignore-scripts --no-audit --no-fund \
+  NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) npm install --ignore-scripts --no-audit --no-fund \
   && find node_modules -type f \( -name '*.ts' -o -name '*.[cm]ts' -o -name '*.map' -o -iname '*.md' -o -name '*.bare' \) \
     ! -iname '*licen[cs]e*' ! -iname '*notice*' ! -iname 'copying*' -delete \
   && find node_modules -type d \( -name test -o -name tests -o -name benchmark -o -name benchmarks -o -name .github \) -prune -exec rm -r {} + \

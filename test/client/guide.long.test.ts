@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
+import { run } from "../../tools/programs.ts";
 import { REPOSITORY, Terminal } from "../examples/commands.ts";
 
 const GUIDE = ["client", "spread-work"]
@@ -12,6 +13,8 @@ const GUIDE = ["client", "spread-work"]
 const SNIPPETS = Array.from(GUIDE.matchAll(/^```ts\n(.*?)^```/gms), ([, code]) => code as string);
 /** The lines of the first snippet that the others build on. */
 const [CONNECT] = /^.*new SynodClient.*?\n/s.exec(SNIPPETS[0] as string) as RegExpExecArray;
+/** Only one snippet needs NestJS, so a clone does without it. */
+const NEST = ["@nestjs/common@12.7.2", "@nestjs/core@12.7.0", "@nestjs/schedule@12.0.4"];
 
 let cluster: Cluster;
 let folder: string;
@@ -19,9 +22,11 @@ let folder: string;
 beforeAll(async () => {
   cluster = await startCluster();
   folder = mkdtempSync(join(tmpdir(), "synod-guide-"));
-  mkdirSync(join(folder, "node_modules"));
+  writeFileSync(join(folder, "package.json"), "{}");
+  await run("npm", ["install", "--prefer-offline", "--ignore-scripts", "--no-audit", ...NEST], { cwd: folder });
+  mkdirSync(join(folder, "node_modules/@types"), { recursive: true });
   symlinkSync(REPOSITORY, join(folder, "node_modules/synod-client"));
-  for (const name of ["@nestjs", "@types", "node-cron", "zod"])
+  for (const name of ["@types/node", "node-cron", "zod"])
     symlinkSync(join(REPOSITORY, "node_modules", name), join(folder, "node_modules", name));
   compile();
 });

@@ -1,5 +1,4 @@
 import fc from "fast-check";
-import * as valibot from "valibot";
 import { describe, expect, expectTypeOf, it } from "vitest";
 import { z } from "zod";
 import { keyBytes, keyText } from "../../src/client/values/key-text.ts";
@@ -10,7 +9,11 @@ const keysOf = async (client: Client): Promise<string[]> =>
   (await client.range("", { only: "keys" })).items.map(({ key }) => key);
 
 describe("a value", () => {
-  const schemas: Schema<{ age: number }>[] = [z.object({ age: z.number() }), valibot.object({ age: valibot.number() })];
+  const user = z.object({ age: z.number() });
+  /** Some libraries, such as valibot, give each part of a path as an object. */
+  const validate = (value: unknown) =>
+    user.safeParse(value).success ? { value: user.parse(value) } : { issues: [{ message: "no number", path: [{ key: "age" }] }] };
+  const schemas: Schema<{ age: number }>[] = [user, { "~standard": { ...user["~standard"], validate } }];
 
   it.each(schemas)("is checked against schema %# by every read and write", async (schema) => {
     const { client } = await start();

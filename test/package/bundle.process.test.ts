@@ -1,6 +1,9 @@
 import { cpSync, globSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
+import synod from "../../package.json" with { type: "json" };
+import { bundle } from "../../tools/bundle/bundle.mjs";
+import { EXTERNALS } from "../../tools/bundle/externals.mjs";
 import { Program, Scratch } from "../../tools/harness/program.ts";
 import { memberProgram } from "../../tools/harness/process/separate-members.ts";
 import { ROOT } from "../../tools/harness/paths.ts";
@@ -57,6 +60,13 @@ describe("the bundle", () => {
     await member.ended;
     return member;
   }
+
+  it("uses exactly the `dependencies`, so `npm audit --omit=dev` sees all that members run", async () => {
+    const entries = Object.values(synod.exports).filter((entry) => typeof entry !== "string");
+    const { imports, contained } = await bundle(entries, { main: "cli/main.ts" });
+    expect(imports).toEqual(EXTERNALS);
+    expect([...imports, ...contained].sort()).toEqual(Object.keys(synod.dependencies));
+  });
 
   it("names the file and the line of the source in a stack trace", async () => {
     const { output } = await memberWith("() => { console.log(new Error().stack); process.exit(); }");

@@ -7,4 +7,4 @@ interface Entry {
 export function bundle(
   entries: readonly Entry[],
   commands?: Readonly<Record<string, string>>,
-): Promise<{ files: [path: string, text: string][]; imports: string[] }>;
+): Promise<{ files: [path: string, text: string][]; imports: string[]; contained: string[] }>;

@@ -2,11 +2,12 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { decode, encode } from "@jridgewell/sourcemap-codec";
 import { build } from "rolldown";
+import { EXTERNALS } from "./externals.mjs";
 import { licenseFiles } from "./licenses.mjs";
 import { ROOT } from "./sources.cjs";
 
 const SRC = join(ROOT, "src");
-const { dependencies, engines } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+const { engines } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 
 /** `ws` must find that the first two are missing. Fastify loads the others only for schemas and for `inject`. */
 const LEFT_OUT = [
@@ -36,6 +37,14 @@ function traceSources(programs) {
   return { name: "trace-sources", transform: { filter: { id: /main\.ts$/ }, handler } };
 }
 
+/** Adds the name of each package to `names` that a source imports, unless it stays outside the bundle. */
+function notePackages(names) {
+  const handler = (id, importer) => {
+    if (importer?.startsWith(SRC)) names.add(/^(@[^/]+\/)?[^/]+/.exec(id)[0]);
+  };
+  return { name: "note-packages", resolveId: { filter: { id: /^[@a-z][^:]*$/ }, handler } };
+}
+
 /** Keeps only the places where a new line of a source begins. A member then reads the map without a long pause. */
 function onlyLines({ version, sources, mappings }) {
   const beginsLine = ([, source, line], at, all) => source !== all[at - 1]?.[1] || line !== all[at - 1]?.[2];
@@ -45,18 +54,20 @@ function onlyLines({ version, sources, mappings }) {
 
 /**
  * Bundles these `exports` of package.json, and the sources in `commands`. `files` are pairs of a path in `dist` and a
- * text, and a file comes after those that it needs. `imports` are the dependencies that they load.
+ * text, and a file comes after those that it needs. `imports` are the externals that they load. `contained` are the
+ * packages that the sources import, and that are now part of the files.
  */
 export async function bundle(entries, commands = {}) {
   const libraries = entries.map((entry) => [basename(entry.default, ".js"), join(ROOT, entry["synod-source"])]);
   const programs = { ...commands, ...findPrograms(Object.keys(commands).length > 0 ? [] : ONLY_FOR_COMMANDS) };
+  const contained = new Set();
   const { output } = await build({
     cwd: SRC,
     input: { ...Object.fromEntries(libraries), ...programs },
     platform: "node",
     transform: { target: `node${/[\d.]+/.exec(engines.node)[0]}` },
-    external: [...Object.keys(dependencies), ...LEFT_OUT],
-    plugins: [traceSources(programs)],
+    external: [...EXTERNALS, ...LEFT_OUT],
+    plugins: [traceSources(programs), notePackages(contained)],
     onLog: (level, log, report) => report(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
     write: false,
     output: {
@@ -82,5 +93,5 @@ export async function bundle(entries, commands = {}) {
     ]),
   ];
   const isLoaded = (name) => chunks.some(({ code }) => code.includes(`("${name}")`));
-  return { files, imports: Object.keys(dependencies).filter(isLoaded) };
+  return { files, imports: EXTERNALS.filter(isLoaded), contained: [...contained] };
 }

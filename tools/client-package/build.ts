@@ -34,7 +34,7 @@ const MANIFEST = {
     },
     "./package.json": "./package.json",
   },
-  dependencies: { [WS_ALIAS]: `npm:ws@${synod.devDependencies.ws}` },
+  dependencies: { [WS_ALIAS]: `npm:ws@${synod.dependencies.ws}` },
   engines: {
     node: `${tested("node20")} || ${synod.engines.node}`,
     bun: tested("bun"),

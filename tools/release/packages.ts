@@ -1,6 +1,8 @@
 import { copyFile, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import lock from "../../package-lock.json" with { type: "json" };
+import synod from "../../package.json" with { type: "json" };
+import { shippedManifest } from "../bundle/externals.mjs";
 import { inTemporaryFolder, ROOT, run } from "../programs.ts";
 import { packageFile, packageName, type Plan } from "./plan.ts";
 import { writeSbom } from "./sbom.ts";
@@ -15,22 +17,31 @@ export async function buildPackages(plan: Plan, output: string): Promise<void> {
     await writeSbom(`file:${lockFile}`, packageName(plan, name), plan.version, file);
   };
   await inTemporaryFolder(async (folder) => {
-    await pack(ROOT, join(folder, "synod.tgz"));
-    await release("synod", join(folder, "synod.tgz"), await writeBundleLock(folder, join(folder, "synod.tgz")));
+    const whole = join(folder, "synod.tgz");
+    await pack(ROOT, whole);
+    await release("synod", whole, await writeBundleLock(folder, whole, await installedBesideBundle()));
     await release("synod-client", await packClient(folder), await writeClientLock(folder));
     const replica = await packReplica(folder);
-    await release("synod-replica", replica, await writeBundleLock(folder, replica));
+    await release("synod-replica", replica, await writeBundleLock(folder, replica, []));
   });
 }
 
-/** The libraries in the bundle are development dependencies, which a list of software would leave out. */
-async function writeBundleLock(folder: string, tarball: string): Promise<string> {
+/** The paths in the lock file of the externals, and of all that they need. */
+function installedBesideBundle(): Promise<string[]> {
+  return inTemporaryFolder(async (cwd) => {
+    await writeFile(join(cwd, "package.json"), JSON.stringify(shippedManifest(synod)));
+    await writeFile(join(cwd, "package-lock.json"), JSON.stringify(lock));
+    await run("npm", ["prune", "--package-lock-only", "--ignore-scripts", "--no-audit"], { cwd });
+    return Object.keys(JSON.parse(await readFile(join(cwd, "package-lock.json"), "utf8")).packages);
+  });
+}
+
+/** Lists the libraries inside the bundle of a tarball, and those that are `installed` beside it. */
+async function writeBundleLock(folder: string, tarball: string, installed: readonly string[]): Promise<string> {
   const files = await run("tar", ["-tzf", tarball]);
-  const { dependencies } = JSON.parse(await run("tar", ["-xzOf", tarball, "package/package.json"]));
   const packages = Object.entries(lock.packages).filter(([path, entry]) => {
     const name = path.replace(/.*node_modules\//, "").replace("/", "+");
-    const isInstalled = dependencies !== undefined && !("dev" in entry);
-    return isInstalled || files.includes(`/dist/licenses/${name}@${entry.version}/`);
+    return installed.includes(path) || files.includes(`/dist/licenses/${name}@${entry.version}/`);
   });
   return writeLock(folder, packages);
 }
@@ -60,8 +71,8 @@ function rewriteManifest(plan: Plan, tarball: string, file: string): Promise<voi
   return inTemporaryFolder(async (folder) => {
     await run("tar", ["-xzf", tarball, "--strip-components=1", "-C", folder]);
     const path = join(folder, "package.json");
-    // The scripts work only in a clone.
-    const { scripts: _scripts, devDependencies: _tools, ...manifest } = JSON.parse(await readFile(path, "utf8"));
+    const packed = JSON.parse(await readFile(path, "utf8"));
+    const manifest = packed.name === synod.name ? shippedManifest(packed) : packed;
     manifest.name = packageName(plan, manifest.name);
     if (plan.source !== null) manifest.repository = { type: "git", url: `git+${plan.source}.git` };
     await writeFile(path, `${JSON.stringify(manifest, null, 2)}\n`);

@@ -1,0 +1,3 @@
+export const EXTERNALS: readonly string[];
+
+export function shippedManifest(manifest: object): object;
