@@ -110,6 +110,8 @@ const TESTS = {
   message: "Only tests may import from test/. Move what others need to tools/harness.",
 };
 
+const BENCH = { regex: "^(\\.\\./)+bench/", message: "bench imports tools, so tools must not import bench." };
+
 const SOURCES = globSync("*/**/*.{ts,tsx}", { cwd: `${import.meta.dirname}/src` });
 const FOLDERS = [...new Set(SOURCES.map((file) => posix.dirname(file.replaceAll("\\", "/"))))];
 
@@ -202,6 +204,7 @@ export default defineConfig({
       ],
       rules: { "no-restricted-globals": "off" },
     },
+    { files: ["tools/**"], rules: { "no-restricted-imports": ["error", { patterns: [TESTS, BENCH] }] } },
     { files: ["test/**", "bench/**"], rules: { "max-lines-per-function": "off" } },
   ],
 });

@@ -1,7 +1,6 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { FLOODS } from "../tools/stress/catalogue.ts";
 import { API_ROWS } from "./etcd-api/rows.ts";
-import { KUBERNETES_LOADS } from "./kubernetes/loads.ts";
 import { DISK_ROWS, NETWORK_ROWS } from "./slow/rows.ts";
 import { ALL_TRIALS, LEADER_FAILURES, WORKLOADS } from "./workloads.ts";
 
@@ -31,12 +30,8 @@ export interface BenchOptions {
   readonly neighbourSeconds: number | null;
   /** Measure synod through etcd's API, instead of the other measurements. */
   readonly etcdApi: boolean;
-  /** Measure a kube-apiserver on each system, instead of the other measurements. */
-  readonly kubernetes: boolean;
   /** Measure on slow networks or disks, instead of the other measurements. */
   readonly networkOrDisk: boolean;
-  /** The number of objects that the kube-apiserver lists and watches. */
-  readonly objects: number;
   /** The memory limit of each synod member. */
   readonly memoryMib: number;
   /** Folder for the CPU profiles of the members; null for no profiles. */
@@ -59,10 +54,8 @@ interface Flags {
   readonly archiving?: number;
   readonly neighbour?: number;
   readonly etcdApi?: true;
-  readonly kubernetes?: true;
   readonly network?: true;
   readonly disk?: true;
-  readonly objects?: number;
   readonly scale?: number;
   readonly memoryMib?: number;
   readonly profile?: string;
@@ -72,7 +65,6 @@ interface Flags {
 const IDS = [...WORKLOADS, ...ALL_TRIALS, ...LEADER_FAILURES].map(({ id }) => id).concat("etcd-api");
 const API_IDS = API_ROWS.map(({ id }) => id);
 export const ATTACK_IDS = ["none", ...Object.keys(FLOODS)];
-const KUBERNETES_IDS = Object.keys(KUBERNETES_LOADS);
 const NETWORK_IDS = NETWORK_ROWS.map(({ id }) => id);
 const DISK_IDS = DISK_ROWS.map(({ id }) => id);
 
@@ -119,22 +111,15 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       new Option("--neighbour [seconds]", `measure instead what attacks do to another client: ${ATTACK_IDS.join(", ")}`)
         .preset("60")
         .argParser(parsePositive)
-        .conflicts(["etcdApi", "kubernetes"]),
+        .conflicts("etcdApi"),
     )
     .option("--etcd-api", `only run etcd's tool, also against an echo server; the ids are ${API_IDS.join(", ")}`)
-    .addOption(
-      new Option(
-        "--kubernetes",
-        `run \`kube-apiserver\` on both systems instead; the ids are ${KUBERNETES_IDS.join(", ")}`,
-      ).conflicts("etcdApi"),
-    )
     .option("--network", `delay the links between the members instead; the ids are ${NETWORK_IDS.join(", ")}`)
     .option("--disk", `delay every sync with \`strace\` instead; the ids are ${DISK_IDS.join(", ")}`)
-    .option("--objects <count>", "objects to list and watch with --kubernetes (default 20000)", parsePositive)
     .option("--scale <factor>", "factor for the number of operations (default 1)", parsePositive)
     .option(
       "--memory-mib <mib>",
-      "memory of each synod member (default 512, or 4096 with --kubernetes or --network)",
+      "memory of each synod member (default 512, or 4096 with --network)",
       parsePositive,
     )
     .option("--encrypted", "encrypt the links between synod's members; they are plain otherwise, as etcd's are")
@@ -159,19 +144,17 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     join: flags.join === true,
     neighbourSeconds: flags.neighbour ?? null,
     etcdApi: flags.etcdApi === true,
-    kubernetes: flags.kubernetes === true,
     networkOrDisk: flags.network === true || flags.disk === true,
-    objects: Math.ceil(flags.objects ?? 20_000 * scale),
-    memoryMib: flags.memoryMib ?? (flags.kubernetes || flags.network ? 4096 : 512 + Math.ceil(3 * (flags.backup ?? 0))),
+    memoryMib: flags.memoryMib ?? (flags.network ? 4096 : 512 + Math.ceil(3 * (flags.backup ?? 0))),
     profileFolder: flags.profile ?? null,
     encrypted: flags.encrypted === true,
   };
 }
 
 /** The ids of the measurements that the flags select. */
-function idsOf({ network, disk, neighbour, etcdApi, kubernetes }: Flags): string[] {
+function idsOf({ network, disk, neighbour, etcdApi }: Flags): string[] {
   if (network || disk) return [...(network ? NETWORK_IDS : []), ...(disk ? DISK_IDS : [])];
-  return neighbour ? ATTACK_IDS : etcdApi ? API_IDS : kubernetes ? KUBERNETES_IDS : IDS;
+  return neighbour ? ATTACK_IDS : etcdApi ? API_IDS : IDS;
 }
 
 function parsePositive(text: string): number {

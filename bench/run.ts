@@ -6,7 +6,6 @@ import { runArchiving } from "./archiving.ts";
 import { runBackup } from "./backup.ts";
 import { compareEtcdApi } from "./etcd-api/compare.ts";
 import { runJoin } from "./join.ts";
-import { compareKubernetes } from "./kubernetes/compare.ts";
 import { LoadProcess } from "./load/process.ts";
 import { measureGaps, measureLargeStores, measureThroughput, measureTrials, progress } from "./measure.ts";
 import { measureNeighbours } from "./neighbour/measure.ts";
@@ -61,7 +60,7 @@ try {
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
   else if (options.neighbourSeconds !== null) say(await compareNeighbours(options.neighbourSeconds));
-  else if (options.etcdApi || options.kubernetes) await compareOnEtcdPort();
+  else if (options.etcdApi) await compareOnEtcdPort();
   else await compare();
 } finally {
   await end();
@@ -95,9 +94,7 @@ async function compareNeighbours(seconds: number): Promise<string> {
 /** Measures synod and then etcd, unless the options leave etcd out. */
 async function compareOnEtcdPort(): Promise<void> {
   if (!(await findEtcd())) throw new Error("Put `etcd`, its `benchmark` tool and `go` on PATH.");
-  const etcdLoad = await EtcdLoad.build(folder);
-  await startSynod(options.etcd ? etcdLoad : null, { etcdPort: true });
-  if (options.kubernetes) return say(await compareKubernetes(systems, options, folder, etcdLoad));
+  await startSynod(await buildEtcdLoad(), { etcdPort: true });
   const { text, ratios } = await compareEtcdApi(systems, options);
   report({ ...NOTHING, etcdApi: ratios }, text);
 }

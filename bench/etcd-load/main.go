@@ -17,7 +17,6 @@ var (
 	connections = flag.Int("connections", 1, "number of connections")
 	clients     = flag.Int("clients", 1, "number of clients, distributed over the connections")
 	total       = flag.Int("total", 1000, "number of operations of all clients together")
-	first       = flag.Int("first", 1, "number of the first copy, for the copies job")
 	valueBytes  = flag.Int("value-bytes", 256, "size of a value, at least 8")
 	keys        = flag.Int("keys", 1, "number of keys to fill the store with, of watched prefixes, or of locks")
 	keyBytes    = flag.Int("key-bytes", 40, "size of a key, for the fill job")
@@ -29,7 +28,7 @@ var (
 func main() {
 	flag.Parse()
 	jobs := map[string]func([]*clientv3.Client) (any, error){
-		"copies": copies, "fill": fill, "flood": flood, "lock": locks, "transaction": transactions, "watch": watch,
+		"fill": fill, "flood": flood, "lock": locks, "transaction": transactions, "watch": watch,
 	}
 	job, known := jobs[flag.Arg(0)]
 	if !known {
