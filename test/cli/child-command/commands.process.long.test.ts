@@ -9,7 +9,7 @@ import { MAIN } from "../../../tools/harness/paths.ts";
 
 const LOCK_VARIABLES = ["SYNOD_ENDPOINT", "SYNOD_FENCING_TOKEN", "SYNOD_LOCK_KEY"];
 
-/** The commands of synod that run another command, and the variables that docs/how-to/locks.md says they add. */
+/** The commands of synod that run another command, and the variables that docs/how-to/coordination.md says they add. */
 const RUNNERS = [
   { name: "lock", args: ["job"], adds: LOCK_VARIABLES },
   { name: "elect", args: ["job"], adds: LOCK_VARIABLES },

@@ -2,7 +2,7 @@ import { run } from "../run-command.ts";
 import { type Component, SLOW, type TestCluster } from "./test-cluster.ts";
 
 /**
- * A cluster whose nodes are processes of this machine. The program `tool` runs it; test/e2e/README.md lists its
+ * A cluster whose nodes are processes of this machine. The program `tool` runs it; docs/contributing/end-to-end.md lists its
  * commands.
  */
 export function toolCluster(tool: string): TestCluster {
