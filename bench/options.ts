@@ -117,11 +117,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     .option("--network", `delay the links between the members instead; the ids are ${NETWORK_IDS.join(", ")}`)
     .option("--disk", `delay every sync with \`strace\` instead; the ids are ${DISK_IDS.join(", ")}`)
     .option("--scale <factor>", "factor for the number of operations (default 1)", parsePositive)
-    .option(
-      "--memory-mib <mib>",
-      "memory of each synod member (default 512, or 4096 with --network)",
-      parsePositive,
-    )
+    .option("--memory-mib <mib>", "memory of each synod member (default 512, or 4096 with --network)", parsePositive)
     .option("--encrypted", "encrypt the links between synod's members; they are plain otherwise, as etcd's are")
     .option("--profile <folder>", "write CPU profiles of the members to this folder");
   const flags = program.parse([...argv], { from: "user" }).opts<Flags>();

@@ -12,7 +12,9 @@ describe("a value", () => {
   const user = z.object({ age: z.number() });
   /** Some libraries, such as valibot, give each part of a path as an object. */
   const validate = (value: unknown) =>
-    user.safeParse(value).success ? { value: user.parse(value) } : { issues: [{ message: "no number", path: [{ key: "age" }] }] };
+    user.safeParse(value).success
+      ? { value: user.parse(value) }
+      : { issues: [{ message: "no number", path: [{ key: "age" }] }] };
   const schemas: Schema<{ age: number }>[] = [user, { "~standard": { ...user["~standard"], validate } }];
 
   it.each(schemas)("is checked against schema %# by every read and write", async (schema) => {

@@ -378,7 +378,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       // The API server lists a new resource a moment after it has established it. From then on, this name resolves to
       // the rival.
       while (found("paxoscluster").ok) expect(++attempt).toBeLessThan(50);
-      // test/docs/commands.test.ts checks that the documentation uses only these two.
+      // test/docs/commands.long.test.ts checks that the documentation uses only these two.
       for (const name of ["synod", "paxosclusters.synod.dev"])
         expect(found(name)).toMatchObject({ ok: true, output: "paxoscluster.synod.dev/named\n" });
     } finally {

@@ -19,7 +19,10 @@ it("every file names only scripts and tasks that exist", async () => {
   const command = `npm${gap}run(${gap}-s)?(${gap}[a-z][a-z0-9:-]*){1,2}`;
   const found = await run("git", ["grep", "-IoE", command], { cwd: ROOT });
   const unknown = found.split("\n").filter((line) => {
-    const [script = "", task] = line.replaceAll(new RegExp(gap, "g"), " ").replace(/.*?:npm run (-s )?/, "").split(" ");
+    const [script = "", task] = line
+      .replaceAll(new RegExp(gap, "g"), " ")
+      .replace(/.*?:npm run (-s )?/, "")
+      .split(" ");
     return !(script in synod.scripts) || (script in TASKS && task !== undefined && findTask(script, [task]) === null);
   });
   expect(unknown).toEqual([]);

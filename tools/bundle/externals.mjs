@@ -1,7 +1,19 @@
 /** These dependencies are large, native or rarely used. They are installed beside the bundle, which contains the others. */
-export const EXTERNALS = ["@aws-sdk/client-s3", "@kubernetes/client-node", "@peculiar/x509", "bcrypt", "reflect-metadata"];
+export const EXTERNALS = [
+  "@aws-sdk/client-s3",
+  "@kubernetes/client-node",
+  "@peculiar/x509",
+  "bcrypt",
+  "reflect-metadata",
+];
 
-/** The package.json that ships with the bundle. It installs no second copy of a library, and lacks what only a clone needs. */
+/**
+ * The package.json that ships with the bundle. It installs no second copy of a library, and lacks what only a clone
+ * needs.
+ */
 export function shippedManifest({ scripts: _scripts, devDependencies: _tools, ...manifest }) {
-  return { ...manifest, dependencies: Object.fromEntries(EXTERNALS.map((name) => [name, manifest.dependencies[name]])) };
+  return {
+    ...manifest,
+    dependencies: Object.fromEntries(EXTERNALS.map((name) => [name, manifest.dependencies[name]])),
+  };
 }

@@ -35,6 +35,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   java: { from: "conda-forge", name: "openjdk", version: "21.0.10" },
   jq: { from: "conda-forge", name: "jq", version: "1.8.1" },
   kind: { from: "conda-forge", name: "kubernetes-kind", version: "0.31.0" },
+  "kube-apiserver": { from: "conda-forge", name: "kubernetes-server", version: "1.34.3", linuxOnly: true },
   kubectl: { from: "conda-forge", name: "kubernetes-client", version: "1.34.3" },
   minikube: { from: "conda-forge", name: "minikube", version: "1.38.1" },
   minio: { from: "conda-forge", name: "minio-server", version: "2025.01.20.14.49.07" },

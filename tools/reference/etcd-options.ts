@@ -3,7 +3,9 @@ import { OPTIONS } from "../../src/etcd/command/option-table.ts";
 import { code, page, prose } from "./markdown.ts";
 
 const INTRODUCTION = `[\`synod etcd\`](../how-to/replace-etcd.md) knows every option of etcd 3.7. Each is a flag, a variable
-such as \`ETCD_DATA_DIR\`, and a key of the configuration file. The old prefix \`experimental-\` is allowed.`;
+such as \`ETCD_DATA_DIR\`, and a key of the configuration file. The old prefix \`experimental-\` is allowed.
+
+This command line is [experimental](./stability.md#experimental): a minor release may change it.`;
 
 export function etcdOptionsReference(): Promise<string> {
   return page("Options of synod etcd", "src/etcd/command/option-table.ts", [

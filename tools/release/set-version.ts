@@ -21,7 +21,8 @@ const PLACES = [
 
 /** Returns the files that it has changed. Throws before the first change if the version is not valid. */
 async function setVersion(version: string): Promise<string[]> {
-  if (!VALID.test(version)) throw new Error("Give one version, as in `npm run release set-version 1.2.3` or `1.2.3-rc.1`.");
+  if (!VALID.test(version))
+    throw new Error("Give one version, as in `npm run release set-version 1.2.3` or `1.2.3-rc.1`.");
   const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
   const changed = new Set<string>();
   const replace = (file: string, pattern: RegExp, replacement: string): void => {

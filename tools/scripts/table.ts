@@ -46,21 +46,36 @@ export const TASKS: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
   },
   release: {
     "": { does: "builds, publishes or checks a release", steps: ["node tools/release/main.ts"], takes: "-- OPTIONS" },
-    "set-version": { does: "writes the version into all files", steps: ["node tools/release/set-version.ts"], takes: "VERSION" },
+    "set-version": {
+      does: "writes the version into all files",
+      steps: ["node tools/release/set-version.ts"],
+      takes: "VERSION",
+    },
     fixtures: { does: "saves the data that later releases must read", steps: ["node tools/fixtures/main.ts"] },
     "pack-client": { does: "packs synod-client", steps: ["node tools/client-package/main.ts"], takes: "[FOLDER]" },
     "pack-replica": { does: "packs synod-replica", steps: ["node tools/replica-package/main.ts"], takes: "[FOLDER]" },
   },
   check: {
-    paxos: { does: "checks Paxos on one screen", steps: ["vitest run --config test/paxos-made-simple/vitest.config.ts"] },
+    paxos: {
+      does: "checks Paxos on one screen",
+      steps: ["vitest run --config test/paxos-made-simple/vitest.config.ts"],
+    },
     model: { does: "checks the TLA+ model; needs Java", steps: ["node tools/check-model.ts"], takes: "[NAME…]" },
     mutants: { does: "tests the tests", steps: ["node tools/mutants/main.ts"], takes: OPTIONS },
     stress: { does: "searches for requests that harm a cluster", steps: ["node tools/stress/main.ts"], takes: OPTIONS },
-    conformance: { does: "runs other projects' tests of etcd's API", steps: ["node tools/conformance/main.ts"], takes: OPTIONS },
+    conformance: {
+      does: "runs other projects' tests of etcd's API",
+      steps: ["node tools/conformance/main.ts"],
+      takes: OPTIONS,
+    },
   },
   bench: {
     "": { does: "compares synod with etcd", steps: [BUNDLE, "node bench/run.ts"], takes: OPTIONS },
-    replica: { does: "compares a user's machine with the embedded store", steps: [BUNDLE, "node bench/replica.ts"], takes: OPTIONS },
+    replica: {
+      does: "compares a user's machine with the embedded store",
+      steps: [BUNDLE, "node bench/replica.ts"],
+      takes: OPTIONS,
+    },
     handover: { does: "times changes of leader on Kubernetes", steps: ["node bench/handover.ts"] },
     publish: { does: "puts a run into the docs", steps: ["node bench/report/publish.ts"], takes: "[FILE]" },
   },

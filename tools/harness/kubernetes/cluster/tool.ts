@@ -2,8 +2,8 @@ import { run } from "../run-command.ts";
 import { type Component, SLOW, type TestCluster } from "./test-cluster.ts";
 
 /**
- * A cluster whose nodes are processes of this machine. The program `tool` runs it; docs/contributing/end-to-end.md lists its
- * commands.
+ * A cluster whose nodes are processes of this machine. The program `tool` runs it; docs/contributing/end-to-end.md
+ * lists its commands.
  */
 export function toolCluster(tool: string): TestCluster {
   const call = async (...args: readonly string[]): Promise<void> => void (await run(tool, args, SLOW));
