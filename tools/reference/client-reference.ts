@@ -12,7 +12,7 @@ It also has the entries of \`synod-replica\`, as \`synod/replica\`, \`synod/simu
 
 const ENTRY_POINTS = Object.entries(synod.exports).flatMap(([path, targets]) => {
   if (typeof targets === "string") return [];
-  const title = path === "." ? "synod-client" : path.replace(/^\.(\/engine)?/, "synod-replica");
+  const title = path === "." ? "synod-client" : path.replace(/^\.(\/replica)?/, "synod-replica");
   return [{ title, file: targets["synod-source"].replace("./src/", "") }];
 });
 
