@@ -29,7 +29,7 @@ const long = (name: string, ...patterns: string[]): Suite => ({
 });
 
 const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;
-const CONFORMANCE = ["npm", "run", "conformance", "--"] as const;
+const CONFORMANCE = ["npm", "run", "check", "conformance", "--"] as const;
 
 /** etcd's own tests of keys, transactions, leases and watches. Each tries several kinds of clusters. */
 const CONFORMANCE_SLICE = "^Test(KV(Put|Get|Delete)|Txn(Succ|Fail)|LeaseGrant(TimeToLive|Revoke)|Watch)$";
@@ -73,7 +73,7 @@ const FOLDERS = new Set(files("test/**/*.long.test.ts").map((file) => file.split
 const ON_REAL_PROCESSES = files(
   "test/**/*.process{,.long}.test.ts",
   "test/{process,replica,examples}/*.test.ts",
-  "test/package/{engine,installed}.long.test.ts",
+  "test/package/{replica,installed}.long.test.ts",
   "test/{net/node-internals,net/ledger/intake,engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
 );
 
