@@ -47,7 +47,13 @@ const SHAPES: readonly Partial<RangeQuery>[] = [
 const READS = REVISIONS.flatMap((revision) =>
   SHAPES.map((shape) => ({ type: "range" as const, ...ALL_KEYS, limit: 0, ...shape, revision })),
 );
-const WRITE: Operation = { type: "put", key: keyFromText("d"), value: Uint8Array.of(1), lease: 0n, returnPrevious: false };
+const WRITE: Operation = {
+  type: "put",
+  key: keyFromText("d"),
+  value: Uint8Array.of(1),
+  lease: 0n,
+  returnPrevious: false,
+};
 
 const encode = (success: Operation[], failure: Operation[] = []): Uint8Array =>
   encodeCommand({ type: "transaction", transaction: { compares: [], success, failure }, retry: NO_RETRY });
@@ -104,7 +110,14 @@ describe.each<[string, () => StoreState]>([
 
 test("a read of held history gets the revisions that are whole, and no others", () => {
   const read = (revision: number) =>
-    answered(compacted(Infinity, 6), { type: "range", ...ALL_KEYS, limit: 0, revision, readsHeld: true, skipsCount: true });
+    answered(compacted(Infinity, 6), {
+      type: "range",
+      ...ALL_KEYS,
+      limit: 0,
+      revision,
+      readsHeld: true,
+      skipsCount: true,
+    });
   expect([5, 6, NEWEST + 1].map(read)).toMatchObject([
     "SYNOD_ERR_COMPACTED",
     { items: [{ modRevision: 4 }] },

@@ -12,7 +12,12 @@ const ROOT = resolve(import.meta.dirname, "../..");
 /** The folders that get mutants, and the tests near each. CI runs all of these tests. */
 const NEAR_TESTS: Readonly<Record<string, readonly string[]>> = {
   "src/paxos/": ["test/paxos/", "test/simulation/scenario/scenarios"],
-  "src/engine/": ["test/engine/", "test/store/retries/", "test/store/new-cluster", "test/simulation/scenario/scenarios"],
+  "src/engine/": [
+    "test/engine/",
+    "test/store/retries/",
+    "test/store/new-cluster",
+    "test/simulation/scenario/scenarios",
+  ],
   "src/store/": ["test/store/"],
   "src/backup/": ["test/backup/"],
 };
@@ -34,7 +39,10 @@ const { values: flags, positionals: named } = parseArgs({
   },
 });
 
-const all = globSync(Object.keys(NEAR_TESTS).map((folder) => `${folder}**/*.ts`), { cwd: ROOT }).flatMap((file) => mutantsOf(file, readFileSync(join(ROOT, file), "utf8")));
+const all = globSync(
+  Object.keys(NEAR_TESTS).map((folder) => `${folder}**/*.ts`),
+  { cwd: ROOT },
+).flatMap((file) => mutantsOf(file, readFileSync(join(ROOT, file), "utf8")));
 const mutants = all
   .filter(({ name }) => named.length === 0 || named.some((start) => name.startsWith(start)))
   .map((mutant) => ({ mutant, rank: hash("sha1", `${flags.seed} ${mutant.name}`) }))
@@ -77,9 +85,15 @@ const vitest = await createVitest(
 
 /** Runs the tests on the code as it is, and learns which mutants each of them reaches. */
 async function survey(): Promise<TestCase[]> {
-  Object.assign(process.env, { SYNOD_RANDOM_RUNS: "60", SYNOD_MUTANT_CPU_MS: "Infinity", SYNOD_MUTANTS: mutants.length });
+  Object.assign(process.env, {
+    SYNOD_RANDOM_RUNS: "60",
+    SYNOD_MUTANT_CPU_MS: "Infinity",
+    SYNOD_MUTANTS: mutants.length,
+  });
   await vitest.standalone();
-  const { testModules } = await vitest.runTestSpecifications(await vitest.globTestSpecifications(flags.tests ?? nearTests));
+  const { testModules } = await vitest.runTestSpecifications(
+    await vitest.globTestSpecifications(flags.tests ?? nearTests),
+  );
   const { passed = [], failed = [] } = Object.groupBy(testModules, (module) => (module.ok() ? "passed" : "failed"));
   for (const { moduleId } of failed) console.log(`${moduleId} takes no part, because it fails without a mutant.`);
   for (const file of new Set(mutants.map((mutant) => mutant.file))) vitest.invalidateFile(join(ROOT, file));
@@ -117,7 +131,8 @@ async function outcomeOf(mutant: Mutant, tests: readonly Reaching[]): Promise<Ou
   vitest.invalidateFile(join(ROOT, mutant.file));
   vitest.state.filesMap.clear();
   vitest.state.clearErrors();
-  vitest.getRootProject().config.testTimeout = HANG.factor * Math.max(...tests.map(({ wallMs }) => wallMs)) + HANG.extraMs;
+  vitest.getRootProject().config.testTimeout =
+    HANG.factor * Math.max(...tests.map(({ wallMs }) => wallMs)) + HANG.extraMs;
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(
     [...Map.groupBy(tests, ({ file }) => file)].map(([file, inFile]) =>
       vitest.getRootProject().createSpecification(file, { testIds: inFile.map(({ id }) => id) }),

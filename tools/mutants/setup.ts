@@ -27,7 +27,10 @@ fc.configureGlobal({ ...fc.readConfigureGlobal(), endOnFailure: true });
 beforeEach(({ task }) => {
   const before = process.cpuUsage();
   return () => {
-    Object.assign(task.meta, { reached: [...reached.keys()].filter((index) => reached[index] === 1), cpuMs: process.cpuUsage(before).user / 1000 });
+    Object.assign(task.meta, {
+      reached: [...reached.keys()].filter((index) => reached[index] === 1),
+      cpuMs: process.cpuUsage(before).user / 1000,
+    });
     reached.fill(0);
   };
 });

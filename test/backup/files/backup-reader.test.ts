@@ -42,7 +42,12 @@ describe("a backup", () => {
   });
 
   it("is read one byte at a time", () => {
-    expect(read(BACKUP, Array.from(BACKUP, () => 1)).facts).toEqual(FACTS);
+    expect(
+      read(
+        BACKUP,
+        Array.from(BACKUP, () => 1),
+      ).facts,
+    ).toEqual(FACTS);
   });
 
   it("is refused if a byte was changed or the end is missing", () => {

@@ -25,7 +25,11 @@ const PLAN: RecoveryPlan = {
 
 it.each<[Partial<RecoveryPlan>, number | undefined, string[]]>([
   [{}, undefined, []],
-  [{ fence: { kind: "corrupt", reason: "1.log" }, damage: ["1.log", "2.log"] }, undefined, ["fenced", "damaged: 2.log"]],
+  [
+    { fence: { kind: "corrupt", reason: "1.log" }, damage: ["1.log", "2.log"] },
+    undefined,
+    ["fenced", "damaged: 2.log"],
+  ],
   [{ logDamaged: true }, undefined, ["intact parts"]],
   [{ knownChosen: slot(8) }, undefined, ["Slots 9 to 9"]],
   [{ missing: [slot(4)] }, undefined, ["starting with 4"]],

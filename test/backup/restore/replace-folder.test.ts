@@ -57,10 +57,13 @@ it.each(["partial", "data", "next"])("can be repeated if it ends before it renam
   expect(volume.files).toEqual(REPLACED);
 });
 
-it.each([true, false])("deletes only the oldest kept folders, and keeps one more if it has data: %s", async (hasData) => {
-  const earlier = Array.from({ length: KEPT_FOLDERS }, (_, year) => `replaced-${2020 + year}0101000000`);
-  const volume = await Volume.with(...earlier, "other", ...(hasData ? ["data"] : []));
-  await volume.replace("write");
-  const kept = hasData ? [...earlier.slice(1), KEPT] : earlier;
-  expect(volume.files).toEqual(["data/bootstrap.json", "other/old", ...kept.map((name) => `${name}/old`)]);
-});
+it.each([true, false])(
+  "deletes only the oldest kept folders, and keeps one more if it has data: %s",
+  async (hasData) => {
+    const earlier = Array.from({ length: KEPT_FOLDERS }, (_, year) => `replaced-${2020 + year}0101000000`);
+    const volume = await Volume.with(...earlier, "other", ...(hasData ? ["data"] : []));
+    await volume.replace("write");
+    const kept = hasData ? [...earlier.slice(1), KEPT] : earlier;
+    expect(volume.files).toEqual(["data/bootstrap.json", "other/old", ...kept.map((name) => `${name}/old`)]);
+  },
+);

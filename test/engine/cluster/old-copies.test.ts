@@ -3,7 +3,10 @@ import { explainOldCopies } from "../../../src/engine/cluster/old-copies.ts";
 
 const VOTERS = ["a", "b", "c"].map((name) => ({ id: name, name }));
 const intact = (name: string, chosen: number) => ({ id: name, name, chosen, fence: null });
-const copy = (name: string, chosen: number) => ({ ...intact(name, 0), fence: { kind: "copied", reason: "", chosen } as const });
+const copy = (name: string, chosen: number) => ({
+  ...intact(name, 0),
+  fence: { kind: "copied", reason: "", chosen } as const,
+});
 
 it.each([
   ["the intact member", [copy("a", 5), copy("b", 6), intact("c", 7)], "c"],

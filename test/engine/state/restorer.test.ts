@@ -42,7 +42,7 @@ it("a snapshot that lacks one of the engine's records is refused", () => {
   const state = machine.create();
   run(state);
   const [bytes, records] = [bytesOf(state.snapshot()), [] as Buffer[]];
-  for (const reader = new ByteReader(bytes); reader.remaining > 0; )
+  for (const reader = new ByteReader(bytes); reader.remaining > 0;)
     records.push(Buffer.from(new ByteWriter().bytes(reader.bytes()).finish()));
   expect([records.length, restore(...records).checksum]).toEqual([6, state.checksum]);
   // Record 1 is the counter's, whose table always claims one entry.

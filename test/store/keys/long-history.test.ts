@@ -79,7 +79,9 @@ describe("for etcd's formats", () => {
     const expected = [...older, ...CHANGES.filter(({ revision }) => revision >= compacted)];
     const versions = [...finish(store.freeze().inRevisionOrder())];
     expect(versions.map(({ key, revision, replacedAt }) => `${keyToText(key)} ${revision} ${replacedAt}`)).toEqual(
-      expected.map(({ key, revision }) => `${key} ${revision} ${revision + KEYS > NEWEST ? Infinity : revision + KEYS}`),
+      expected.map(
+        ({ key, revision }) => `${key} ${revision} ${revision + KEYS > NEWEST ? Infinity : revision + KEYS}`,
+      ),
     );
   });
 

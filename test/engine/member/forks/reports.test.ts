@@ -46,5 +46,7 @@ it.each([
   [6, [3, null, null]],
 ])("round 2 chose the slots 3 to 5, so votes of the rounds 1 to 3 for slot %i are overruled at %j", (at, expected) => {
   const timeline = { through: slot(5), epochs: [{ slot: slot(3), origin: ballot(2), checksum: 0 }] };
-  expect([1, 2, 3].map((round) => overruledAt([{ slot: slot(at), origin: ballot(round) }], timeline))).toEqual(expected);
+  expect([1, 2, 3].map((round) => overruledAt([{ slot: slot(at), origin: ballot(round) }], timeline))).toEqual(
+    expected,
+  );
 });

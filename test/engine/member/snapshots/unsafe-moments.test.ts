@@ -10,7 +10,13 @@ import { fake } from "../fake.ts";
 
 // A snapshot replaces the log. So a snapshot of a wrong, partial or discarded state loses writes for good.
 
-const SOUND = { canSnapshot: true, doubted: false, disputed: false, unverified: false, fence: null as Context["fence"] };
+const SOUND = {
+  canSnapshot: true,
+  doubted: false,
+  disputed: false,
+  unverified: false,
+  fence: null as Context["fence"],
+};
 
 function memberWith(moment: Partial<typeof SOUND>) {
   const { canSnapshot, ...flags } = { ...SOUND, ...moment };
@@ -42,7 +48,12 @@ const OCCASIONS: Record<string, (member: ReturnType<typeof memberWith>) => unkno
   },
   stop: ({ taker }) => taker.stop(),
   repair: ({ context, taker }) => {
-    const repair = new Repair(context, fake(() => ({ rewrite: () => taker.take() })), fake(() => ({})), () => {});
+    const repair = new Repair(
+      context,
+      fake(() => ({ rewrite: () => taker.take() })),
+      fake(() => ({})),
+      () => {},
+    );
     repair.found(corrupt("1.log", 0, "wrong"));
     return repair.stop();
   },

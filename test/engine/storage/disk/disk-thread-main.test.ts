@@ -33,5 +33,11 @@ it("the disk thread continues a write of which the kernel took a part, then sync
     syncBuiltinESMExports();
   });
   await import("../../../../src/engine/storage/disk/disk-thread-main.ts");
-  expect(calls).toEqual(["write 1,2 to 77 at 100", "write 3,4 to 77 at 102", "write 5 to 77 at 104", "sync 77", "answer null"]);
+  expect(calls).toEqual([
+    "write 1,2 to 77 at 100",
+    "write 3,4 to 77 at 102",
+    "write 5 to 77 at 104",
+    "sync 77",
+    "answer null",
+  ]);
 });

@@ -57,7 +57,9 @@ it.runIf(process.platform === "linux").each([
   for (let power = 2; power <= bytes.length; power *= 2)
     for (const length of [power - 1, power, power + 1])
       for (const position of [0, 1, 4_096, 5 * 2 ** 30])
-        await expect(write(device, bytes.subarray(0, length), position), `${length} at ${position}`).rejects.toThrow(error);
+        await expect(write(device, bytes.subarray(0, length), position), `${length} at ${position}`).rejects.toThrow(
+          error,
+        );
   await device.close();
 });
 

@@ -21,7 +21,8 @@ const everything = (): string[] => [
   folder,
   ...fs.readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)),
 ];
-const contents = (path: string): unknown => (fs.statSync(path).isFile() ? fs.statSync(path).size : fs.readdirSync(path));
+const contents = (path: string): unknown =>
+  fs.statSync(path).isFile() ? fs.statSync(path).size : fs.readdirSync(path);
 
 async function sync(fd: number): Promise<void> {
   const { ino } = fs.fstatSync(fd);
