@@ -110,6 +110,8 @@ const TESTS = {
   message: "Only tests may import from test/. Move what others need to tools/harness.",
 };
 
+const BENCH = { regex: "^(\\.\\./)+bench/", message: "bench imports tools, so tools must not import bench." };
+
 const SOURCES = globSync("*/**/*.{ts,tsx}", { cwd: `${import.meta.dirname}/src` });
 const FOLDERS = [...new Set(SOURCES.map((file) => posix.dirname(file.replaceAll("\\", "/"))))];
 
@@ -150,7 +152,7 @@ function rulesOf(folder: string): OxlintOverride {
         "error",
         { patterns: [forbiddenFolders(folder), detours(folder), ...banned, ...tinyBounds, TESTS] },
       ],
-      ...(folder !== "paxos" && { "max-lines": ["error", { max: 600 }] }),
+      "max-lines": ["error", { max: 600 }],
       "no-restricted-globals": [
         "error",
         ...(/^(page|console(?!\/server))/.test(folder) ? [] : UNFIT_IN_NODE),
@@ -202,6 +204,7 @@ export default defineConfig({
       ],
       rules: { "no-restricted-globals": "off" },
     },
+    { files: ["tools/**"], rules: { "no-restricted-imports": ["error", { patterns: [TESTS, BENCH] }] } },
     { files: ["test/**", "bench/**"], rules: { "max-lines-per-function": "off" } },
   ],
 });

@@ -1,11 +1,11 @@
-// `npm run bench:replica`: a replicated counter against the embedded store. Each member has a process of its own.
+// `npm run bench replica`: a replicated counter against the embedded store. Each member has a process of its own.
 import { fork } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type MemberOptions, startMember } from "synod/embedded";
-import { defineMachine, startReplica } from "synod/engine";
+import { defineMachine, startReplica } from "synod/replica";
 import { freePorts } from "../tools/harness/free-ports.ts";
 import { inTemporaryFolder } from "../tools/programs.ts";
 

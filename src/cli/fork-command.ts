@@ -1,9 +1,6 @@
 import { Command } from "commander";
-import { AdminClient } from "../client/admin/admin.ts";
-import { callKeys, chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
-
-const RETRY_MS = 10_000;
+import { connectAdmin } from "./connect.ts";
 
 const STEPS = `save the keys of a member whose history differs, and clear the alarm
 
@@ -14,7 +11,7 @@ Such a member stops serving and keeps its folder, which may hold the last copy o
 3. Empty its folder: synod member reset ID --discard-fork --endpoint ITS_URL
 4. Clear the alarm: synod fork clear
 
-A replica of synod-engine also raises the alarm if only its state differs. It is then not fenced, and needs none of
+A replica of synod-replica also raises the alarm if only its state differs. It is then not fenced, and needs none of
 these steps: restart it with the others' code. If it is fenced, add --machine FILE in step 1, and compare the output
 with your queries.`;
 
@@ -26,7 +23,7 @@ export function forkCommand(): Command {
       new Command("export")
         .description("print the keys in a data folder, as `synod kv export` does; changes nothing")
         .requiredOption("--data <folder>", "data folder of a member that is fenced or stopped")
-        .option("--machine <file>", "for a replica of synod-engine: a module that exports its machine")
+        .option("--machine <file>", "for a replica of synod-replica: a module that exports its machine")
         .option("--leased", "also print the keys with a lease or a TTL; an import makes them permanent")
         .action(async (flags) => (await import("./kv/export-folder.ts")).exportFolder(flags)),
     )
@@ -37,9 +34,8 @@ export function forkCommand(): Command {
     );
 }
 
-async function clear({ endpoint, ...keyFlags }: KeyFlags & EndpointFlags): Promise<void> {
-  const keys = await callKeys(keyFlags, endpoint);
-  const client = new AdminClient(() => chooseEndpoint(endpoint), { keys, retry: { forMs: RETRY_MS } });
-  const names = (await client.clearForks()).map(({ name }) => name).join(", ");
+async function clear(flags: KeyFlags & EndpointFlags): Promise<void> {
+  const client = await connectAdmin(flags);
+  const names = (await client.call((member) => member.clearForks())).map(({ name }) => name).join(", ");
   process.stdout.write(names === "" ? "No alarm about a fork is raised.\n" : `Cleared the alarm about ${names}.\n`);
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { DEFAULT_LIMITS } from "../../src/engine/transport/limits.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import { faultIn, type Receiver } from "../../src/paxos/message-check.ts";
 import type { Message } from "../../src/paxos/messages.ts";
@@ -66,7 +67,17 @@ describe("a message from member 2", () => {
     ],
     ["names a slot that no cluster reaches", { type: "catchUp", fromSlot: slot(2 ** 52), gap: false }, "absurdly high"],
     ["accepts what was never proposed", accepted(10), "never proposed"],
+    [
+      "accepts a range that runs backwards",
+      { type: "accepted", ballot: ballot(5, 1), from: slot(9), through: slot(2) },
+      "backwards",
+    ],
     ["contradicts what is chosen", chosen(commands("other")), "another value is chosen in slot 3"],
+    [
+      "has a value that fits in its accept, but not in a promise",
+      accept(commands("x".repeat(DEFAULT_LIMITS.messageBytes - 90))),
+      "too large",
+    ],
     ["has a value that is none", accept(Uint8Array.of(250, 1)), "malformed"],
     [
       "has a configuration without voters",

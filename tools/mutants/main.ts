@@ -6,7 +6,7 @@ import { BaseSequencer, createVitest, type TestCase, type TestSpecification } fr
 import { CI_SUITES, files } from "../suites/table.ts";
 import { instrumented, type Mutant, mutantsOf, mutated } from "./mutants.ts";
 
-// `npm run mutants`. See docs/contributing/mutants.md.
+// `npm run check mutants`. See docs/contributing/mutants.md.
 
 const ROOT = resolve(import.meta.dirname, "../..");
 /** The folders that get mutants, and the tests near each. CI runs all of these tests. */

@@ -1,6 +1,6 @@
 import type { Service } from "../../src/api/service.ts";
 import { openApiDocument } from "../../src/server/http/openapi/document.ts";
-import { createApi } from "../../src/server/http/server.ts";
+import { createApi, type ApiOptions } from "../../src/server/http/server.ts";
 import { cliReference } from "./cli.ts";
 import { clientReference } from "./client-reference.ts";
 import { etcdOptionsReference } from "./etcd-options.ts";
@@ -11,12 +11,12 @@ import { metricsReference } from "./metrics.ts";
 
 async function openApi(): Promise<string> {
   // This server never listens, so nothing calls its member.
-  const api = createApi({} as Service);
+  const api = createApi({} as Service, {} as ApiOptions);
   await api.close();
   return formatted("openapi.json", JSON.stringify(openApiDocument(api.routes)));
 }
 
-/** The files that `npm run reference` writes. */
+/** The files that `npm run generate reference` writes. */
 export const PAGES = {
   "docs/openapi.json": openApi,
   "docs/reference/client-reference.md": clientReference,

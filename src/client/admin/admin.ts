@@ -1,5 +1,4 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Fork } from "../../engine/state/commands.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
@@ -8,6 +7,7 @@ import { type ChangeOptions, MemberClient } from "../../engine/calls/member-clie
 import { membersNamed } from "../../engine/cluster/members-named.ts";
 import { type RetryOptions, retry } from "../../engine/calls/http-retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
+import { nextJoinStep } from "../../engine/cluster/join-step.ts";
 
 /** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */
 const CALL_MS = 35_000;
@@ -112,12 +112,7 @@ export class AdminClient {
 
   /** Makes the member at the endpoint delete its data and exit, provided that its id is `id`. */
   reset(id: string, options?: ResetOptions): Promise<{ readonly name: string; readonly reset: string }> {
-    return this.#call((member) => member.reset(id, options));
-  }
-
-  /** Clears the alarms about forks, and returns them. */
-  clearForks(): Promise<readonly Fork[]> {
-    return this.#call((member) => member.clearForks());
+    return this.call((member) => member.reset(id, options));
   }
 
   /**
@@ -126,19 +121,20 @@ export class AdminClient {
    * it was removed.
    */
   async promoteWhenCaughtUp(
-    { id, name }: MemberEntry,
+    { id, name, address }: MemberEntry,
     { waitMs, onBehind, ...options }: CatchUpOptions,
   ): Promise<Members> {
     const untilMs = performance.now() + waitMs;
     for (;;) {
       const known = await this.members();
       const learner = known.members.find((member) => member.id === id);
-      if (learner === undefined && this.isConclusive(known))
+      // The caller has named one learner, so this never touches another.
+      const step = nextJoinStep({ id, name, address, bootstrapped: true }, learner === undefined ? [] : [learner]);
+      if (step.type === "wasRemoved" && this.isConclusive(known))
         throw new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", `${name} was removed before it could be promoted.`);
       if (typeof learner?.behind === "number") onBehind?.(learner.behind);
       // Promoting a voter again is harmless, and resolves when its earlier promotion is done.
-      const promoted =
-        learner?.caughtUp === true || learner?.role === "voter" ? await this.#tryPromote(id, options) : null;
+      const promoted = step.type === "promote" || step.type === "done" ? await this.#tryPromote(id, options) : null;
       if (promoted !== null) return promoted;
       if (performance.now() >= untilMs) {
         if (learner === undefined) throw new SynodError("SYNOD_ERR_NO_LEADER");
@@ -162,12 +158,13 @@ export class AdminClient {
   }
 
   async #callForMembers<T extends Members>(call: (member: MemberClient) => Promise<T>): Promise<T> {
-    const members = await this.#call(call);
+    const members = await this.call(call);
     this.#latest = Math.max(this.#latest, members.configuration);
     return members;
   }
 
-  #call<T>(call: (member: MemberClient) => Promise<T>): Promise<T> {
+  /** Makes any call that is safe to repeat. */
+  call<T>(call: (member: MemberClient) => Promise<T>): Promise<T> {
     return retry(this.#retry, async () => {
       for (;;) {
         const url = await this.#endpoint();

@@ -1,12 +1,10 @@
 import type { ApiOptions } from "../../server/http/server.ts";
-import { announceReady } from "./announce-ready.ts";
 import { Roster } from "../members/roster.ts";
 import { RosterKeeper } from "./roster-keeper.ts";
 import { followPeerPort, peerPortOptions } from "./peer-port.ts";
 import type { EtcdEndpoint } from "./etcd-endpoint.ts";
 import { keepEtcdOut, refuseEtcdData, refuseFolderAboveData } from "./etcd-data.ts";
-import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
-import { discoverPeers } from "./discover-peers.ts";
+import { ownEntry } from "../../engine/founding/peer-list.ts";
 import { recoverOnce, rememberFlag } from "./recover-once.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { MemberOptions } from "../../server/process/options.ts";
@@ -14,6 +12,8 @@ import type { AttachedPlugin, Plugin, PluginHost } from "../../server/process/pl
 import { listenersOf } from "../port/listeners.ts";
 import { type EtcdPluginOptions, type EtcdSettings, readEtcdSettings } from "./settings.ts";
 import { saveSocketFolder } from "./socket-folder.ts";
+import { setTimeout as pause } from "node:timers/promises";
+import type { Logger } from "pino";
 
 type Options = MemberOptions & EtcdPluginOptions;
 
@@ -54,7 +54,7 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
 }
 
 class AttachedEtcd implements AttachedPlugin {
-  readonly portOptions: ApiOptions;
+  readonly portOptions: Partial<ApiOptions>;
   readonly #options: Options;
   readonly #settings: EtcdSettings;
   readonly #host: PluginHost<StoreService>;
@@ -99,11 +99,6 @@ class AttachedEtcd implements AttachedPlugin {
     await this.#endpoint.listen(data);
   }
 
-  async discover(): Promise<readonly Peer[] | null> {
-    const { discovery, signal } = this.#options;
-    return discovery === undefined ? null : discoverPeers(discovery, this.#host.fetch, this.#host.log, signal);
-  }
-
   started(): void {
     const { service, log, signal } = this.#host;
     this.#keeper.start();
@@ -121,4 +116,21 @@ class AttachedEtcd implements AttachedPlugin {
   async close(): Promise<void> {
     await this.#endpoint?.close();
   }
+}
+
+/** A check reads only this member's own state. */
+const CHECK_MS = 20;
+
+/** Logs etcd's line once a published member can serve. Scripts and test containers wait for these words. */
+async function announceReady(
+  service: StoreService,
+  port: { readonly isLocked: boolean } | null,
+  log: Logger,
+  signal: AbortSignal,
+): Promise<void> {
+  // A learner is never ready, but its promotion waits for this line.
+  const serves = (): boolean =>
+    port?.isLocked !== true && (service.health().ready || service.status().role === "learner");
+  while (!signal.aborted && !serves()) await pause(CHECK_MS);
+  if (!signal.aborted) log.info("ready to serve client requests");
 }

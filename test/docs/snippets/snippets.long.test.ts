@@ -17,13 +17,11 @@ const LASTING = [
 ];
 
 /** These come last: one locks out anonymous clients of etcd's API, and one may kill the member on port 7400. */
-const LAST = ["docs/how-to/etcd-users.md", "docs/tutorials/first-cluster.md"];
+const LAST = ["docs/how-to/etcd.md", "docs/tutorials/first-cluster.md"];
 const PAGES = findSnippets().sort((a, b) => LAST.indexOf(a.page) - LAST.indexOf(b.page));
 
 it("finds the pages with snippets", () => {
-  const known = ["backups", "command-line", "coordination", "etcd", "locks", "watches"].map(
-    (name) => `docs/how-to/${name}.md`,
-  );
+  const known = ["backups", "command-line", "coordination", "etcd", "watches"].map((name) => `docs/how-to/${name}.md`);
   expect(PAGES.map(({ page }) => page)).toEqual(
     expect.arrayContaining(["README.md", "docs/tutorials/first-cluster.md", ...known]),
   );

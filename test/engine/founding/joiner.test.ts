@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MAX_MEMBERS } from "../../../src/base/limits.ts";
@@ -32,6 +33,8 @@ async function play(
   const events: string[] = [];
   const note = (event: string) => async () => void events.push(event);
   const members = [OLD_SELF, { ...VOTER, ...memberInfo(2) }, { ...VOTER, ...memberInfo(3), ...third }];
+  const list = { configuration: 0, pending, members, removed: [], added: "" };
+  const change = (event: string) => () => note(event)().then(() => list);
   const joiner: Joiner = new Joiner({
     self: memberInfo(1),
     peers: PEERS,
@@ -51,10 +54,10 @@ async function play(
           ...rounds[0]?.[name],
         };
       },
-      members: async () => ({ configuration: 0, pending, members, removed: [] }),
-      add: note("add"),
-      promote: note("promote"),
-      remove: note("remove"),
+      members: async () => list,
+      add: change("add"),
+      promote: change("promote"),
+      remove: change("remove"),
     }),
     drawClusterId: () => "new",
     nowMs: () => 0,
@@ -72,6 +75,8 @@ async function play(
 
 it.each([
   ["does not answer at its listed address", { 1: { id: memberIdOf(9) } }],
+  ["2 reports an invalid member id", { 2: { id: "x" } }],
+  ["3 reports an invalid member id", { 3: { founding: { ...FOUNDING, founders: [{ ...memberInfo(2), id: "x" }] } } }],
   ["The process at 2:1 is not named 2", { 2: { name: "3" } }],
   ["2 is fenced, and may hold data", { 2: { fence: { kind: "corrupt" as const, reason: "damaged" } } }],
   ["2 expects a restored cluster", { 2: { restoring: "backup" } }],
@@ -89,6 +94,26 @@ it("a member that has asked to be added founds nothing, because the record may s
 it("a member asks for no change while the others have no working majority", async () => {
   const events = await play([IN_CLUSTER], { third: { health: { ...WORKS, works: false } } });
   expect(events).toEqual(["Only 1 of 3 voters work, which is no majority."]);
+});
+
+it.each([
+  [1, [10]],
+  [2, [3_000]],
+  [4, Array<number>(9).fill(3_000)],
+])("a founder listens %i times for former peers if its timers are late by %j ms", async (count, lateMs) => {
+  const steps: unknown[] = [];
+  let nowMs = 0;
+  await play([], {
+    listenMs: 1_200,
+    nowMs: () => nowMs,
+    wantsVote: () => !steps.includes("found"),
+    async pause(ms) {
+      nowMs += ms + (lateMs[steps.length] ?? 0);
+      steps.push(await nextTurn(ms));
+    },
+    accept: async () => void steps.push("found"),
+  });
+  expect(steps).toEqual([...Array(count).fill(1_200), "found"]);
 });
 
 it("a member founds nothing if a former peer calls while it waits for a slow answer", async () => {

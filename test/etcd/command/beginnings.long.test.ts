@@ -2,11 +2,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
-import { etcdMember, READY } from "../members/processes.ts";
+import { patientMember, READY } from "../members/processes.ts";
 
 const KEY = { key: btoa("owner") };
 const ANNA = { kvs: [{ value: btoa("anna") }] };
-const three = () => Promise.all([etcdMember("m0"), etcdMember("m1"), etcdMember("m2")]);
+const three = () => Promise.all([patientMember("m0"), patientMember("m1"), patientMember("m2")]);
 
 test("a first member that lost its folder never serves beside the members that were added to it", async () => {
   const [m0, m1, m2] = await three();
@@ -47,7 +47,7 @@ test("a first member that lost its folder never serves beside the members that w
 }, 240_000);
 
 test("a member starts on its folder under another name, and one import for each member restores its snapshot", async () => {
-  const old = await etcdMember("old");
+  const old = await patientMember("old");
   await old.start().says(READY);
   await old.call("kv/put", { ...KEY, value: btoa("anna"), lease: (await old.call("lease/grant", { TTL: 600 })).ID });
   await old.kill();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Key } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
-import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
 import { key, keyText } from "../../security/cluster-key/keys.ts";
 import { jsonRoutes } from "../../../src/server/http/server.ts";
 import { FakeService, MEMBER_ID } from "./fake-service.ts";
@@ -37,12 +37,12 @@ const OPEN: readonly string[] = [
   "POST /v1/compactions",
 ];
 
-function call(
+function call<Answer>(
   url: string,
   [method, path, body]: (typeof GUARDED)[number],
   headers: Record<string, string>,
-  send: ReturnType<typeof fetchWith> = fetch,
-): Promise<Response> {
+  send: (url: string, options: FetchOptions) => Promise<Answer>,
+): Promise<Answer> {
   const form: Record<string, string> = body === null ? {} : { "content-type": "application/json" };
   return send(url + path.replace(":id", "node-1"), {
     method,
@@ -57,9 +57,9 @@ describe("a cluster with a key", () => {
   it.each(GUARDED)("requires a proof of it for %s %s", async (...guarded) => {
     const { url, service } = await startKeyedApi(ring);
     for (const headers of [{}, { authorization: `Bearer ${keyText(1)}` }, { authorization: "Bearer" }]) {
-      const response = call(url, guarded, headers as Record<string, string>);
+      const response = call(url, guarded, headers as Record<string, string>, fetch);
       expect((await response).headers.get("www-authenticate")).toBe("Bearer");
-      expect(await errorOf(call(url, guarded, headers as Record<string, string>))).toMatchObject({
+      expect(await errorOf(call(url, guarded, headers as Record<string, string>, fetch))).toMatchObject({
         status: 401,
         body: { code: "SYNOD_ERR_UNTRUSTED", retryable: false },
       });
@@ -104,6 +104,6 @@ describe("the table of routes", () => {
 describe("a cluster without a key", () => {
   it.each(GUARDED)("requires no key for %s %s", async (...guarded) => {
     const { url } = await startApi();
-    expect((await call(url, guarded, {})).status).toBe(200);
+    expect((await call(url, guarded, {}, fetch)).status).toBe(200);
   });
 });

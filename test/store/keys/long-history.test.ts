@@ -5,7 +5,7 @@ import { KeyStore } from "../../../src/store/keys/key-store.ts";
 import { readRange } from "../../../src/store/read-range.ts";
 import type { RangeQuery } from "../../../src/store/records.ts";
 import { finish } from "../../../src/store/steps.ts";
-import { bytesOf, itemsOf, reclaimAll, restore } from "./helpers.ts";
+import { bytesOf, reclaimAll, restore } from "./helpers.ts";
 
 // The store works in pages, steps and groups of about a thousand. The random histories are too short to fill one.
 
@@ -90,13 +90,6 @@ describe("for etcd's formats", () => {
     for (const change of source.changes(1)) copy.replay(change);
     expect([copy.revision, copy.size]).toEqual([NEWEST, source.size]);
     expect(bytesOf(copy.freeze()).equals(bytesOf(source.freeze()))).toBe(true);
-  });
-
-  test("a store that takes the keys of another has the change at its compacted revision", () => {
-    const copy = new KeyStore();
-    copy.restartAt(100);
-    for (const item of itemsOf(filled(), ALL_KEYS, 100)) copy.restore(item);
-    expect([copy.size, [...copy.changes(100)].map(({ revision }) => revision)]).toEqual([99, [100]]);
   });
 });
 

@@ -10,11 +10,11 @@ const PLANTED = new URL("./planted.ts", import.meta.url).href;
 /** A run so small that nothing can be left out. */
 const SMALL = `--size 1 --spares 0 --fault-phase 0.1 --clients 1 --sessions 0 --keys 1 --rate 1 --unhealed whole --without ${["network", ...FAULTS].join()}`;
 /** Every member does this soon after its start. */
-const CAMPAIGN = '    this.#outbox.emit({ type: "campaignStarted", ballot });\n';
+const CAMPAIGN = '    outbox.emit({ type: "campaignStarted", ballot });\n';
 
 /** Adds code at the point where members start to campaign. */
 function atCampaign(planted: string): Patch {
-  return { file: "paxos/core.ts", replace: CAMPAIGN, by: `${CAMPAIGN}    ${planted}\n` };
+  return { file: "paxos/proposer.ts", replace: CAMPAIGN, by: `${CAMPAIGN}    ${planted}\n` };
 }
 
 /** Runs the simulator with patches applied. */
@@ -70,7 +70,7 @@ it("reports a seed that runs out of memory, and how to replay it", async () => {
 });
 
 it("stops a seed that exceeds its time limit, however slowly its thread starts, and prints its trace so far", async () => {
-  const start = "  const beginMs = cpuMs();\n";
+  const start = "  Error.stackTraceLimit = 0;\n";
   const slowStart = {
     file: "simulation/simulator/command/thread.ts",
     replace: start,

@@ -1,0 +1,76 @@
+import { basename, dirname, resolve } from "node:path";
+import { rm } from "node:fs/promises";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type EtcdSnapshot, readSnapshotFile } from "./read-snapshot.ts";
+import { requireFreeFolder } from "../../backup/restore/empty-folder.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import { requireDurableFolders } from "../../base/system/platform.ts";
+import { writeParts, writing } from "../../backup/files/local-files.ts";
+import { count } from "../../base/text/printable.ts";
+import { byteCounter, type Narrator } from "../../base/text/progress.ts";
+import { type NewMember, writeDataFolder } from "../../backup/restore/restore-member.ts";
+import { openStore } from "../../backup/archive/backup-location.ts";
+
+export interface ImportFlags extends NewMember {
+  readonly fromEtcd: string;
+  /** For a restore that nobody watches, where a warning would go unread. */
+  readonly needsChecksum?: boolean;
+}
+
+/**
+ * Writes the data folder last, so it has either all of the import or nothing. Resolves with whether the folder now
+ * holds keys that etcd's users protect.
+ */
+export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Promise<{ hasLogins: boolean }> {
+  const { progress, say } = narrator;
+  requireDurableFolders();
+  const { data } = flags;
+  const [fileSystem, folder] = [new NodeFileSystem(), resolve(data)];
+  const snapshot = await progress("checking and reading the snapshot", (report) =>
+    readSnapshotFile(flags.fromEtcd, byteCounter(report)),
+  );
+  if (flags.needsChecksum === true && !snapshot.hasChecksum)
+    throw new SynodError(
+      "SYNOD_ERR_BAD_BACKUP",
+      "This is a copy of etcd's database file, which can lack acknowledged writes. Nothing was changed. " +
+        "Save a snapshot with `etcdctl snapshot save`.",
+    );
+  describe(snapshot, narrator);
+
+  // Make the folder only once the input has proved good.
+  await writing(data, () => fileSystem.makeFolder(folder).then(() => requireFreeFolder(fileSystem, folder)));
+  const state = snapshot.keys.finish(snapshot.leases);
+  const made = await writeDataFolder(flags, { state }, progress);
+  if (made === null) return { hasLogins: false };
+  const { keys, leases } = state.counts;
+  say(
+    `Created cluster ${made.cluster} in ${data} at revision ${state.revision}, with ${count(keys, "key")} and ${count(leases, "lease")}.`,
+  );
+  return { hasLogins: snapshot.auth.enabled };
+}
+
+/** Imports a snapshot from a path or a bucket, while nobody watches. */
+export async function restoreSnapshot(location: string, member: NewMember, narrator: Narrator): Promise<unknown> {
+  const use = (fromEtcd: string) => importSnapshot({ ...member, fromEtcd, needsChecksum: true }, narrator);
+  if (!location.startsWith("s3:")) return use(location);
+  // A snapshot is not read in order, so it needs a file. In a pod, only the data volume can be written.
+  const copy = `${resolve(member.data)}.download`;
+  const store = await openStore(dirname(location));
+  try {
+    await store.read(basename(location), (parts) => rm(copy, { force: true }).then(() => writeParts(copy, parts)));
+    return await use(copy);
+  } finally {
+    await rm(copy, { force: true });
+  }
+}
+
+function describe({ keys, auth, hasChecksum }: EtcdSnapshot, { say, warn }: Narrator): void {
+  say(`The snapshot has ${count(keys.store.size, "key")} at revision ${keys.store.revision}.`);
+  if (!hasChecksum)
+    warn(
+      "This file has no checksum, so damaged values go unnoticed. If etcd has run on it, it can also lack " +
+        "acknowledged writes. Prefer `etcdctl snapshot save`.",
+    );
+  const [users, roles] = [count(auth.users.length, "user"), count(auth.roles.length, "role")];
+  say(`It has ${users} and ${roles}. Authentication is ${auth.enabled ? "enabled" : "disabled"}, and stays so.`);
+}
