@@ -79,7 +79,7 @@ function rowsOf({ name, kind, limit, partition, holders, waiters }: ReturnType<t
 async function findLocks(client: RawClient, prefix: string, report: Report): Promise<Queue<Contender>[]> {
   const range = { ...rangeOf({ prefix }), revision: 0, only: "keys", leasedOnly: true } as const;
   const contenders = [];
-  for await (const { items, revision, count } of pagesOf(range, (query) => client.read(query, {}))) {
+  for await (const { items, revision, count } of pagesOf(client, range, (query) => client.read(query, {}))) {
     for (const [index, item] of items.entries()) {
       report(`${count - index} keys left`);
       if (lockNameOf(item.key, item.lease) === null) continue;

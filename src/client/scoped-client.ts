@@ -201,13 +201,11 @@ export class Client<Value = string> {
       refuseSurplus(arguments, 2);
       const checked = check.list(options, "options");
       const range = { revision: 0, ...checked, ...namespace.range(prefix, checked) };
-      for await (const page of pagesOf(range, (query) => raw.read(query, checked))) {
-        const { clusterLeft } = raw;
+      for await (const page of pagesOf(raw, range, (query) => raw.read(query, checked))) {
         for (const entry of pageOf(this.#scope, page, checked.only).items) {
           checked.signal?.throwIfAborted();
           yield entry;
         }
-        if (page.more) clusterLeft.throwIfAborted();
       }
     } catch (error) {
       throw trace(error, prefix);

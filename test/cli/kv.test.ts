@@ -4,7 +4,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { MAX_RANGE_LIMIT } from "../../src/api/client-protocol.ts";
+import { FakeService } from "../server/http/fake-service.ts";
 import { startApi } from "../server/http/fixture.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 import { kv } from "./run-synod.ts";
@@ -31,6 +33,27 @@ describe("synod kv in scripts", () => {
     const endpoint = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
     service.change(["greeting"], "hello");
     expect((await kv(endpoint, ["get", "greeting"])).output.toString()).toBe("hello");
+  });
+
+  it("does not continue a list in a cluster that has replaced the first one while the reader was slow", async () => {
+    const keys = Array.from({ length: MAX_RANGE_LIMIT + 1 }, (_, index) => `k${index}`);
+    const member = (letter: string, port = 0) => {
+      const service = Object.assign(new FakeService(), { cluster: letter.repeat(32) });
+      for (const key of keys) service.change([key], letter.repeat(1_000));
+      return startApi({}, service, port);
+    };
+    const old = await member("a");
+    const child = spawn(process.execPath, [MAIN, "kv", "list", "--values", "--limit=99999", `--endpoint=${old.url}`]);
+    onTestFinished(() => void child.kill());
+    const moved = new Promise<void>((resolve) =>
+      child.stderr.on("data", (part: Buffer) => part.includes("has taken the place") && resolve()),
+    );
+    await once(child.stdout, "readable");
+    await old.api.close();
+    await member("b", old.port);
+    await moved;
+    const [output, [code]] = await Promise.all([text(child.stdout), once(child, "close")]);
+    expect({ code, isMixed: output.includes("bbb") }).toEqual({ code: 1, isMixed: false });
   });
 
   it("stores standard input byte for byte, and gives the same bytes back", async () => {

@@ -17,7 +17,9 @@ const PAGE_KEYS = 1_000;
 export async function* keysInCluster(client: RawClient, range: KeyRange, revision: number, report: Report): Keys {
   let keys = 0;
   let first = revision;
-  for await (const page of pagesOf({ ...range, revision }, (query) => client.read({ ...query, revision }, {}))) {
+  for await (const page of pagesOf(client, { ...range, revision }, (query) =>
+    client.read({ ...query, revision }, {}),
+  )) {
     first = page.revision;
     yield* page.items.map(stateOf);
     report(`${(keys += page.items.length)} keys`);

@@ -37,7 +37,7 @@ export async function list(prefix: string, { limit, ...flags }: ListFlags): Prom
   const format = (flags.json && jsonLineOf) ?? (flags.values && lineOf);
   const rows: string[][] = [];
   let hasMore = false;
-  for await (const { items, more } of pagesOf(range, (query) => client.read(query, optionsOf(flags)), limit)) {
+  for await (const { items, more } of pagesOf(client, range, (query) => client.read(query, optionsOf(flags)), limit)) {
     hasMore = more;
     if (format === undefined) rows.push(...items.map(rowOf));
     else if (!(await writeOutput(items.map(format).join("")))) return;

@@ -94,7 +94,9 @@ export class Group {
   async #read(kind: PartKind, revision: number): Promise<(RangeItem & { readonly id: string })[]> {
     const range = { ...rangeOf({ prefix: partPrefix(this.#name, kind) }), revision };
     const found = [];
-    for await (const { items } of pagesOf(range, (query) => this.#raw.read(query, { signal: this.#signal }))) {
+    for await (const { items } of pagesOf(this.#raw, range, (query) =>
+      this.#raw.read(query, { signal: this.#signal }),
+    )) {
       for (const item of items) {
         const part = partOf(lockNameOf(item.key, item.lease));
         if (part?.name === this.#name) found.push({ ...item, id: part.id });

@@ -40,7 +40,7 @@ export async function readQueue(
   if (!more || queue.length === count) return { revision, queue };
   // Other leased keys lie among the contenders, and a member cannot tell them apart.
   const found: RangeItem[] = [];
-  const pages = pagesOf({ ...range, revision, only: "keys", leasedOnly: true }, (query) =>
+  const pages = pagesOf(client, { ...range, revision, only: "keys", leasedOnly: true }, (query) =>
     client.range({ start: query.start, end: query.end }, { ...options, ...query, consistency: "linearizable" }),
   );
   for await (const page of pages) found.push(...contendersIn(page.items, name));

@@ -4,6 +4,7 @@ import type { RangeQuery, RangeResult } from "../../store/records.ts";
 
 /** Reads up to `most` keys of a range as it was at one moment. Every page has the revision of that moment. */
 export async function* pagesOf(
+  client: { readonly clusterLeft: AbortSignal },
   range: Pick<RangeQuery, "start" | "end" | "revision" | "only" | "dataOnly" | "leasedOnly">,
   read: (query: RangeQuery & { readonly type: "range" }) => Promise<RangeResult>,
   most = Infinity,
@@ -14,9 +15,12 @@ export async function* pagesOf(
     const limit = Math.min(most, MAX_RANGE_LIMIT);
     const page = await read({ ...range, ...rangeAfter(range, after), type: "range", revision, limit });
     if (revision === 0) ({ revision } = page);
+    const { clusterLeft } = client;
     yield { ...page, revision };
     most -= page.items.length;
     if (!page.more || most === 0) return;
+    // The client may have moved while the caller was busy. The revision means nothing in another cluster.
+    clusterLeft.throwIfAborted();
     after = page.items.at(-1)?.key;
   }
 }

@@ -50,7 +50,7 @@ async function* readAndFollow<V>(
   };
   const { clusterLeft } = raw;
   let revision = 0;
-  for await (const page of pagesOf(range, (query) => raw.read(query, { signal }))) {
+  for await (const page of pagesOf(raw, range, (query) => raw.read(query, { signal }))) {
     ({ revision } = page);
     const changes = entriesOf(scope, page.items).map((entry): Change<V> => {
       gone.delete(entry.key);
