@@ -264,7 +264,7 @@ Extend(b) ==
   /\ UNCHANGED <<log, acks, phase, first, initial, change, chosen>>
 
 -----------------------------------------------------------------------------
-(* PHASE 2 (Acceptor.answerAccept in acceptor.ts, and leader.ts).           *)
+(* PHASE 2 (Acceptor.answerAccept in acceptor.ts, and phase-two.ts).        *)
 
 (* What acceptor a may accept: entries of a ballot not below its promise,   *)
 (* and without a gap unless Gaps. It accepts whether or not it votes in     *)

@@ -35,7 +35,7 @@ export interface Receiver {
 /**
  * The rule that this message breaks; null if there is none (rule 27a, sound messages). No correct member sends such a
  * message: it comes from an outsider, or from a bug. The core relies on this check, and must not receive an invalid
- * message.
+ * message. Some forged messages pass: see docs/contributing/next.md.
  */
 export function faultIn(from: MemberId, message: Message, receiver: Receiver): string | null {
   if (from === receiver.self) return "it comes from this member itself";
