@@ -9,6 +9,11 @@ export const AGREEMENT: readonly Plant[] = [
     mistake: "An acceptor that accepts at a ballot returns to its earlier promise.",
     patches: [
       {
+        file: "paxos/following.ts",
+        replace: 'assert(ballotsEqual(ballot, acceptor.promised), "it is promised");',
+        by: "",
+      },
+      {
         file: "paxos/acceptor.ts",
         replace: `    const { ballot, firstSlot, values, chosenThrough } = message;
     if (!this.promise(ballot)) return this.reject(from, ballot);`,

@@ -34,7 +34,7 @@ const CONFORMANCE = ["npm", "run", "check", "conformance", "--"] as const;
 /** etcd's own tests of keys, transactions, leases and watches. Each tries several kinds of clusters. */
 const CONFORMANCE_SLICE = "^Test(KV(Put|Get|Delete)|Txn(Succ|Fail)|LeaseGrant(TimeToLive|Revoke)|Watch)$";
 
-/** The second tier, which `.ci/run` runs. It must fit into 25 minutes on two cores. */
+/** The second tier, which `.ci/run` runs. It should take about half an hour on two cores. */
 export const CI_SUITES: readonly Suite[] = [
   QUICK,
   long(
