@@ -65,7 +65,7 @@ function summaryOf(results: Results): string {
   return [
     `- With 100 and 1,000 clients, synod makes ${puts} etcd's puts, and ${reads} its reads.`,
     `- With TLS, tokens and 100 clients, it makes ${own("put-100-secure")} etcd's puts.`,
-    `- If etcd's own tool drives both, synod makes ${apiPuts} the puts, and ${apiReads} the reads.`,
+    `- With 100 and 1,000 clients of etcd's own tool, synod makes ${apiPuts} the puts, and ${apiReads} the reads.`,
   ].join("\n");
 }
 
