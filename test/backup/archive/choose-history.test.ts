@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { candidatesOf, isRestoredByDefault } from "../../../src/backup/archive/choose-history.ts";
+import { candidatesOf, standingOf } from "../../../src/backup/archive/choose-history.ts";
 import { ArchivedCluster, hour, HOUR_MS, START_MS } from "./archived-cluster.ts";
 
 async function archived(script: string, beside?: ArchivedCluster, digit?: string): Promise<ArchivedCluster> {
@@ -10,7 +10,7 @@ async function archived(script: string, beside?: ArchivedCluster, digit?: string
 
 const candidates = async (one: ArchivedCluster) => candidatesOf((await one.listed())[0]).map(({ id }) => id[0]);
 const areDefault = (...all: ArchivedCluster[]) =>
-  Promise.all(all.map(async (each) => isRestoredByDefault(...(await each.listed()))));
+  Promise.all(all.map(async (each) => standingOf(...(await each.listed())).isChosen));
 
 it("restores an empty cluster instead of a full one only after a person's choice, and both know it", async () => {
   const full = await archived("Bs");

@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
@@ -314,7 +315,7 @@ it.each([
       needs: () => true,
       write: async (_handle, chunks) => {
         if (!takes) return;
-        await Array.fromAsync(chunks);
+        await Readable.from(chunks).toArray();
         events.push("stored");
       },
       install: async () => void events.push("installed"),
