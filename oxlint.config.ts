@@ -2,7 +2,7 @@ import { globSync } from "node:fs";
 import { posix } from "node:path";
 import { defineConfig, type OxlintOverride } from "oxlint";
 
-/** What each folder of `src` may import. A row may name only rows above it, so there is no cycle. */
+/** The folders that each folder of `src` may import. A row may name only rows above it, so there is no cycle. */
 const MAY_IMPORT: Readonly<Record<string, string>> = {
   base: "",
   net: "base",

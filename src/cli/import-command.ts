@@ -13,7 +13,7 @@ Example:
   synod import --from-etcd etcd.db --data data --name a --address 10.0.1.1:7400
 `;
 
-/** Whoever gives one of these expects the import to read from a running etcd. */
+/** A user who gives one of these expects the import to read from a running etcd. */
 const REFUSED = ["follow", "cacert", "cert", "key", "user", "password"];
 
 export function importCommand(): Command {

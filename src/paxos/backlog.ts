@@ -7,7 +7,7 @@ interface QueuedProposal {
   readonly commands: readonly Uint8Array[];
 }
 
-/** What a leader has taken on and is not chosen yet. Its size is bounded (rule 26, bounded work). */
+/** A leader's proposals that are not chosen yet. Their size is bounded (rule 26, bounded work). */
 export class Backlog {
   readonly #context: Context;
   /** Proposals that wait for a transfer or a configuration change to finish. */

@@ -18,7 +18,7 @@ export interface Context {
   /** The members that do not work, and those that lag (rule 9a, health). Only `PaxosCore` sets them. */
   readonly sick: Set<MemberId>;
   readonly behind: Set<MemberId>;
-  /** What the latest inputs said about the links, the disk and the state. Only `PaxosCore` sets them. */
+  /** The latest reports about the links, the disk and the state. Only `PaxosCore` sets them. */
   readonly linksDown: Set<MemberId>;
   diskFull: boolean;
   diverged: boolean;

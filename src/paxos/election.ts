@@ -30,7 +30,7 @@ interface PreVoteRound {
 }
 
 /**
- * Whom this member follows, which campaigns it supports, and when its own is due (rule 7, pre-vote; rule 8,
+ * Tracks whom this member follows, which campaigns it supports, and when its own is due (rule 7, pre-vote; rule 8,
  * quorum-connected leader). `Pacemaker` acts on it.
  */
 export class Election {

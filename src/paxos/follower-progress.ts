@@ -15,7 +15,7 @@ export type FollowerState =
   /** Its link is closed. It gets no entries. */
   | "disconnected";
 
-/** What the leader has sent to one other member in this ballot, and heard from it. `PhaseTwo` keeps its votes. */
+/** The leader's traffic with one other member in this ballot. `PhaseTwo` keeps its votes. */
 export class Progress {
   readonly peer: MemberId;
   /** The next slot to send. */

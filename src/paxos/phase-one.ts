@@ -23,7 +23,7 @@ export interface PhaseOneOptions {
   configuration(): Configuration;
 }
 
-/** What phase 1 found: the values for consecutive slots. */
+/** The result of phase 1: the values for consecutive slots. */
 export interface Adopted {
   readonly firstSlot: Slot;
   readonly values: readonly ValueBytes[];

@@ -69,7 +69,7 @@ function oddMessage(random: SeededRandom, core: PaxosCore, from: number): Messag
   return { type, ...fields[type] } as Message;
 }
 
-/** What a correct member may tell its core between the messages. */
+/** A correct member may give its core these inputs between the messages. */
 function ownInput(random: SeededRandom, lone: LoneCore, step: number): Input {
   const peer = memberIdOf(random.integer(2, 4));
   const applied = lone.chosen.at(-1)?.slot ?? 0;

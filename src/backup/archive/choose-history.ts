@@ -33,7 +33,7 @@ export function candidatesOf(catalog: Catalog, records = validRecords(catalog)):
   return used.filter((each) => left.includes(each) || !reached.has(idOf(each)));
 }
 
-/** What the records say about one history. */
+/** Judges one history by the records. */
 export function standingOf(catalog: Catalog, own: History) {
   const records = validRecords(catalog);
   const replacing = records.filter(({ successor, replaces }) => replaces && successor === idOf(own));

@@ -16,7 +16,7 @@ import { beginCluster, type Inheritance } from "../../engine/cluster/begin-clust
 import { type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
 import { locked } from "./empty-folder.ts";
 
-/** What every maker of a new cluster's folder needs. */
+/** Every maker of a new cluster's folder needs these options. */
 export interface Making {
   readonly fileSystem: FileSystem;
   /** Milliseconds since 1970. Default: now. */

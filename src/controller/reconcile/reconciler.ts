@@ -46,7 +46,7 @@ export interface ReconcilerOptions {
   readonly clusterDomain?: string | null;
 }
 
-/** What outlasts a pass. */
+/** These facts outlast a pass. */
 interface Memory {
   readonly uid: string;
   /** They make the loss of a Secret harmless: the new one lists the lost key as the previous one, which members accept. */

@@ -14,7 +14,7 @@ import { replaceFile } from "../../../../src/engine/storage/disk/replace-file.ts
 import type { FileSystem } from "../../../../src/engine/storage/interface.ts";
 
 let folder = "";
-/** What each inode held when its last sync began. A power cut may leave no more than that. */
+/** The contents of each inode when its last sync began. A power cut may leave no more than that. */
 const durable = new Map<number, unknown>();
 let syncsUntilFailure = Infinity;
 
