@@ -152,7 +152,7 @@ export async function read(): Promise<Entry<number> | null> {
     write(
       "both.mts",
       `import type { SynodClient } from "synod-client";
-import type { Cluster } from "./synod/testing/index.js";
+import type { Cluster } from "./synod/local/testing/index.js";
 export const clientOf = (cluster: Cluster): SynodClient => cluster.client;`,
     );
     await check({ files: ["both.mts"], compilerOptions: { module: "nodenext", strict: true, skipLibCheck: true } });

@@ -45,7 +45,12 @@ export const CI_SUITES: readonly Suite[] = [
     "{base/input,client/coordination,controller/backup-jobs,backup/restore,store,store/owners,store/member/watches}/*",
     "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
-  long("faults", "process/{faults,sync-order,missing-sync,membership,resources}", "replica/tutorial"),
+  long(
+    "faults",
+    "process/{faults,sync-order,missing-sync,membership,resources}",
+    "replica/tutorial",
+    "etcd/command/beginnings",
+  ),
   long("floods", "stress/small-units"),
   long("node", "package/{oldest-node,job-queue}"),
   long("age", "age/restart"),

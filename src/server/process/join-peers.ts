@@ -49,7 +49,7 @@ export function createStart(parts: JoinParts): MemberStart {
   const { peers, existing } = settings;
   const { data, onlyFounds = false, clusterToken, ignoredPeers } = parts.options;
   // Such a lone founder may list an address that leads nowhere, because nobody dials it.
-  const alone = onlyFounds && peers?.length === 1 ? { status: async () => service.status() } : {};
+  const loneAddress = onlyFounds && peers?.length === 1 ? peers[0]?.address : null;
   return new MemberStart({
     identity: folder.identity,
     peers,
@@ -73,7 +73,10 @@ export function createStart(parts: JoinParts): MemberStart {
     isFenced: () => service.fence !== null,
     reportFence,
     signal,
-    call: (address) => ({ ...peerCalls(`http://${address}`, parts), ...alone }),
+    call: (address) => ({
+      ...peerCalls(`http://${address}`, parts),
+      ...(address === loneAddress && { status: async () => service.status() }),
+    }),
     drawClusterId,
     nowMs: () => systemClock.nowMs(),
     wallMs: Date.now,
