@@ -54,16 +54,18 @@ async function inParallel(writers: number, write: (number: number) => Promise<bo
   return next;
 }
 
-/**
- * Overwrites and deletes keys until it is stopped, and has made enough writes. At the quota, each key must be deleted
- * before it is written again.
- */
+/** At the quota, each key must be deleted before it is written again. */
+async function overwrite(url: string, key: number): Promise<void> {
+  await del(url, `k${key}`).catch(() => {});
+  await put(url, `k${key}`, VALUE).catch(() => {});
+}
+
+/** Overwrites keys until it is stopped, and has made enough writes. */
 function load(cluster: TestCluster, keys: number): { stop(): Promise<unknown> } {
   let stopped = false;
   const done = inParallel(LOAD_WRITERS, async (number) => {
     const { url } = cluster.reachable()[0] ?? { url: "" };
-    await del(url, `k${number % keys}`).catch(() => {});
-    await put(url, `k${number % keys}`, VALUE).catch(() => {});
+    await overwrite(url, number % keys);
     return !stopped || number < LOAD_WRITES;
   });
   return {
@@ -100,11 +102,13 @@ it("members at their quota refuse growth, and take and install snapshots under l
     const follower = cluster.names.find((name) => name !== leader) as string;
     const { applied } = await cluster.status(follower);
     await cluster.stop(follower);
+    // Snapshots follow the bytes that were written, so this counts writes and not seconds.
+    for (let number = 0; (await metric(url, "synod_snapshot_slot")) <= applied + 100; number++) {
+      expect(number, "writes until the stopped member's log is gone").toBeLessThan(3 * keys);
+      await overwrite(url, number % keys);
+    }
     const writes = load(cluster, keys);
     try {
-      await until("the log that the stopped member needs is gone", async () =>
-        (await metric(url, "synod_snapshot_slot")) > applied + 100 ? null : "not yet",
-      );
       await cluster.start(follower);
       await until("the member has installed a snapshot", async () =>
         (await metric(cluster.node(follower).url, "synod_snapshot_slot")) > applied ? null : "not yet",
