@@ -36,7 +36,7 @@ function installedBesideBundle(): Promise<string[]> {
   });
 }
 
-/** Lists the libraries inside the bundle of a tarball, and those that are `installed` beside it. */
+/** Writes a lock file for a tarball. It names the bundled libraries and the `installed` ones. */
 async function writeBundleLock(folder: string, tarball: string, installed: readonly string[]): Promise<string> {
   const files = await run("tar", ["-tzf", tarball]);
   const packages = Object.entries(lock.packages).filter(([path, entry]) => {
