@@ -55,6 +55,8 @@ export interface JoinerParts extends Pace {
   /** False once the member votes, was removed, is fenced or stops. */
   wantsVote(): boolean;
   call(address: string): PeerCalls;
+  /** The status of this process. */
+  own(): Report;
   drawClusterId(): string;
   nowMs(): number;
   /** Milliseconds since 1970. */
@@ -171,12 +173,19 @@ export class Joiner {
     return [...peers, ...callers.filter(({ address }) => !peers.some((peer) => peer.address === address))];
   }
 
+  #ask(address: string): Promise<Report> {
+    const { self, peers, onlyFounds = false } = this.#parts;
+    // Such a lone founder may list an address that leads nowhere, because nobody dials it.
+    if (onlyFounds && peers.length === 1 && address === self.address) return Promise.resolve(this.#parts.own());
+    return this.#parts.call(address).status();
+  }
+
   /** Takes at most one step. Returns why the member waits, or null after a step. */
   async #round(): Promise<string | null> {
     const { self, existing, onlyFounds = false } = this.#parts;
     this.#done = onlyFounds && this.#parts.record() !== null;
     if (this.#done) return null;
-    const found = await survey(this.#known(), (address) => this.#parts.call(address).status());
+    const found = await survey(this.#known(), (address) => this.#ask(address));
     this.#seenEmpty = [];
     const empty = this.#parts.record() === null;
     const offered = this.#accepting ?? recordNaming(self.id, found.answers);

@@ -12,7 +12,7 @@ import { Gatherer, type GathererParts } from "./restore-gatherer.ts";
 export interface StartParts
   extends
     Omit<JoinerParts, "self" | "peers" | "wantsVote" | "stopServing">,
-    Pick<GathererParts, "membership" | "own" | "save" | "forget"> {
+    Pick<GathererParts, "membership" | "save" | "forget"> {
   readonly identity: Pick<Identity, "id" | "name">;
   /** Null for a member without a list of peers. */
   readonly peers: readonly Peer[] | null;

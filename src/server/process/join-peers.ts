@@ -48,8 +48,6 @@ export function createStart(parts: JoinParts): MemberStart {
   const { settings, fileSystem, folder, note, service, log, signal, reportFence } = parts;
   const { peers, existing } = settings;
   const { data, onlyFounds = false, clusterToken, ignoredPeers } = parts.options;
-  // Such a lone founder may list an address that leads nowhere, because nobody dials it.
-  const loneAddress = onlyFounds && peers?.length === 1 ? peers[0]?.address : null;
   return new MemberStart({
     identity: folder.identity,
     peers,
@@ -73,10 +71,7 @@ export function createStart(parts: JoinParts): MemberStart {
     isFenced: () => service.fence !== null,
     reportFence,
     signal,
-    call: (address) => ({
-      ...peerCalls(`http://${address}`, parts),
-      ...(address === loneAddress && { status: async () => service.status() }),
-    }),
+    call: (address) => peerCalls(`http://${address}`, parts),
     drawClusterId,
     nowMs: () => systemClock.nowMs(),
     wallMs: Date.now,

@@ -59,6 +59,12 @@ async function play(
       promote: change("promote"),
       remove: change("remove"),
     }),
+    own: () => ({
+      ...memberInfo(1),
+      cluster: null,
+      fence: null,
+      founding: { ...FOUNDING, peers: "1=1:1", seenEmpty: [memberIdOf(1)] },
+    }),
     drawClusterId: () => "new",
     nowMs: () => 0,
     listenMs: 0,
@@ -85,6 +91,14 @@ it.each([
   ["different clusters: 2 to x, 3 to y", { 2: { cluster: "x" }, 3: { cluster: "y" } }],
 ])("a member waits as long as it finds: %s", async (reason, round) => {
   expect(await play([round, {}])).toEqual([expect.stringContaining(reason), "found"]);
+});
+
+it.each([
+  [true, "found"],
+  [false, "does not answer at its listed address"],
+])("a lone member whose address leads elsewhere, with onlyFounds %s: %s", async (onlyFounds, step) => {
+  const events = await play([{ 1: { id: memberIdOf(9) } }], { peers: [memberInfo(1)], onlyFounds });
+  expect(events).toEqual([expect.stringContaining(step)]);
 });
 
 it("a member that has asked to be added founds nothing, because the record may still arrive", async () => {

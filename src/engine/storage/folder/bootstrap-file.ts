@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { assertConfiguration, type Configuration, type MemberInfo } from "../../../paxos/configuration.ts";
+import { type Configuration, isConfiguration, type MemberInfo } from "../../../paxos/configuration.ts";
 import { slot } from "../../../paxos/ids.ts";
 import { BOOTSTRAP_FILE, join } from "./folder-layout.ts";
 import type { FileSystem, BootstrapRecord } from "../interface.ts";
 import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
 import { readOrigin, readId, readMember, readMemberId } from "./origin.ts";
-import { integer, listOf, mapped, shape } from "../../../base/input/checks.ts";
+import { integer, listOf, mapped, shape, wrong } from "../../../base/input/checks.ts";
 
 const readConfiguration = mapped(
   shape<Configuration>({ voters: listOf(readMember), learners: listOf(readMember), removed: listOf(readMemberId) }),
-  (configuration) => {
-    assertConfiguration(configuration);
+  (configuration, path) => {
+    if (!isConfiguration(configuration)) throw wrong(path, "has no voter, too many members, or a member twice");
     return configuration;
   },
 );
