@@ -46,8 +46,8 @@ describe("changes of leader", () => {
       const all = (wanted: string): unknown => events.filter(({ type }) => type === wanted);
       expect(all("transferStarted")).toMatchObject([{ memberName: old, to: next }]);
       expect(all("steppedDown")).toMatchObject([{ memberName: old, reason: "transferred" }]);
-      // Every timeout would add a pre-vote.
-      expect(all("preVoteStarted")).toMatchObject([{ memberName: next }]);
+      // The successor of a leader that resigns needs no pre-vote. Every timeout would add one.
+      expect(all("preVoteStarted")).toEqual([]);
       expect(all("campaignStarted")).toMatchObject([{ memberName: next }]);
       await cluster.untilFullStrength(START_BOUND_MS);
       await load.acknowledged(50, START_BOUND_MS);
