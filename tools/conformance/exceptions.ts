@@ -125,6 +125,7 @@ export const QUIRKS: readonly Entry[] = [
 export const STRICT_ABOUT_TIME: readonly Entry[] = [
   { suite: "storage", reason: "It waits only 100 ms for a compaction.", tests: "TestCompact" },
   { suite: "cacher", reason: "It reads an object that expires after two seconds.", tests: "TestGet" },
+  { suite: "cacher", reason: "It needs 100 writes, one after another, within three seconds.", tests: "TestWatch" },
   {
     suite: "e2e",
     reason: "They measure delays of a fraction of a second.",
