@@ -2,12 +2,15 @@ import { expect, onTestFinished } from "vitest";
 import { run } from "../../../tools/programs.ts";
 import { Machine, READY } from "./machine.ts";
 
+/** buildah passes no signal on to the member. The end of a PID namespace kills every process in it. */
+const OWN_PROCESSES = "unshare --pid --mount-proc --kill-child";
+
 /** Starts the image as Compose files for etcd's image and for Bitnami's do, on volumes that belong to root. */
 export async function tryEtcdImage(image: string): Promise<void> {
   const container = await run("buildah", ["from", "--quiet", image]);
   onTestFinished(async () => void (await run("buildah", ["rm", container])));
   const { Entrypoint, Cmd } = JSON.parse(await run("buildah", ["inspect", container])).OCIv1.config;
-  const inside = (options = ""): string => `buildah run --isolation chroot ${options} ${container}`;
+  const inside = (options = ""): string => `${OWN_PROCESSES} buildah run --isolation chroot ${options} ${container}`;
   const milvus = "etcd -listen-client-urls http://0.0.0.0:2379 --data-dir /etcd";
   for (const [options, command, folder, host] of [
     ["/var/lib/etcd", Cmd.join(" "), "default.etcd", "localhost"],
@@ -23,6 +26,7 @@ export async function tryEtcdImage(image: string): Promise<void> {
     expect(await machine.run(`${inside()} etcdctl endpoint health 2>&1`)).toContain("is healthy");
     expect(await machine.run(`curl -f http://${host}:2379/readyz`)).toBe("ok");
     expect(await machine.run(`ls volume/${folder}`)).toContain("identity.json");
-    await member.stop("SIGTERM");
+    await member.stop("SIGKILL");
+    await expect.poll(() => machine.run("ss --no-header --tcp --listening")).toBe("");
   }
 }
