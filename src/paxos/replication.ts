@@ -177,6 +177,9 @@ export class Replication {
     if (progress === undefined) return { fromSlot, through: Infinity };
     const lacked = Math.max(fromSlot, progress.chosenThrough + 1) as Slot;
     if (lacked < progress.streamFrom) return { fromSlot: lacked, through: progress.streamFrom - 1 };
+    // A parked member can need entries that left memory before an accept took them.
+    const { truncatedThrough } = this.#context.log;
+    if (progress.next <= lacked && lacked <= truncatedThrough) return { fromSlot: lacked, through: truncatedThrough };
     if (gap) return { fromSlot: lacked, through: progress.next - 1 };
     const sentThrough = Math.min(progress.next - 1, this.#announcedThrough);
     return { fromSlot: Math.max(lacked, sentThrough + 1) as Slot, through: 0 };

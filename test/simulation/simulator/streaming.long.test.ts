@@ -92,7 +92,7 @@ class Cluster {
   }
 
   /** Member 3 is down while this many values are written, and then starts again. */
-  async fallBehind(values: number, bytes: number): Promise<void> {
+  async fallBehind(values: number, bytes: number, delayMs = 0): Promise<void> {
     this.computer(3).kill();
     for (let value = 0; value < values; value++) {
       this.put(bytes, values);
@@ -101,6 +101,7 @@ class Cluster {
     // In a new ballot the leader sends no accepts for these values, so the member must fetch them.
     await this.#elect(2);
     await this.#elect(1);
+    await this.pass(delayMs);
     [this.sentBytes, this.slowestWriteMs] = [0, 0];
     this.computer(3).start();
   }
@@ -132,21 +133,25 @@ describe("a member that is 12 MiB behind, with a round trip of 60 ms", () => {
   });
 });
 
-it("a member catches up from a snapshot while the writes take 70% of its link, and delays none of them", async () => {
-  // The transfer of the snapshot takes so long that the next one becomes due.
-  const memory = { ...planMemory(1_024 * MIB, Infinity), aheadBytes: 32 * KIB };
-  const limits = { maxChosenBytes: 32 * KIB, retainedLogBytes: 32 * KIB, maxInflightBytes: 64 * KIB };
-  const sizes = { segmentBytes: 128 * KIB, snapshotBytes: 128 * KIB, snapshotPartBytes: 4 * KIB };
-  const cluster = await new Cluster("mbit=9999/9999/2.5,rtt=0/0/60", { memory, limits, ...sizes }).start();
-  await cluster.fallBehind(48, 8 * KIB);
-  const lag = (): number => cluster.leader.appliedSlot - (cluster.computer(3).member?.appliedSlot ?? 0);
-  for (let writes = 0; writes < 300 && lag() > 5; writes++) {
-    cluster.put(8 * KIB, 48);
-    await cluster.pass(37);
-  }
-  expect(cluster.slowestWriteMs).toBeLessThan(50);
-  expect(lag()).toBeLessThanOrEqual(5);
-});
+// The start decides whether a request of the member or its reply to a heartbeat reaches the leader first.
+it.each([0, 10, 20, 60, 90])(
+  "a member starts at %i ms, catches up from a snapshot while writes take most of its link, and delays no write",
+  async (delayMs) => {
+    // The transfer of the snapshot takes so long that the next one becomes due.
+    const memory = { ...planMemory(1_024 * MIB, Infinity), aheadBytes: 32 * KIB };
+    const limits = { maxChosenBytes: 32 * KIB, retainedLogBytes: 32 * KIB, maxInflightBytes: 64 * KIB };
+    const sizes = { segmentBytes: 128 * KIB, snapshotBytes: 128 * KIB, snapshotPartBytes: 4 * KIB };
+    const cluster = await new Cluster("mbit=9999/9999/2.5,rtt=0/0/60", { memory, limits, ...sizes }).start();
+    await cluster.fallBehind(48, 8 * KIB, delayMs);
+    const lag = (): number => cluster.leader.appliedSlot - (cluster.computer(3).member?.appliedSlot ?? 0);
+    for (let writes = 0; writes < 230 && lag() > 5; writes++) {
+      cluster.put(8 * KIB, 48);
+      await cluster.pass(37);
+    }
+    expect(cluster.slowestWriteMs).toBeLessThan(50);
+    expect(lag()).toBeLessThanOrEqual(5);
+  },
+);
 
 it("writes wait for a needed voter that lags, once it holds twice its budget of entries that it cannot apply", async () => {
   const memory = { ...planMemory(1_024 * MIB, Infinity), aheadBytes: 32 * KIB };
