@@ -1,5 +1,5 @@
 import type { Service } from "../../api/service.ts";
-import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
+import type { ChangeBatch, HistoryPosition, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { Lane } from "../../net/scheduler/lane.ts";
 import type { AuthState, Identity } from "./identity.ts";
@@ -10,8 +10,7 @@ const SWEEP_MS = 250;
 /** Ends watches whose user may no longer read their range. No event gets through after that. */
 export class WatchGuard {
   readonly #member: { readonly auth: AuthState };
-  /** One callback per watch. It rechecks the permission and ends the watch if necessary. */
-  readonly #reviews = new Set<() => void>();
+  readonly open = new Set<GuardedWatch>();
   readonly #timer = setInterval(() => this.#sweep(), SWEEP_MS).unref();
   readonly #lane = new Lane("watches");
   #sweptAt = 0;
@@ -24,37 +23,7 @@ export class WatchGuard {
   /** Like `Service.watch`. Throws an `AuthError` unless the user may read the whole range. */
   watch(service: Service, identity: Identity, request: WatchRequest, reader: WatchReader): Watch {
     identity.requireRange(request);
-    let allowedAt = this.#stamp;
-    const isAllowed = (): boolean => {
-      const stamp = this.#stamp;
-      if (stamp !== allowedAt && identity.checkRange(request) === null) allowedAt = stamp;
-      return stamp === allowedAt;
-    };
-    const revoke = (): void => {
-      if (!this.#reviews.has(review)) return;
-      close();
-      const mayLogIn = identity.checkRange(request) !== "permissionDenied";
-      reader.ended(new SynodError(mayLogIn ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_FORBIDDEN"));
-    };
-    const review = (): void => (isAllowed() ? undefined : revoke());
-    const close = (): void => {
-      this.#reviews.delete(review);
-      watch.close();
-    };
-    const watch = service.watch(request, {
-      take: (batch) => {
-        if (isAllowed()) return reader.take(batch);
-        // Deferred, because the member is still iterating over its watches.
-        queueMicrotask(revoke);
-        return false;
-      },
-      ended: (error) => {
-        this.#reviews.delete(review);
-        reader.ended(error);
-      },
-    });
-    this.#reviews.add(review);
-    return { from: watch.from, position: () => watch.position(), resume: () => watch.resume(), close };
+    return new GuardedWatch(this, service, identity, request, reader);
   }
 
   close(): void {
@@ -62,20 +31,86 @@ export class WatchGuard {
   }
 
   /** Changes whenever anybody's rights may have changed. */
-  get #stamp(): number {
+  get stamp(): number {
     const { enabled, revision } = this.#member.auth.users;
     return enabled ? revision : 0;
   }
 
   #sweep(): void {
-    if (this.#stamp === this.#sweptAt || this.#isSweeping) return;
-    this.#sweptAt = this.#stamp;
+    if (this.stamp === this.#sweptAt || this.#isSweeping) return;
+    this.#sweptAt = this.stamp;
     this.#isSweeping = true;
-    const reviews = this.#reviews.values();
+    const watches = this.open.values();
     this.#lane.repeat(() => {
-      const { value: review } = reviews.next();
-      review?.();
-      return (this.#isSweeping = review !== undefined);
+      const { value: watch } = watches.next();
+      watch?.review();
+      return (this.#isSweeping = watch !== undefined);
     });
+  }
+}
+
+/** This is a class because closures would cost each watch about 500 bytes more. */
+class GuardedWatch implements Watch, WatchReader {
+  readonly #guard: WatchGuard;
+  readonly #identity: Identity;
+  readonly #request: WatchRequest;
+  readonly #reader: WatchReader;
+  readonly #watch: Watch;
+  #allowedAt: number;
+
+  constructor(guard: WatchGuard, service: Service, identity: Identity, request: WatchRequest, reader: WatchReader) {
+    this.#guard = guard;
+    this.#identity = identity;
+    this.#request = request;
+    this.#reader = reader;
+    this.#allowedAt = guard.stamp;
+    this.#watch = service.watch(request, this);
+    guard.open.add(this);
+  }
+
+  get from(): HistoryPosition {
+    return this.#watch.from;
+  }
+
+  position(): HistoryPosition {
+    return this.#watch.position();
+  }
+
+  resume(): void {
+    this.#watch.resume();
+  }
+
+  close(): void {
+    this.#guard.open.delete(this);
+    this.#watch.close();
+  }
+
+  take(batch: ChangeBatch): boolean {
+    if (this.#isAllowed()) return this.#reader.take(batch);
+    // Deferred, because the member is still iterating over its watches.
+    queueMicrotask(() => this.#revoke());
+    return false;
+  }
+
+  ended(error: SynodError): void {
+    this.#guard.open.delete(this);
+    this.#reader.ended(error);
+  }
+
+  review(): void {
+    if (!this.#isAllowed()) this.#revoke();
+  }
+
+  #isAllowed(): boolean {
+    const { stamp } = this.#guard;
+    if (stamp !== this.#allowedAt && this.#identity.checkRange(this.#request) === null) this.#allowedAt = stamp;
+    return stamp === this.#allowedAt;
+  }
+
+  #revoke(): void {
+    if (!this.#guard.open.has(this)) return;
+    this.close();
+    const mayLogIn = this.#identity.checkRange(this.#request) !== "permissionDenied";
+    this.#reader.ended(new SynodError(mayLogIn ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_FORBIDDEN"));
   }
 }
