@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import type { ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import { createCountedServer } from "../../../src/net/ledger/http-server.ts";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
@@ -11,12 +12,15 @@ import { eventually, rawExchange, rawSocket } from "../../server/http/fixture.ts
 const KIB = 1024;
 const HEAD = "GET / HTTP/1.1\r\nHost: x\r\n";
 
-/** The server echoes bodies at `/echo`. The test answers all other requests. */
+/**
+ * The server echoes bodies at `/echo`. It sends each in one piece, because the load decides where the intake cuts a
+ * body, and a chunk's header would appear there. The test answers all other requests.
+ */
 async function start(): Promise<{ port: number; ledger: Ledger; responses: ServerResponse[] }> {
   const ledger = new Ledger(1024 * 1024 * KIB);
   const responses: ServerResponse[] = [];
   const server = createCountedServer(ledger, {}, (request, response) => {
-    if (request.url === "/echo") request.pipe(response);
+    if (request.url === "/echo") void buffer(request).then((body) => response.end(body));
     else responses.push(response);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
