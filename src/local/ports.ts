@@ -55,7 +55,8 @@ async function listenAnywhere(host: string): Promise<Server> {
 /** A server that listens on the port, or null if the port is taken. */
 function tryListen(host: string, port: number): Promise<Server | null> {
   return new Promise((resolve) => {
-    const server = createServer();
+    // Peers and clients keep dialing a node that is down, and `close` would wait for their connections.
+    const server = createServer((socket) => socket.destroy());
     server.once("error", () => resolve(null));
     server.listen({ host, port, exclusive: true }, () => resolve(server));
   });

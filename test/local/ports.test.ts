@@ -1,8 +1,11 @@
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { findPorts } from "../../src/local/ports.ts";
+import { tryPorts } from "../../src/server/process/try-ports.ts";
+import { freePorts } from "../../tools/harness/free-ports.ts";
 import { Scratch } from "../../tools/harness/program.ts";
 
 const scratch = new Scratch();
@@ -32,4 +35,25 @@ it("a local cluster avoids a port that another program has", async () => {
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
   expect(portOf(await open(port))).not.toBe(port);
+});
+
+// Each holds the first port while it looks for another one.
+it.each([
+  ["a local cluster", (port: number) => findPorts("127.0.0.1", [port, null])],
+  [
+    "a new member",
+    (port: number) =>
+      tryPorts(
+        [
+          { host: "127.0.0.1", port },
+          { host: "localhost", port: 0 },
+        ],
+        join(scratch.folder(), "new"),
+      ),
+  ],
+])("%s does not wait for a client that connects while it tries its ports", async (_, probe) => {
+  const [port = 0] = await freePorts(1);
+  const probed = probe(port);
+  const client = connect(port, "127.0.0.1").on("error", () => {});
+  await Promise.all([probed, new Promise((closed) => client.on("close", closed))]);
 });

@@ -109,7 +109,8 @@ export class Site {
   client(): SynodClient {
     const client = new SynodClient({ endpoints: [this.at.a], timeoutMs: 200_000 });
     client.on("warning", () => {});
-    onTestFinished(() => client.close());
+    // After a failure, a function may still hold its lock. A drain would wait for it.
+    onTestFinished(() => client.close({ timeoutMs: 0 }));
     return client;
   }
 
