@@ -1,5 +1,12 @@
+import { on, once } from "node:events";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import WebSocket from "ws";
+import { CLIENT_PATH, writeWatchRequest } from "../../../src/api/client-protocol.ts";
+import { readReply } from "../../../src/api/replies.ts";
+import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
+import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
+import type { KeyRange } from "../../../src/store/key-range.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
@@ -9,6 +16,7 @@ import { SeparateMembers } from "../../../tools/harness/process/separate-members
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 const WATCHES = 3_000;
+const AT_ONCE = 100;
 
 function usedBytes(): number {
   // The second collection waits until the first one has freed its buffers.
@@ -17,8 +25,35 @@ function usedBytes(): number {
   return heapUsed + arrayBuffers;
 }
 
-// A watch on the etcd port has the most objects.
-it("the ledger charges at least what a watch really takes, and less than twice that", () =>
+/** It keeps nothing for a watch, because the client shares its heap with the member. */
+type OpenWatches = (ranges: KeyRange[]) => Promise<void>;
+
+function overGrpc(client: GrpcClient): OpenWatches {
+  const stream = client.open("Watch/Watch");
+  return async (ranges) => {
+    for (const { start, end } of ranges) stream.send({ create_request: { key: start, range_end: end } });
+    for (const _ of ranges) await stream.next();
+  };
+}
+
+async function overWebSocket(url: string): Promise<OpenWatches> {
+  const socket = new WebSocket(url + CLIENT_PATH);
+  onTestFinished(() => socket.terminate());
+  await once(socket, "open");
+  let [sent, begun] = [0, 0];
+  return async (ranges) => {
+    const writer = new ByteWriter();
+    for (const range of ranges) writeWatchRequest(writer, ++sent, { ...range, from: null, previous: false });
+    socket.send(writer.finish());
+    for await (const [message] of on(socket, "message")) {
+      const reader = new ByteReader(message as Buffer);
+      while (reader.remaining > 0) if (readReply(reader).type === "watching") begun += 1;
+      if (begun === sent) return;
+    }
+  };
+}
+
+it.each(["gRPC", "a WebSocket"])("a watch over %s is charged at least what it takes, and less than twice that", (api) =>
   SeparateMembers.use(async ({ folder }) => {
     const addresses = { listen: "127.0.0.1:0", etcdListen: "127.0.0.1:0" };
     const node = await startNode({ name: "a", data: join(folder, "a"), logLevel: "silent", ...addresses });
@@ -28,13 +63,12 @@ it("the ledger charges at least what a watch really takes, and less than twice t
       await untilHealthy(url);
       const client = new GrpcClient(url);
       onTestFinished(() => client.close());
-      const stream = client.open("Watch/Watch");
+      const open = api === "gRPC" ? overGrpc(client) : await overWebSocket(node.url);
       const costs = async (name: string, keyBytes: number): Promise<number> => {
         const [charged, used] = [await metric(node.url, "synod_client_kept_bytes"), usedBytes()];
-        for (let number = 0; number < WATCHES; number++) {
-          const key = `${name}${number}`.padEnd(keyBytes - 1);
-          stream.send({ create_request: { key: Buffer.from(`${key}a`), range_end: Buffer.from(`${key}b`) } });
-          if (number % 100 === 99) for (let answer = 0; answer < 100; answer++) await stream.next();
+        for (let number = 0; number < WATCHES; number += AT_ONCE) {
+          const keys = Array.from({ length: AT_ONCE }, (_, index) => `${name}${number + index}`.padEnd(keyBytes - 1));
+          await open(keys.map((key) => ({ start: Buffer.from(`${key}a`), end: Buffer.from(`${key}b`) })));
         }
         await client.call("KV/Put", { key: Buffer.from(name) });
         const real = usedBytes() - used;
