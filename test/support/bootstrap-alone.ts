@@ -3,7 +3,10 @@ import type { startNode } from "../../src/etcd/process/start-node.ts";
 import { foundedAt } from "../../src/engine/storage/folder/origin.ts";
 
 /** Makes a member in this process the only voter of a new cluster. */
-export function bootstrapAlone({ service, url }: Awaited<ReturnType<typeof startNode>>): Promise<unknown> {
+export function bootstrapAlone({
+  service,
+  url,
+}: Pick<Awaited<ReturnType<typeof startNode>>, "service" | "url">): Promise<unknown> {
   const { id, name } = service.identity();
   const configuration = { voters: [{ id, name, address: new URL(url).host }], learners: [], removed: [] };
   return service.bootstrap(

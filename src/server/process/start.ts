@@ -187,6 +187,9 @@ class MemberProcess<S extends MemberService> {
       await this.#plugin?.listen();
       await this.#beginUnlessFenced();
     } catch (error) {
+      // A bootstrap can create the member as soon as the first port is open.
+      await this.#service.endBootstraps();
+      await this.#service.member?.stop();
       this.#stopCollecting();
       await this.#plugin?.close();
       await this.#transport?.close();
