@@ -22,6 +22,8 @@ export const CLUSTER_METHODS: readonly Method[] = [
 ];
 
 async function list({ linearizable }: { readonly linearizable: boolean }, { member }: CallContext): Promise<object> {
+  // Without a state, the list would be empty or old, and a client would replace its endpoints with it.
+  if (member.host.service.member === null) await member.replayed();
   await member.catchUpFor(!linearizable);
   return respond(member);
 }

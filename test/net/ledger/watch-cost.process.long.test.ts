@@ -82,4 +82,5 @@ it.each(["gRPC", "a WebSocket"])("a watch over %s is charged at least what it ta
     } finally {
       await node.stop();
     }
-  }));
+  }),
+);
