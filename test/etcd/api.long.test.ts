@@ -312,7 +312,7 @@ test.skipIf(findEtcd() === null).for([["lock"], ["elect", "theirs"]])(
     let output = "";
     etcdctl.stdout.on("data", (data) => (output += data));
     await expect.poll(async () => (await synod.range(`${name}/`, { ownKeys: true })).count).toBe(2);
-    await expect(synod.withLock(name, () => {}, { waitMs: 500 })).rejects.toMatchObject({
+    await expect(synod.withLock(name, () => {}, { waitMs: 5_000 })).rejects.toMatchObject({
       code: "SYNOD_ERR_LOCK_HELD",
     });
     expect(output).toBe("");

@@ -41,7 +41,8 @@ describe("synod lock", () => {
     await holder.says(/held/);
     const [noWait, wait] = [
       synod(["lock", "--no-wait", "codes", "--", "echo", "ran"]),
-      synod(["lock", "--wait", "0.5", "codes", "--", "echo", "ran"]),
+      // The wait includes connecting and joining the queue. If it ends before that, the code is 125.
+      synod(["lock", "--wait", "5", "codes", "--", "echo", "ran"]),
     ];
     expect([await noWait.ended, await wait.ended]).toEqual([113, 114]);
     expect(noWait.output + wait.output).not.toMatch(/ran/);
