@@ -7,7 +7,7 @@ import { freePorts } from "../../tools/harness/free-ports.ts";
 import { bootstrapAlone } from "../support/bootstrap-alone.ts";
 import { temporaryFolder } from "./command/machine.ts";
 
-/** They need no quorum, so a member answers them at the latest when it has given up waiting for a leader. */
+/** These methods describe one member, so it may answer them without a leader. */
 const ABOUT_ITSELF = ["maintenance/status", "maintenance/alarm", "maintenance/defragment"];
 
 it.each(["empty", "fenced"])("a member that starts %s answers only about itself", async (state) => {
