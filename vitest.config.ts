@@ -2,6 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { NODE_FLAGS } from "./src/server/process/size-heap.ts";
 import { pathWithTools } from "./tools/install/path.ts";
 
 /** `npm run test:all` reads the results from this file. */
@@ -36,6 +37,7 @@ const HANGS_MS = 4 * 60_000;
 
 const common = {
   globalSetup,
+  execArgv: [...NODE_FLAGS],
   setupFiles: "tools/harness/seed-fast-check.ts",
   testTimeout: HANGS_MS,
   hookTimeout: HANGS_MS,

@@ -1,7 +1,7 @@
 import { OWN_PROGRAM } from "../../src/local/own-program.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
-import { heapFlags } from "../../src/server/process/size-heap.ts";
+import { heapFlags, NODE_FLAGS } from "../../src/server/process/size-heap.ts";
 import type { Status } from "../../src/api/types.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { LoadProcess } from "../load/process.ts";
@@ -54,9 +54,9 @@ export class SynodSystem implements System {
     } = options;
     this.#load = load;
     this.#profiled = profileFolder !== null;
-    // A profiled member cannot size its own heap.
-    const heap = heapFlags(memoryMib * 1024 * 1024, nodeFlags.join(" "));
-    const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder, ...heap];
+    // A profiled member cannot restart with the flags that it needs.
+    const flags = [...heapFlags(memoryMib * 1024 * 1024, nodeFlags.join(" ")), ...NODE_FLAGS];
+    const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder, ...flags];
     this.#cluster = new LocalCluster({
       nodes: 3,
       keyless: !encrypted && !secure,

@@ -1,14 +1,27 @@
-// A member starts Node.js a second time, so this file imports only what it needs to decide that.
+// Some commands start Node.js a second time, so this file imports only what it needs to decide that.
 import { hasReadableArguments } from "./process-input.ts";
 import { endOnSignalsAsProcess1, ignoreUserSignals } from "./child-command/signals.ts";
+
+/** Besides a member, these commands collect garbage or lock a data folder, so they need `NODE_FLAGS`. */
+const NEEDS_FLAGS = /^(backup|import|recover|fork|dev|kv revert) /;
+
+/** The arguments without the options and their values, such as `kv revert` for `--endpoint URL kv revert`. */
+function commandWords(args: readonly string[]): string[] {
+  return args.filter((word, at) => !word.startsWith("-") && !/^(--[^=]+|-\w)$/.test(args[at - 1] ?? ""));
+}
 
 async function main(): Promise<void> {
   // Programs ask this before they start each member, so it does not wait for the whole command line to load.
   if (process.argv.slice(2).join(" ") === "etcd --version")
     return (await import("../etcd/command/print-version.ts")).printVersion();
+  const isMember = ["node", "etcd"].includes(process.argv[2] ?? "");
+  const needsFlags = isMember || NEEDS_FLAGS.test(`${commandWords(process.argv.slice(2)).join(" ")} `);
   // A restart would hide that an argument is not UTF-8.
-  if (["node", "etcd"].includes(process.argv[2] ?? "") && hasReadableArguments(process.argv))
-    (await import("../server/process/size-heap.ts")).sizeHeap();
+  if (needsFlags && hasReadableArguments(process.argv)) {
+    const { restartWith, sizeHeap } = await import("../server/process/size-heap.ts");
+    if (isMember) sizeHeap();
+    else restartWith();
+  }
   endOnSignalsAsProcess1();
   await (await import("./run-program.ts")).runProgram();
 }

@@ -66,7 +66,8 @@ describe.runIf(findTool("node22") && findTool("node24"))("the packed synod-repli
   it("survives a killed leader on the oldest Node.js, and then each folder moves through a mixed cluster", async () => {
     write("replica.mts", REPLICA);
     const peers = (await freePorts(3)).map((port, index) => `n${index}=127.0.0.1:${port}`).join();
-    const startOn = (node: string, index: number): Program => start(node, "replica.mts", `n${index}`, peers);
+    const startOn = (node: string, index: number): Program =>
+      start(node, "--disable-warning=ExperimentalWarning", "replica.mts", `n${index}`, peers);
     const lines: number[] = [];
     const writeThrough = async (replicas: readonly Program[]): Promise<void> => {
       for (const replica of replicas) {
@@ -103,9 +104,7 @@ describe.runIf(findTool("node22") && findTool("node24"))("the packed synod-repli
 /** The oldest release has these options, but its types lack them. */
 const MISSING_TYPES = `import "node:http";
 declare module "http" { interface ServerOptions<Request, Response> { shouldUpgradeCallback?(request: IncomingMessage): boolean } }
-declare module "zlib" { interface ZstdOptions { pledgedSrcSize?: number } }
-// trimMalloc works without this module.
-declare global { namespace NodeJS { interface Process { getBuiltinModule(id: "node:ffi"): any } } }`;
+declare module "zlib" { interface ZstdOptions { pledgedSrcSize?: number } }`;
 
 // The programs above cannot reach every line.
 it("the sources and the examples use only the API of the oldest Node.js", async () => {

@@ -12,20 +12,30 @@ export interface Link extends CertifiedKey {
   readonly signingKey: x509.X509CrlCreateParams["signingKey"];
 }
 
+export interface Limits {
+  readonly notBefore?: Date;
+  readonly notAfter?: Date;
+  /** The extended key usage, as OIDs. */
+  readonly usages?: string[];
+}
+
 /** Without an issuer, it is a root. A leaf serves both as server and as client, for 127.0.0.1 and `NAME.test`. */
-export async function issue(name: string, kind: "ca" | "leaf", issuer?: Link): Promise<Link> {
+export async function issue(name: string, kind: "ca" | "leaf", issuer?: Link, limits: Limits = {}): Promise<Link> {
+  const { usages, ...dates } = limits;
   const { publicKey, privateKey } = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const hosts = [`${name}.test`, "localhost"].map((value) => ({ type: "dns" as const, value }));
   const own = await x509.X509CertificateGenerator.create({
     subject: `CN=${name}`,
     issuer: issuer?.own.subject ?? `CN=${name}`,
     notBefore: new Date(Date.now() - 60_000),
+    ...dates,
     publicKey,
     signingKey: issuer?.signingKey ?? privateKey,
     signingAlgorithm: ALGORITHM,
     extensions: [
       new x509.BasicConstraintsExtension(kind === "ca", undefined, true),
       new x509.SubjectAlternativeNameExtension([...hosts, { type: "ip", value: "127.0.0.1" }]),
+      ...(usages === undefined ? [] : [new x509.ExtendedKeyUsageExtension(usages)]),
     ],
   });
   const above = issuer === undefined || issuer.own.subject === issuer.own.issuer ? "" : issuer.cert;

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { BaseSequencer, createVitest, type TestCase, type TestSpecification } from "vitest/node";
+import { NODE_FLAGS } from "../../src/server/process/size-heap.ts";
 import { CI_SUITES, files } from "../suites/table.ts";
 import { instrumented, type Mutant, mutantsOf, mutated } from "./mutants.ts";
 
@@ -70,6 +71,7 @@ const vitest = await createVitest(
     exclude: ["**/*.process.test.ts", ...LONG_TESTS_OUTSIDE_CI],
     globalSetup: "test/support/build-first.ts",
     setupFiles: [join(ROOT, "tools/harness/seed-fast-check.ts"), join(import.meta.dirname, "setup.ts")],
+    execArgv: [...NODE_FLAGS],
     reporters: [{}],
     silent: true,
     isolate: false,

@@ -1,5 +1,6 @@
 import { join, relative, resolve } from "node:path";
 import { defineConfig } from "vitest/config";
+import { NODE_FLAGS } from "../../src/server/process/size-heap.ts";
 import { patched } from "./patched.ts";
 import { PLANTS } from "./plants.ts";
 
@@ -22,5 +23,5 @@ export default defineConfig({
     },
   ],
   // A cached module would come without the bug, or with another one: the cache does not know about SYNOD_PLANT.
-  test: { include: ["test/**/*.test.ts"], testTimeout: 30_000, fsModuleCache: false },
+  test: { include: ["test/**/*.test.ts"], execArgv: [...NODE_FLAGS], testTimeout: 30_000, fsModuleCache: false },
 });

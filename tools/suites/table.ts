@@ -78,6 +78,7 @@ const FOLDERS = new Set(files("test/**/*.long.test.ts").map((file) => file.split
 const ON_REAL_PROCESSES = files(
   "test/**/*.process{,.long}.test.ts",
   "test/{process,replica,examples}/*.test.ts",
+  "test/security/certificates/tls-settings.test.ts",
   "test/package/{replica,installed}.long.test.ts",
   "test/{net/node-internals,net/ledger/intake,engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
 );

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { NODE_FLAGS } from "../../server/process/size-heap.ts";
 import { awaitLeader } from "../await-leader.ts";
 import type { LocalNode } from "../local-node.ts";
 import { NodeProcesses } from "../node-processes.ts";
@@ -21,7 +22,7 @@ export class Members extends NodeProcesses implements Actions {
     const network = new Network();
     super({
       folder: mkdtempSync(join(tmpdir(), "synod-test-")),
-      entry: [process.execPath, MEMBER_MAIN],
+      entry: [process.execPath, ...NODE_FLAGS, MEMBER_MAIN],
       proxy: (target, from, to) => network.link(target, from, to),
       readyTimeoutMs: HANGS_MS,
     });

@@ -24,8 +24,9 @@ export class MemberThread {
     this.#worker = new Worker(main, {
       name: `synod ${options.name}`,
       workerData: options,
-      // The application's loaders, agents and credentials are not meant for the member.
-      execArgv: [],
+      // The application's loaders, agents and credentials are not meant for the member. Nor is Node's warning about
+      // `node:sqlite` meant for the application.
+      execArgv: ["--disable-warning=ExperimentalWarning"],
       env: { ...process.env, NODE_OPTIONS: "", SYNOD_CREDENTIALS: "" },
       // V8 counts three spaces of this size toward its young generation.
       resourceLimits: { maxYoungGenerationSizeMb: (3 * youngBytes) / MIB, maxOldGenerationSizeMb: oldBytes / MIB },

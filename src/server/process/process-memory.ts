@@ -1,7 +1,6 @@
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
-import { forceCollection, trimMalloc } from "../../net/node-internals.ts";
 import { type MemoryPlan, planMemory } from "../../engine/member/memory/memory-plan.ts";
 
 /**
@@ -22,10 +21,14 @@ export function allowedBytes(constrained: number, total: number): number {
   return constrained > 0 ? Math.min(constrained, total) : total;
 }
 
-/** Collects garbage now, and returns its memory to the system. That blocks the process for about 50 ms. */
+/**
+ * Frees all unreachable objects and their buffers now, which blocks the process for about 50 ms. It does nothing unless
+ * Node.js runs with `--expose-gc`, which `restartWith` adds.
+ */
 export function collectGarbage(): void {
-  // A member in a worker thread is a guest. V8's flags and the memory of the process belong to its application.
+  // A member in a worker thread is a guest. The memory of the process belongs to its application.
   if (!isMainThread) return;
-  forceCollection();
-  trimMalloc();
+  globalThis.gc?.();
+  // Another thread frees the buffers, and it may be slow. The next collection waits for that.
+  globalThis.gc?.({ type: "minor" });
 }

@@ -1,7 +1,6 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
 import { MAX_MEMORY_MIB } from "../../base/limits.ts";
-import { COMPILE_FLAGS, heapFlag } from "../../net/node-internals.ts";
 import { planHeap } from "../../engine/member/memory/memory-plan.ts";
 import { availableBytes } from "./process-memory.ts";
 
@@ -9,13 +8,24 @@ const MIB = 1024 * 1024;
 
 /** Names a descriptor that this process has inherited, as in `--etcd-key-file /dev/fd/3`. */
 const DESCRIPTOR = /\/(dev|proc\/self)\/fd\/\d/;
+/** The variables that can name a file for synod to read, such as `SYNOD_CREDENTIALS`. */
+const OWN_VARIABLE = /^(SYNOD|ETCD|ETCDCTL|AWS)_|^KUBECONFIG$/;
 
 /**
- * Gives this process the heap that its memory plan needs, following `--memory-mib` in its arguments. V8 reads the sizes
- * only when it starts, so this replaces the program with a new Node.js, and does not return then. The pid and the
- * standard streams stay the same. Call it before anything else has been loaded or opened.
- *
- * If the process cannot be replaced, it keeps its heap, and `planProcessMemory` fits the quota to that.
+ * `collectGarbage` needs the first flag. Without the second, Node.js 22 and 24 warn that `node:sqlite` is experimental
+ * when a data folder is locked, in the middle of a JSON log or a command's output.
+ */
+export const NODE_FLAGS = ["--expose-gc", "--disable-warning=ExperimentalWarning"] as const;
+
+/**
+ * V8 compiles a function at its first call, and drops its code after a long rest. So writes would wait for the compiler
+ * in nearly every election. These flags make V8 compile all at the start and keep it, which takes about 5 MiB.
+ */
+export const COMPILE_FLAGS = ["--no-lazy", "--no-flush-bytecode"] as const;
+
+/**
+ * Restarts a member with the heap that its memory plan needs, following `--memory-mib` in its arguments. If the process
+ * cannot be restarted, it keeps its heap, and `planProcessMemory` fits the quota to that.
  */
 export function sizeHeap(): void {
   const args = process.argv.slice(1);
@@ -23,12 +33,27 @@ export function sizeHeap(): void {
   const variable = args[1] === "etcd" ? process.env["ETCD_MEMORY_MIB"] || undefined : undefined;
   const mib = Number(parseArgs({ args, options, strict: false }).values["memory-mib"] ?? variable);
   const processBytes = Number.isSafeInteger(mib) && mib <= MAX_MEMORY_MIB ? mib * MIB : availableBytes();
-  const flags = heapFlags(processBytes, [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "));
-  if (flags.length === 0 || !canRestart(args)) return;
+  restartWith([...heapFlags(processBytes, givenFlags()), ...COMPILE_FLAGS]);
+}
+
+/**
+ * Replaces the program with a Node.js that has `NODE_FLAGS` and `flags`, because V8 reads its flags only at the start.
+ * The pid and the standard streams stay the same. Call it before anything else has been loaded or opened.
+ *
+ * It returns only if the process has all those flags, or cannot be replaced.
+ */
+export function restartWith(flags: readonly string[] = []): void {
+  const args = process.argv.slice(1);
+  const missing = [...flags, ...NODE_FLAGS].filter((flag) => !givenFlags().includes(flag));
+  if (missing.length === 0 || !canRestart(args)) return;
   flushCompileCache();
   // The flag for SIGUSR1 covers the time until the new program can ignore that signal.
-  const command = [process.execPath, "--disable-sigusr1", ...flags, ...COMPILE_FLAGS, ...process.execArgv, ...args];
+  const command = [process.execPath, "--disable-sigusr1", ...missing, ...process.execArgv, ...args];
   process.execve?.(process.execPath, command, process.env);
+}
+
+function givenFlags(): string {
+  return [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" ");
 }
 
 /** The flags for Node.js that `given` lacks. A size that the user has set stays. */
@@ -44,12 +69,20 @@ export function heapFlags(processBytes: number, given: string): string[] {
   ];
 }
 
+function heapFlag(space: "min-semi" | "max-semi" | "initial-old" | "max-old", bytes: number): string {
+  return `--${space}-space-size=${Math.ceil(bytes / MIB)}`;
+}
+
 /**
  * A restart closes all descriptors but the standard streams, and so the channel to a process manager such as pm2. And a
  * profiler's signal that arrives during the restart kills the process.
  */
 function canRestart(args: readonly string[]): boolean {
-  const needsDescriptors = process.channel !== undefined || args.some((argument) => DESCRIPTOR.test(argument));
+  const settings = [
+    ...args,
+    ...Object.entries(process.env).flatMap(([name, value]) => (OWN_VARIABLE.test(name) ? [value] : [])),
+  ];
+  const needsDescriptors = process.channel !== undefined || DESCRIPTOR.test(settings.join(" "));
   const isProfiled = process.execArgv.some((flag) => /^--(cpu.)?prof$/.test(flag));
   return !needsDescriptors && !isProfiled && process.platform !== "win32" && process.permission?.has("child") !== false;
 }

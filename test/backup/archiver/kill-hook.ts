@@ -4,8 +4,8 @@ import files from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 
 let left = Number(process.env["KILL_AT"]);
-// Its jobs do not count.
-delete process.env["NODE_OPTIONS"];
+// Its jobs do not count. But the archiver restarts Node.js to get `gc`, and must load this file again then.
+if (globalThis.gc !== undefined) delete process.env["NODE_OPTIONS"];
 
 function step(): void {
   if (--left === 0) process.kill(process.pid, "SIGKILL");

@@ -2,7 +2,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
-import { heapFlags } from "../../../src/server/process/size-heap.ts";
+import { heapFlags, NODE_FLAGS } from "../../../src/server/process/size-heap.ts";
 import { findOldNode, Program, Scratch } from "../../../tools/harness/program.ts";
 import { MAIN } from "../../../tools/harness/paths.ts";
 import { foundCluster } from "../../../src/local/found-cluster.ts";
@@ -43,7 +43,7 @@ describe("a member sizes its own heap", () => {
   it.runIf(process.platform === "linux")("it keeps its pid and the options of Node.js", async () => {
     const program = await start([process.execPath, "--no-deprecation", MAIN, ...MEMBER, "--memory-mib", "512"]);
     expect(readFileSync(`/proc/${program.child.pid}/cmdline`, "utf8").split("\0")).toEqual(
-      expect.arrayContaining([...heapFlags(512 * MIB, ""), "--no-lazy", "--no-deprecation"]),
+      expect.arrayContaining([...heapFlags(512 * MIB, ""), ...NODE_FLAGS, "--no-lazy", "--no-deprecation"]),
     );
     program.child.kill();
     expect(await program.ended).toBe(0);

@@ -1,6 +1,5 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
+import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { ALL_KEYS, compareKeys, keysWithPrefix, TO_THE_END } from "../../../src/store/key-range.ts";
 import { keyFromText, keyToText } from "../../../src/store/key.ts";
@@ -214,8 +213,7 @@ describe("memory", () => {
     for (let index = 0; index < 100; index++) del(store, `key ${index}`);
     compact(store, put(store, "last"));
     expect(store.bytes.history).toBeGreaterThan(100 * 40);
-    setFlagsFromString("--expose-gc");
-    (runInNewContext("gc") as () => void)();
+    collectGarbage();
     // V8 calls finalizers in a later task of its own choice.
     await expect.poll(() => (reclaimAll(store), store.bytes.history)).toBe(0);
   });

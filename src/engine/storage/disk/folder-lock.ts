@@ -12,7 +12,6 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { openDatabase } from "../../../net/node-internals.ts";
 
 const DESCRIPTORS = "/dev/fd";
 const SQLITE_BUSY = 5;
@@ -81,7 +80,9 @@ function hasLocks(path: string, tryLock: TryLock): boolean {
  */
 const lockFile: TryLock = (path) => {
   requireWritable(path);
-  const database = openDatabase(path);
+  // Not an import: on Node.js 22 and 24, loading the module prints a warning, also in commands that lock nothing.
+  const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
+  const database = new DatabaseSync(path, { timeout: 0 });
   try {
     // Keep the journal in memory. The transaction creates the database and would otherwise write a journal file first.
     database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
