@@ -8,7 +8,6 @@ export const OTHER_LIMITS = {
     "clients have reached their memory limit with connections, watches, unfinished requests or unread responses; the client that holds the most is refused or closed",
   files:
     "too many open files; the log waits until one is closed. Raise the limit of open files, or close client connections",
-  flood: "a client sends faster than this member reads; its bytes wait for their turn",
   pendingReads: "too many linearizable reads wait on this member; further ones are refused",
   ruleBytes: "a client has reached the maxBytes of its access rule; writes that add more are refused",
   ruleLeases: "a client has reached the maxLeases of its access rule; further leases are refused",

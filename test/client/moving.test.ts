@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { connectionCount, eventually, startApi } from "../server/http/fixture.ts";
+import { connectionsTo, eventually, startApi } from "../server/http/fixture.ts";
 import { start } from "./start.ts";
 
 /** Two members behind one address. The client's first attempt to move meets the member that stops again. */
@@ -41,10 +41,10 @@ it("a client behind a load balancer takes its lock, its watch and an open write 
 });
 
 it("a client with nowhere to go is served on, and does not hold the stop up", async () => {
-  const { client, api } = await start();
+  const { client, api, port } = await start();
   await client.put("key", "before");
   await api.dismissClients();
   await client.put("key", "after");
   await client.close();
-  await eventually(async () => (await connectionCount(api)) === 0, "the end of all connections");
+  await eventually(() => connectionsTo(port).length === 0, "the end of all connections");
 });

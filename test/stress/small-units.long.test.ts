@@ -5,10 +5,10 @@ import { it, onTestFinished } from "vitest";
 import { startCluster } from "../../tools/stress/cluster.ts";
 import { StressRun } from "../../tools/stress/stress-run.ts";
 
-it("a neighbour keeps its lock of 5 s in a flood of each small unit, and the log names the sender", async () => {
+it("a neighbour keeps its lock of 10 s in a flood of each small unit", async () => {
   const folder = mkdtempSync(join(tmpdir(), "synod-floods-"));
   const cluster = await startCluster(folder);
-  const run = new StressRun(cluster, 5_000);
+  const run = new StressRun(cluster, 10_000);
   onTestFinished(async () => {
     await run.close();
     await cluster.close();

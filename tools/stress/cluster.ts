@@ -20,8 +20,6 @@ export interface Cluster {
   peakBytes(name: string): number;
   /** The CPU time of the members' event loops so far, or else the wall clock, which a busy machine distorts. */
   workMs(): number;
-  /** Empty unless the member is local. */
-  logOf(name: string): string;
   close(): Promise<void>;
 }
 
@@ -49,7 +47,6 @@ export async function startCluster(folder: string): Promise<Cluster> {
       const nanoseconds = cluster.list().map(({ pid }) => Number(readProc(pid, "schedstat").split(" ")[0]));
       return nanoseconds.reduce((sum, each) => sum + each) / 1e6 || performance.now();
     },
-    logOf: (name) => readFileSync(cluster.logPath(name), "utf8"),
     close: () => cluster.shutdown(),
   };
 }
@@ -79,7 +76,6 @@ export async function findCluster(urls: string[], etcdUrls: string[], restart: s
       restart === undefined ? null : (name) => promisify(exec)(restart, { env: { ...process.env, MEMBER: name } }),
     peakBytes: () => 0,
     workMs: () => performance.now(),
-    logOf: () => "",
     close: async () => {},
   };
 }

@@ -32,7 +32,7 @@ export async function flood(member: Member, units: Units, during: () => Promise<
 
 /** Opens the connection, and resolves with the function that starts its flood. */
 async function prepare(socket: Socket, units: Units): Promise<() => void> {
-  const { opening = "", unit, record, drips, connections = CONNECTIONS } = units;
+  const { opening = "", unit, record, drips, connections = CONNECTIONS, records: count = RECORDS } = units;
   const seal = await new Promise<Seal | void>((resolve, reject) => {
     socket.on("error", reject).on("close", () => reject(new Error("the member refused a connection")));
     if (record !== undefined) shakeHands(socket, resolve);
@@ -41,12 +41,12 @@ async function prepare(socket: Socket, units: Units): Promise<() => void> {
   let id = -1;
   const next = (): string => (typeof unit === "string" ? unit : unit((id += 2)));
   if (seal) {
-    const records = Array.from({ length: RECORDS / connections }, () => seal(record as number, next()));
+    const records = Array.from({ length: count / connections }, () => seal(record as number, next()));
     return () => socket.write(Buffer.concat(records));
   }
-  const count = Math.floor((drips ? DRIP_BYTES : BLOCK_BYTES) / next().length);
+  const perBlock = Math.floor((drips ? DRIP_BYTES : BLOCK_BYTES) / next().length);
   const send = (): void => {
-    const block = typeof unit === "string" ? unit.repeat(count) : Array.from({ length: count }, next).join("");
+    const block = typeof unit === "string" ? unit.repeat(perBlock) : Array.from({ length: perBlock }, next).join("");
     if (socket.writable) socket.write(block, "latin1", () => void pause(drips ? DRIP_MS : 0).then(send));
   };
   return send;

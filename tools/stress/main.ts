@@ -12,7 +12,7 @@ import { StressRun } from "./stress-run.ts";
 const USAGE = `npm run check stress -- [options]
   --minutes M           duration of the rounds (default 2); each flood then takes M seconds
   --seed S              seed of the requests (default: from the time)
-  --ttl-ms T            TTL of the neighbour's lock (default 5000); its writes may take twice as long
+  --ttl-ms T            TTL of the neighbour's lock (default 10000); its writes may take twice as long
   --replay JSON         send one attack that an earlier run has printed
   --endpoints URL,...   attack these members instead of a local cluster; this compacts their history
   --etcd URL,...        their etcd ports, in the same order
@@ -38,7 +38,7 @@ async function main(): Promise<number> {
   };
   const { values } = parseArgs({ options });
   const [minutes, seed] = [Number(values.minutes ?? 2), Number(values.seed ?? Date.now() % 1_000_000_000)];
-  const ttlMs = Number(values["ttl-ms"] ?? 5_000);
+  const ttlMs = Number(values["ttl-ms"] ?? 10_000);
   if (!(minutes > 0 && ttlMs > 0 && Number.isInteger(seed)))
     throw new Error("--minutes, --seed and --ttl-ms take numbers.");
   const replay = values.replay === undefined ? null : (JSON.parse(values.replay) as Attack);

@@ -10,6 +10,7 @@ import type { LinkProof } from "./link-proof.ts";
 import type { LinkCounters } from "./link-status.ts";
 import { MessageAssembler } from "./message-assembler.ts";
 import { type Frame, type Lane, SendQueue } from "./send-queue.ts";
+import { remoteAddressOf } from "../../net/tcp-socket.ts";
 
 const MAX_REASON_BYTES = 120;
 
@@ -92,7 +93,7 @@ export class Connection {
   }
 
   get remoteAddress(): string | undefined {
-    return this.#socket.remoteAddress;
+    return remoteAddressOf(this.#socket);
   }
 
   /** Starts the handshake. `proven` or `unproven` follows, synchronously if there are no keys. */

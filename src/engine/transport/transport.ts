@@ -20,6 +20,7 @@ import { Peer } from "./peer.ts";
 import type { Lane } from "./send-queue.ts";
 import { WsFactory } from "./ws-factory.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
+import { remoteAddressOf } from "../../net/tcp-socket.ts";
 
 /** The reason for closing a second connection between the same two members. */
 const DUPLICATE_LINK = "the two members already have another link";
@@ -145,7 +146,7 @@ export class Transport {
    */
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer, linked?: () => void): void {
     socket.on("error", () => {});
-    if (this.#state !== "started" || !this.#hasRoomFor(request.socket.remoteAddress)) {
+    if (this.#state !== "started" || !this.#hasRoomFor(remoteAddressOf(request.socket))) {
       socket.destroy();
       return;
     }

@@ -14,6 +14,7 @@ import {
 } from "../../security/certificates/tls-settings.ts";
 import type { TlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { type Dns, namesCaller } from "./certificate-names.ts";
+import { remoteAddressOf } from "../../net/tcp-socket.ts";
 
 export interface PeerTlsOptions {
   /** Without files, the member makes up a certificate, and checks none. */
@@ -78,7 +79,7 @@ export class PeerTls {
     if (!this.verifiesPeers) return null;
     const refusal = refusalOf(socket, this.#loaded.serving, this.#options.allowed);
     if (refusal !== null || this.#options.anyAddress === true || this.#options.unixPeers === true) return refusal;
-    const { remoteAddress = "" } = socket;
+    const remoteAddress = remoteAddressOf(socket) ?? "";
     const certificate = socket.getPeerX509Certificate();
     if (certificate !== undefined && (await namesCaller(certificate, remoteAddress, dns))) return null;
     return `the certificate does not name the caller's address, ${remoteAddress}`;

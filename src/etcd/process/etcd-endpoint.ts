@@ -13,6 +13,7 @@ import { DEFAULT_PROGRESS_MS } from "../defaults.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { PluginHost } from "../../server/process/plugin.ts";
+import { remoteAddressOf } from "../../net/tcp-socket.ts";
 
 export interface EtcdOptions extends RequestOptions, GatewayOptions, EtcdTlsOptions {
   /** The URLs for clients, separated by commas. Default: the listeners, with the host of the member's address. */
@@ -55,7 +56,7 @@ export class EtcdEndpoint {
       policy: tlsPolicy(options),
       allowed: { hostnames: splitList(options.etcdAllowedHostnames) },
       usesCommonNames: options.etcdClientCertAuth !== false,
-      onRefusal: (socket, reason) => parts.gate.refusedConnection(socket.remoteAddress, reason),
+      onRefusal: (socket, reason) => parts.gate.refusedConnection(remoteAddressOf(socket), reason),
       serviceFor: (socket) => this.#serviceFor(socket),
     });
   }

@@ -1,44 +1,54 @@
-import { NO_BYTES } from "./http2/frames.ts";
 import type { Account } from "../ledger/ledger.ts";
 
-/** The bytes of a call that are not delivered yet: `bytes` from `start` to `end`. They are never overwritten. */
+const NO_BYTES: Buffer = Buffer.alloc(0);
+
+/** The bytes of a call that are not delivered yet. The buffer behind them counts in the ledger. */
 export class Inbox {
+  /** They are never overwritten, so a handler may keep a part of them. */
   bytes = NO_BYTES;
-  start = 0;
-  end = 0;
+  /** The size of the unfinished message, if it is known. The buffer grows beyond that only if the data needs it. */
+  expectedBytes = 0;
   readonly #account: Account;
+  /** The free room behind `bytes`. */
+  #room = NO_BYTES;
 
   constructor(account: Account) {
     this.#account = account;
   }
 
   get length(): number {
-    return this.end - this.start;
+    return this.bytes.length;
   }
 
-  /**
-   * Copies the bytes, so that a small slice does not keep a whole read buffer alive. The inbox grows beyond `expected`
-   * bytes only if the data needs it.
-   */
-  append(source: Buffer, start: number, end: number, expected: number): void {
-    if (this.end + end - start > this.bytes.length) {
-      const needed = this.length + end - start;
-      this.#resize(needed <= expected ? Math.min(2 * needed, expected) : 2 * needed);
-    }
-    this.end += source.copy(this.bytes, this.end, start, end);
+  /** Most requests arrive in one chunk, which is not copied. */
+  append(chunk: Buffer): void {
+    const length = this.length + chunk.length;
+    if (this.length === 0) return this.#replace(chunk);
+    if (chunk.length > this.#room.length) this.#grow(length);
+    this.#room = this.#room.subarray(chunk.copy(this.#room));
+    this.bytes = Buffer.from(this.bytes.buffer, this.bytes.byteOffset, length);
   }
 
-  /** Drops everything before `position`. */
-  skipTo(position: number): void {
-    this.start = Math.min(position, this.end);
-    if (this.length < this.bytes.length / 4) this.#resize(this.length);
+  /** Removes the first `length` bytes, and returns them. */
+  take(length: number): Buffer {
+    const { bytes } = this;
+    if (length === bytes.length) this.#replace(NO_BYTES);
+    else this.bytes = bytes.subarray(length);
+    return bytes.subarray(0, length);
   }
 
-  #resize(capacity: number): void {
-    const bytes = capacity === 0 ? NO_BYTES : Buffer.allocUnsafeSlow(capacity);
-    this.#account.charge(capacity - this.bytes.length);
-    this.end = this.bytes.copy(bytes, 0, this.start, this.end);
-    this.start = 0;
+  #grow(length: number): void {
+    const larger = Buffer.allocUnsafeSlow(
+      Math.min(2 * length, length <= this.expectedBytes ? this.expectedBytes : Infinity),
+    );
+    this.#replace(larger.subarray(0, this.bytes.copy(larger)));
+    this.#room = larger.subarray(this.length);
+  }
+
+  #replace(bytes: Buffer): void {
+    if (this.length > 0) this.#account.release(this.bytes);
     this.bytes = bytes;
+    this.#room = NO_BYTES;
+    if (bytes.length > 0) this.#account.hold(bytes);
   }
 }

@@ -3,19 +3,25 @@ import { type Account, CHUNK_BYTES } from "./ledger.ts";
 
 /** A request whose body counts until its response has ended. */
 export class CountedRequest extends IncomingMessage {
-  /** How much of the body has arrived. */
-  receivedBytes = 0;
   /** Set while the response is open. */
   account: Account | null = null;
+  #receivedBytes = 0;
   #countedBytes = 0;
 
   override push(chunk: Buffer | null, encoding?: BufferEncoding): boolean {
     if (chunk !== null) {
-      this.receivedBytes += chunk.length;
+      this.#receivedBytes += chunk.length;
       this.#countedBytes += chunk.length + CHUNK_BYTES;
       this.account?.charge(chunk.length + CHUNK_BYTES);
     }
     return super.push(chunk, encoding);
+  }
+
+  /** How much of the body has arrived since the last call. */
+  takeReceivedBytes(): number {
+    const bytes = this.#receivedBytes;
+    this.#receivedBytes = 0;
+    return bytes;
   }
 
   /** The reader of the body has dropped all but this many bytes. */

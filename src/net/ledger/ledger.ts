@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { strangerAt } from "../../base/shares.ts";
+import { tcpSocketOf } from "../tcp-socket.ts";
 
 /** The limit for a server that admits nobody, such as one for probes. Its callers get a quarter of this. */
 export const SMALL_SERVER_BYTES = 64 * 1024 * 1024;
@@ -85,15 +86,11 @@ export class Ledger {
   }
 
   /** The account of a connection. It opens with the first call, and closes with the socket. */
-  of(socket: Socket): Account {
+  of(stream: Socket): Account {
+    const socket = tcpSocketOf(stream);
     let account = this.#accounts.get(socket);
     if (account === undefined) this.#accounts.set(socket, (account = new Account(this, socket)));
     return account;
-  }
-
-  /** `secure` is the decrypted side of `socket`. Both have the same account. */
-  secured(socket: Socket, secure: Socket): void {
-    this.#accounts.set(secure, this.of(socket));
   }
 
   /** How much more work fits before it is time to slow down and to keep buffers small. */

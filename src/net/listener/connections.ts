@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { Shares } from "../../base/shares.ts";
 import type { Ledger } from "../ledger/ledger.ts";
+import { tcpSocketOf } from "../tcp-socket.ts";
 
 /**
  * Slots that clients cannot use: they are for probes, peers, and connections that have not identified themselves yet.
@@ -19,8 +20,20 @@ interface Entry {
   requests: number;
   /** The client in whose share it counts while it is busy. */
   client: string | null;
-  /** When the connection was made. */
-  readonly sinceMs: number;
+  /** The newest unanswered request. */
+  newest: { readonly complete: boolean } | null;
+  /** When the connection was made, its newest request began, or it became idle. */
+  sinceMs: number;
+}
+
+/** After how many milliseconds a connection is closed. */
+export interface ConnectionTimeouts {
+  /** For the TLS handshake and the headers of the first request. */
+  readonly silentMs: number;
+  /** For the body of a request. */
+  readonly requestMs: number;
+  /** From the last response to the end of the next request's headers. */
+  readonly idleMs: number;
 }
 
 /**
@@ -36,8 +49,6 @@ export class Connections {
   readonly #shares = new Shares();
   /** Both sets are ordered by when the connections started waiting, oldest first. */
   readonly #waiting = { silent: new Set<Socket>(), idle: new Set<Socket>() };
-  /** The underlying connection of each decrypted socket. */
-  readonly #below = new WeakMap<Socket, Socket>();
 
   /** `onLimit` is called for each connection that is closed or refused because of the limit. */
   constructor(ledger: Ledger, limit: number, onLimit: () => void) {
@@ -48,7 +59,7 @@ export class Connections {
 
   /** Accepts a new connection, and closes another one if there are too many. */
   add(socket: Socket): void {
-    this.#entries.set(socket, { phase: "silent", requests: 0, client: null, sinceMs: performance.now() });
+    this.#entries.set(socket, { phase: "silent", requests: 0, client: null, newest: null, sinceMs: performance.now() });
     this.#waiting.silent.add(socket);
     socket.once("close", () => this.#forget(socket));
     this.#ledger.of(socket);
@@ -67,53 +78,61 @@ export class Connections {
 
   /** Counts the connection as idle while it serves a public request, so that it does not use up a client slot. */
   servesPublic(requestSocket: Socket): void {
-    const socket = this.#connection(requestSocket);
+    const socket = tcpSocketOf(requestSocket);
     const entry = this.#entries.get(socket);
     if (entry !== undefined) this.#enter(socket, entry, "idle");
   }
 
-  /** From now on, requests on this connection arrive on the `secure` socket. */
-  secured(socket: Socket, secure: Socket): void {
-    this.#below.set(secure, socket);
-    this.#ledger.secured(socket, secure);
+  /** Called when a connection has finished its TLS handshake. */
+  secured(socket: Socket): void {
     this.#ledger.of(socket).keep(-HANDSHAKE_BYTES);
   }
 
-  /** Closes the connections from which no complete request has arrived for this long. */
-  closeSilent(afterMs: number): void {
-    const beforeMs = performance.now() - afterMs;
-    for (const socket of this.#waiting.silent) {
-      if ((this.#entries.get(socket)?.sinceMs ?? 0) > beforeMs) break;
-      socket.destroy();
+  /** Node's HTTP server enforces such timeouts only if it listens itself. */
+  closeOverdue({ silentMs, requestMs, idleMs }: ConnectionTimeouts): void {
+    const nowMs = performance.now();
+    for (const [socket, { phase, requests, newest, sinceMs }] of this.#entries) {
+      const openMs = newest?.complete === false ? requestMs : Infinity;
+      if (nowMs - sinceMs >= (phase === "silent" ? silentMs : requests === 0 ? idleMs : openMs)) socket.destroy();
     }
   }
 
-  /** A request has arrived. */
-  began(requestSocket: Socket): void {
-    const socket = this.#connection(requestSocket);
+  /** Closes the connections that wait for their next request. */
+  closeIdle(): void {
+    this.closeOverdue({ silentMs: Infinity, requestMs: Infinity, idleMs: 0 });
+  }
+
+  /** The headers of a request have arrived. Without `request`, the connection leaves HTTP/1.1, and stays busy. */
+  began(requestSocket: Socket, request: Entry["newest"] = null): void {
+    const socket = tcpSocketOf(requestSocket);
     const entry = this.#entries.get(socket);
     if (entry === undefined) return;
     entry.requests += 1;
+    entry.newest = request;
+    entry.sinceMs = performance.now();
     this.#enter(socket, entry, "busy");
   }
 
   /** A request was answered. */
   ended(requestSocket: Socket): void {
-    const socket = this.#connection(requestSocket);
+    const socket = tcpSocketOf(requestSocket);
     const entry = this.#entries.get(socket);
     if (entry === undefined) return;
     entry.requests -= 1;
-    if (entry.requests === 0) this.#enter(socket, entry, "idle");
+    if (entry.requests > 0) return;
+    entry.newest = null;
+    entry.sinceMs = performance.now();
+    this.#enter(socket, entry, "idle");
   }
 
   /** Whether no complete request has arrived on this connection yet. */
   isSilent(socket: Socket): boolean {
-    return this.#entries.get(this.#connection(socket))?.phase === "silent";
+    return this.#entries.get(tcpSocketOf(socket))?.phase === "silent";
   }
 
   /** Counts a busy connection in a client's share. Returns false if its request must be refused. */
   admit(requestSocket: Socket, client: string): boolean {
-    const entry = this.#entries.get(this.#connection(requestSocket));
+    const entry = this.#entries.get(tcpSocketOf(requestSocket));
     if (entry === undefined || entry.client !== null) return true;
     if (!this.#shares.admits(client, this.#limit - Math.min(RESERVED, Math.ceil(this.#limit / 2)))) {
       this.#onLimit();
@@ -137,10 +156,6 @@ export class Connections {
       this.#forget(socket);
       account.evict();
     }
-  }
-
-  #connection(requestSocket: Socket): Socket {
-    return this.#below.get(requestSocket) ?? requestSocket;
   }
 
   #enter(socket: Socket, entry: Entry, phase: "busy" | "idle"): void {

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { strangerAt } from "../../base/shares.ts";
+import { tcpSocketOf } from "../tcp-socket.ts";
 import { type Flow, type Party, scheduler, UNAUTHENTICATED } from "./scheduler.ts";
 
 /** A request up to this size takes so little time to parse that it need not wait for a turn. */
@@ -8,7 +9,8 @@ export const SMALL_REQUEST_BYTES = 4 * 1024;
 const lanes = new WeakMap<Socket, Lane>();
 
 /** The lane of a client's connection. Its party is the client's address until `identify` names another. */
-export function laneOf(socket: Socket): Lane {
+export function laneOf(stream: Socket): Lane {
+  const socket = tcpSocketOf(stream);
   let lane = lanes.get(socket);
   if (lane === undefined) lanes.set(socket, (lane = new Lane(strangerAt(socket.remoteAddress), socket)));
   return lane;

@@ -9,9 +9,6 @@ const SLICE_MS = 3;
 const QUANTUM_MS = 0.5;
 /** For how many of its quanta a flow counts as heavy after its last piece of heavy work. */
 const HEAVY_QUANTA = 8;
-/** Quiet connections may pass this much before the clock of a turn starts. Each read counts `READ_BYTES` more. */
-const UNTIMED_BYTES = 2 * 1024;
-const READ_BYTES = 64;
 
 /** The party of all callers that have shown no credentials although they are required. */
 export const UNAUTHENTICATED = "unauthenticated";
@@ -58,7 +55,6 @@ export class Scheduler {
   /** When the running flow or this turn's direct work must stop. Null before the first work of a turn. */
   #untilMs: number | null = null;
   #anticipatedMs = 0;
-  #untimedBytes = 0;
   #ranHeavyFlow = false;
   /** The heavy flows that wait for the end of a rest. Null if there is no rest. */
   #resting: Flow[] | null = null;
@@ -71,15 +67,6 @@ export class Scheduler {
   hasTime(flow?: Flow): boolean {
     if (this.#running === null && (this.#queue.size > 0 || (flow !== undefined && flow.heavyQuanta > 0))) return false;
     return this.#nowMs() < (this.#untilMs ?? this.#beginTurn());
-  }
-
-  /**
-   * Whether a few bytes may overtake the queue. All quiet connections share the direct time of a turn, so a crowd of
-   * them cannot make it long. Most turns of a calm member need neither the clock nor a slice.
-   */
-  admitsQuiet(bytes: number, overtimeMs = 0): boolean {
-    this.#untimedBytes += bytes + READ_BYTES;
-    return this.#untimedBytes <= UNTIMED_BYTES || this.#nowMs() - overtimeMs < (this.#untilMs ?? this.#beginTurn());
   }
 
   /** For a moment, all work of the flow waits for its turns, and rests if the member is short of CPU. */
@@ -125,7 +112,6 @@ export class Scheduler {
     const endMs = this.#nowMs() + SLICE_MS;
     while (this.#queue.size > 0 && this.#nowMs() < endMs) this.#runQuantum();
     this.#untilMs = null;
-    this.#untimedBytes = 0;
     if (this.#ranHeavyFlow && this.#resting === null) this.#rest(this.#loop.restMs());
     this.#ranHeavyFlow = false;
     if (this.#queue.size > 0) this.#beginTurn();

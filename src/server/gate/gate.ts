@@ -16,6 +16,7 @@ import { Policy } from "./policy.ts";
 import { nameOf, type Principal } from "../../security/access/principal.ts";
 import type { SecurityFiles } from "../../security/access/tls-and-access-files.ts";
 import type { SecurityStatus } from "../../security/access/security-status.ts";
+import { remoteAddressOf } from "../../net/tcp-socket.ts";
 
 export interface GateOptions extends AuditOutput {
   readonly service: Service;
@@ -86,7 +87,7 @@ export class Gate implements AccessControl {
   admit(request: IncomingMessage): Caller | Promise<Caller> {
     const { socket } = request;
     const { authorization } = request.headers;
-    const address = socket.remoteAddress;
+    const address = remoteAddressOf(socket);
     const fingerprint = this.#proven.get(socket);
     if (fingerprint !== undefined) return this.#callerOf({ kind: "clusterKey", fingerprint }, address);
     const encrypted = socket instanceof TLSSocket;
@@ -108,7 +109,7 @@ export class Gate implements AccessControl {
   }
 
   forAnonymous(socket: Socket): Caller {
-    const address = socket.remoteAddress;
+    const address = remoteAddressOf(socket);
     return this.#sharedCaller(this.#anonymous(socket instanceof TLSSocket, address), address);
   }
 
@@ -140,7 +141,7 @@ export class Gate implements AccessControl {
       }
     }
     const refusal = new SynodError("SYNOD_ERR_UNTRUSTED", "The proof matches no key of this member.");
-    return this.#refuse(refusal, socket.remoteAddress);
+    return this.#refuse(refusal, remoteAddressOf(socket));
   }
 
   /** Logs and counts a link from somebody who did not prove to be a member. */

@@ -4,6 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Protocols, Serve } from "../../net/listener/listener.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
 import { refuseSocket } from "./http-errors.ts";
+import { remoteAddressOf } from "../../net/tcp-socket.ts";
 
 const MIN_VERSION = "TLSv1.3";
 
@@ -17,7 +18,7 @@ export interface RequiredTls {
 }
 
 /** Accepts TLS on the same port as plain HTTP. `newer` gives the certificate that replaces `credentials`, if any. */
-export function acceptTls(credentials: CertifiedKey, newer: () => CertifiedKey | null): (readHttp: Serve) => Protocols {
+export function acceptTls(credentials: CertifiedKey, newer: () => CertifiedKey | null, readHttp: Serve): Protocols {
   const tls = createServer({ ...credentials, minVersion: MIN_VERSION, ALPNProtocols: ["http/1.1"] });
   let inUse = credentials;
   const renewed = (): TlsServer => {
@@ -26,13 +27,13 @@ export function acceptTls(credentials: CertifiedKey, newer: () => CertifiedKey |
     inUse = current;
     return tls;
   };
-  return (readHttp) => ({ plain: readHttp, tls: { server: renewed, secured: readHttp } });
+  return { plain: readHttp, tls: { server: renewed, secured: readHttp } };
 }
 
 /** Reads requests only from callers that pass `rules`. */
 export function requireTls(rules: RequiredTls, readHttp: Serve): Protocols {
   const refuse = (socket: Socket, code: "SYNOD_ERR_TLS_REQUIRED" | "SYNOD_ERR_UNTRUSTED", reason: string): void => {
-    rules.refused(socket.remoteAddress, reason);
+    rules.refused(remoteAddressOf(socket), reason);
     refuseSocket(socket.resume(), new SynodError(code, `The peer port refuses this caller: ${reason}.`));
   };
   const check = async (secure: TLSSocket): Promise<void> => {
@@ -45,7 +46,8 @@ export function requireTls(rules: RequiredTls, readHttp: Serve): Protocols {
     tls: {
       server: () => rules.server(),
       secured: (secure) => void check(secure),
-      failed: (secure, { code, message }) => rules.refused(secure.remoteAddress, `TLS failed with ${code ?? message}`),
+      failed: (secure, { code, message }) =>
+        rules.refused(remoteAddressOf(secure), `TLS failed with ${code ?? message}`),
     },
   };
 }

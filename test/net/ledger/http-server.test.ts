@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import { globSync, readFileSync } from "node:fs";
 import type { ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, Socket } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
+import { CountedRequest } from "../../../src/net/ledger/http-messages.ts";
 import { createCountedServer } from "../../../src/net/ledger/http-server.ts";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { eventually, rawExchange, rawSocket } from "../../server/http/fixture.ts";
@@ -12,12 +13,9 @@ import { eventually, rawExchange, rawSocket } from "../../server/http/fixture.ts
 const KIB = 1024;
 const HEAD = "GET / HTTP/1.1\r\nHost: x\r\n";
 
-/**
- * The server echoes bodies at `/echo`. It sends each in one piece, because the load decides where the intake cuts a
- * body, and a chunk's header would appear there. The test answers all other requests.
- */
-async function start(): Promise<{ port: number; ledger: Ledger; responses: ServerResponse[] }> {
-  const ledger = new Ledger(1024 * 1024 * KIB);
+/** The server echoes bodies at `/echo`, each in one piece. The test answers all other requests. */
+async function start(limit = 1024 * KIB * KIB): Promise<{ port: number; ledger: Ledger; responses: ServerResponse[] }> {
+  const ledger = new Ledger(limit);
   const responses: ServerResponse[] = [];
   const server = createCountedServer(ledger, {}, (request, response) => {
     if (request.url === "/echo") void buffer(request).then((body) => response.end(body));
@@ -69,15 +67,22 @@ it.each([
     `${HEAD}Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n${"abcde:\r\n".repeat(950)}`,
     50 * KIB,
   ],
-  ["a body in tiny chunks", `${HEAD}Transfer-Encoding: chunked\r\n\r\n${"1\r\na\r\n".repeat(1_000)}`, 500 * KIB],
 ])("counts the objects for %s", async (_, text, bytes) => {
   const { port, ledger } = await start();
   (await rawSocket(port)).write(text);
   await eventually(() => ledger.used > bytes, "they count");
 });
 
-it("closes a connection whose body of tiny chunks fills the ledger", async () => {
-  const socket = (await rawSocket((await start()).port)).resume();
+it("counts the object of each chunk of a body", () => {
+  const [ledger, socket] = [new Ledger(1024 * KIB * KIB), new Socket()];
+  const request = Object.assign(new CountedRequest(socket), { account: ledger.of(socket) });
+  // Whether Node.js joins the chunks of one read depends on its version, so the test is the parser here.
+  for (let chunk = 0; chunk < 1_000; chunk++) request.push(Buffer.of(1));
+  expect(ledger.used).toBeGreaterThan(500 * KIB);
+});
+
+it("closes a connection whose unread body fills the ledger", async () => {
+  const socket = (await rawSocket((await start(128 * KIB)).port)).resume();
   socket.write(`${HEAD}Transfer-Encoding: chunked\r\n\r\n${"1\r\na\r\n".repeat(40_000)}`);
   await eventually(() => socket.closed, "it is closed");
 });

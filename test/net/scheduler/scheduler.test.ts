@@ -112,17 +112,6 @@ test("work runs directly only while nothing is queued and the turn has time left
   expect(other.scheduler.hasTime()).toBe(false);
 });
 
-test("quiet connections overtake the queue, but 1,000 of them make no long turn", () => {
-  const loop = new Loop();
-  loop.busy("a");
-  for (let turn = 0; turn < 3; turn++) {
-    const beganMs = loop.nowMs;
-    times(1_000, () => loop.scheduler.admitsQuiet(10) && (loop.nowMs += STEP_MS));
-    expect(loop.nowMs - beganMs).toBeCloseTo(8, 0);
-    loop.turn();
-  }
-});
-
 test("heavy flows rest as long as the throttle says, and still share their time fairly", () => {
   const loop = new Loop();
   loop.restMs = 24;

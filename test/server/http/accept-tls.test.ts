@@ -10,7 +10,7 @@ import { WebSocket } from "ws";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import type { ApiOptions } from "../../../src/server/http/server.ts";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
-import { connectionCount, eventually, rawSocket, type Running, startApi } from "./fixture.ts";
+import { connectionsTo, eventually, rawSocket, type Running, startApi } from "./fixture.ts";
 
 const CREDENTIALS = selfSigned();
 const PEERS = "/peer";
@@ -55,13 +55,13 @@ describe("a member's port", () => {
   });
 
   it("refuses TLS before version 1.3, and data that only looks like TLS", async () => {
-    const { api, port } = await startTlsApi();
+    const { port } = await startTlsApi();
     const old = connect({ host: "127.0.0.1", port, rejectUnauthorized: false, maxVersion: "TLSv1.2" });
     await expect(once(old, "secureConnect")).rejects.toMatchObject({ code: "ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION" });
     const garbage = await rawSocket(port);
     garbage.resume().write(Buffer.alloc(1_000, 0x16));
     await once(garbage, "close");
-    await eventually(async () => (await connectionCount(api)) === 0, "both connections are closed");
+    await eventually(() => connectionsTo(port).length === 0, "both connections are closed");
   });
 
   it.each([
@@ -73,11 +73,10 @@ describe("a member's port", () => {
     vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
     onTestFinished(() => void vi.useRealTimers());
     const headersTimeoutMs = 60_000;
-    const { api, port } = await startTlsApi({ headersTimeoutMs });
-    const [[accepted], socket] = await Promise.all([
-      once(api.server, "connection") as Promise<[Socket]>,
-      rawSocket(port),
-    ]);
+    const { port } = await startTlsApi({ headersTimeoutMs });
+    const socket = await rawSocket(port);
+    await eventually(() => connectionsTo(port).length === 1, "the connection is accepted");
+    const accepted = connectionsTo(port)[0] as Socket;
     for (const bytes of [first + later, later]) {
       expect(accepted.destroyed).toBe(false);
       socket.resume().write(bytes);
@@ -85,19 +84,19 @@ describe("a member's port", () => {
       vi.advanceTimersByTime(headersTimeoutMs * 0.9);
     }
     expect(accepted.destroyed).toBe(true);
-    await eventually(async () => (await connectionCount(api)) === 0, "the connection is closed");
+    await eventually(() => connectionsTo(port).length === 0, "the connection is closed");
   });
 
   it("closes the oldest of too many unfinished handshakes, so that peers get through", async () => {
     let limits = 0;
-    const { api, port, url } = await startTlsApi({ ledger: new Ledger(64 * 1024 * 1024, () => limits++) });
+    const { port, url } = await startTlsApi({ ledger: new Ledger(64 * 1024 * 1024, () => limits++) });
     const half: Socket[] = [];
     for (let number = 0; number < 300; number++) {
       const socket = await rawSocket(port);
       socket.resume().write(HALF_HELLO);
       half.push(socket);
     }
-    await eventually(async () => (await connectionCount(api)) === 256, "256 are left");
+    await eventually(() => connectionsTo(port).length === 256, "256 are left");
     expect(half[0]?.closed).toBe(true);
     expect(half.at(-1)?.closed).toBe(false);
     expect(limits).toBe(300 - 256);

@@ -13,7 +13,7 @@ import { readReply, type Reply } from "../../../src/api/replies.ts";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
-import { connectionCount, eventually, startApi } from "./fixture.ts";
+import { connectionsTo, eventually, startApi } from "./fixture.ts";
 import { keysWithPrefix } from "../../../src/store/key-range.ts";
 import { getQuery } from "../../../src/store/queries.ts";
 import { TIME_BALLOT } from "../../store/helpers.ts";
@@ -225,7 +225,7 @@ describe("a client connection", () => {
     // The test sends the probes, because a busy machine can delay the responsive client's pong beyond any interval.
     vi.useFakeTimers({ toFake: ["setInterval"] });
     onTestFinished(() => void vi.useRealTimers());
-    const { endpoint, api } = await startApi({ clientProbeMs: 20 });
+    const { endpoint, port } = await startApi({ clientProbeMs: 20 });
     const silent = new WebSocket(`ws://${endpoint}/v1/client`, { autoPong: false });
     silent.on("error", () => {});
     await once(silent, "open");
@@ -239,7 +239,7 @@ describe("a client connection", () => {
     await once(silent, "close");
     expect(lively.socket.readyState).toBe(WebSocket.OPEN);
     // The client sees the end of the connection before the server has closed its own socket.
-    await eventually(async () => (await connectionCount(api)) === 1, "the server notices");
+    await eventually(() => connectionsTo(port).length === 1, "the server notices");
   });
 
   it("closes after a message that is too large, or text", async () => {
@@ -280,7 +280,7 @@ describe("a client connection", () => {
   });
 
   it("can be cut off while requests are outstanding", async () => {
-    const { endpoint, service, api } = await startApi();
+    const { endpoint, service, port } = await startApi();
     service.holding = true;
     const client = await RawClient.open(endpoint);
     const writer = new ByteWriter();
@@ -288,7 +288,7 @@ describe("a client connection", () => {
     client.socket.send(writer.finish());
     await eventually(() => service.heldCount === 1, "the request is there");
     client.socket.terminate();
-    await eventually(async () => (await connectionCount(api)) === 0, "the server notices");
+    await eventually(() => connectionsTo(port).length === 0, "the server notices");
     service.release();
   });
 

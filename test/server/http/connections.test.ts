@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import WebSocket from "ws";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
-import { errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
+import { connectionsTo, errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 /** Half of these connections are for clients with a request or a WebSocket. */
 const LIMIT = 8;
@@ -85,11 +85,27 @@ describe("a member's port at its limit of connections", () => {
   });
 
   it("closes a connection that does not finish its headers in time", async () => {
-    const { api, port } = await startApi({ headersTimeoutMs: 200 });
-    expect(api.server.headersTimeout).toBe(200);
+    const { port } = await startApi({ headersTimeoutMs: 200 });
     const socket = await rawSocket(port);
     socket.resume().write("GET /healthz HTTP/1.1\r\nHost: x\r\n");
     await eventually(() => socket.closed, "the connection is closed");
+  });
+
+  it.each([
+    ["the body of a request", "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\na", 60_000],
+    ["the headers of its second request", "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\nGET /healthz HT", 65_000],
+  ])("closes a connection that does not finish %s in time", async (_, text, timeoutMs) => {
+    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { port, url } = await startApi({ headersTimeoutMs: 10_000 });
+    (await rawSocket(port)).resume().write(text);
+    await eventually(() => connectionsTo(port)[0]?.bytesRead === text.length, "the bytes arrive");
+    const [accepted] = connectionsTo(port);
+    await fetch(`${url}/healthz`);
+    vi.advanceTimersByTime(timeoutMs - 1_000);
+    expect(accepted?.destroyed).toBe(false);
+    vi.advanceTimersByTime(1_000);
+    expect(accepted?.destroyed).toBe(true);
   });
 
   it("closes a connection that pipelines requests without limit", async () => {

@@ -1,3 +1,4 @@
+import { subscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
@@ -67,9 +68,11 @@ export async function eventually(condition: () => boolean | Promise<boolean>, wh
   }
 }
 
-/** The number of open sockets of the server, including WebSockets. */
-export function connectionCount(api: Api): Promise<number> {
-  return new Promise((resolve, reject) => {
-    api.server.getConnections((error, count) => (error === null ? resolve(count) : reject(error)));
-  });
-}
+const accepted = new Set<Socket>();
+subscribe("net.server.socket", (message) => {
+  const { socket } = message as { socket: Socket };
+  accepted.add(socket.once("close", () => accepted.delete(socket)));
+});
+
+/** The server's ends of the open connections to `port`, including WebSockets. */
+export const connectionsTo = (port: number): Socket[] => [...accepted].filter(({ localPort }) => localPort === port);

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
-import { connectionCount, errorOf, eventually, json, rawExchange, rawSocket, startApi } from "./fixture.ts";
+import { connectionsTo, errorOf, eventually, json, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 const MAX_VALUE_BYTES = 1536 * 1024;
 
@@ -307,13 +307,13 @@ describe("errors of the service", () => {
 
 describe("a client that disconnects", () => {
   it("does not cancel its write", async () => {
-    const { url, port, service, api } = await startApi();
+    const { url, port, service } = await startApi();
     service.holding = true;
     const socket = await rawSocket(port);
     socket.write("PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\n1");
     await eventually(() => service.heldCount === 1, "the write reaches the service");
     socket.destroy();
-    await eventually(async () => (await connectionCount(api)) === 0, "the server notices");
+    await eventually(() => connectionsTo(port).length === 0, "the server notices");
     service.release();
     expect(await (await fetch(`${url}/v1/kv/a`)).text()).toBe("1");
   });

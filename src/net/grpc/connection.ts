@@ -1,0 +1,95 @@
+import { constants, performServerHandshake, type ServerHttp2Session } from "node:http2";
+import type { Socket } from "node:net";
+import type { Account } from "../ledger/ledger.ts";
+import { Stream, type StreamHost } from "./stream.ts";
+
+/** The limit for open streams on one connection. Clients queue further calls. */
+export const MAX_STREAMS = 16_384;
+const MAX_HEADER_BYTES = 32 * 1024;
+/** The windows of the streams already bound memory, so that of the connection is large enough not to throttle them. */
+const RECEIVE_WINDOW = 16 * 1024 * 1024;
+const SESSION_OPTIONS = {
+  // The ledger bounds unsent responses. Node's default of 10 MB would refuse calls while one large response is sent.
+  maxSessionMemory: 4096,
+  // By default, a program that cancels over 1,000 watches at once loses its connection.
+  streamResetBurst: 2 * MAX_STREAMS,
+  streamResetRate: 5000,
+};
+/** The memory of a session, with its header tables and the unfinished headers of one request. Most of it is native. */
+const SESSION_BYTES = 24 * 1024;
+
+/** A silent client gets a ping after the first time, and counts as dead after the second. No sync is in between. */
+const PING_AFTER_SECONDS = 30;
+const DEAD_AFTER_SECONDS = 60;
+/** Against clients that connect and stay silent. Their settings need a few round trips at most. */
+const PREFACE_SECONDS = 10;
+/** How many bytes of frames may pile up unseen in paused streams; see `#countPausedStreams`. */
+const UNSEEN_BYTES = 256 * 1024;
+
+/** The server's side of one HTTP/2 connection. `node:http2` speaks the protocol, and this class bounds its costs. */
+export class Connection implements StreamHost {
+  readonly socket: Socket;
+  readonly account: Account;
+  readonly streams = new Set<Stream>();
+  /** Resolves when the connection has closed. */
+  readonly closed: Promise<void>;
+  /** In seconds. It counts ticks, so that a pause of this process does not count against the client. */
+  age = 0;
+  seenBytes = 0;
+  readonly #session: ServerHttp2Session;
+  #hasSettings = false;
+  #heard = { bytes: 0, age: 0 };
+
+  constructor(socket: Socket, account: Account, maxStreams: number, serve: (stream: Stream) => void) {
+    this.socket = socket;
+    this.account = account;
+    const settings = { maxConcurrentStreams: maxStreams, maxHeaderListSize: MAX_HEADER_BYTES };
+    const session = (this.#session = performServerHandshake(socket, { ...SESSION_OPTIONS, settings }));
+    this.closed = new Promise((resolve) => socket.once("close", () => resolve()));
+    session.setLocalWindowSize(RECEIVE_WINDOW);
+    // A socket that was accepted with `pauseOnConnect`, or whose first bytes were peeked at, may have stopped reading.
+    socket.read(0);
+    session.on("error", () => socket.destroy());
+    session.once("remoteSettings", () => (this.#hasSettings = true));
+    session.on("stream", (source, headers) => {
+      source.on("error", () => {});
+      if (source.closed || source.destroyed) return;
+      if (account.admits(0)) serve(new Stream(this, source, headers));
+      else source.close(constants.NGHTTP2_REFUSED_STREAM);
+    });
+    account.keep(SESSION_BYTES);
+  }
+
+  /** Call this every second. */
+  tick(): void {
+    if (this.socket.bytesRead > this.#heard.bytes) this.#heard = { bytes: this.socket.bytesRead, age: this.age };
+    const silence = ++this.age - this.#heard.age;
+    if (silence >= DEAD_AFTER_SECONDS || (!this.#hasSettings && this.age >= PREFACE_SECONDS)) return this.destroy();
+    if (silence === PING_AFTER_SECONDS && !this.#session.destroyed) this.#session.ping(() => {});
+    for (const stream of this.streams) stream.listener?.tick();
+    this.#countPausedStreams();
+  }
+
+  /** Tells the client to open no more streams here. The connection closes after the last open stream. */
+  drain(): void {
+    this.#session.close();
+  }
+
+  destroy(): void {
+    this.#session.destroy();
+    this.socket.destroy();
+  }
+
+  /**
+   * Node buffers each DATA frame of a paused stream as an object of its own, and tells nobody. A window of tiny frames
+   * thus takes far more memory than its charge. So once many bytes have arrived that were no payload, the paused
+   * streams hand over their buffers, which the ledger then counts.
+   */
+  #countPausedStreams(): void {
+    const paused = [...this.streams].filter(({ bufferedBytes }) => bufferedBytes > 0);
+    const payloadBytes = paused.reduce((sum, { bufferedBytes }) => sum + bufferedBytes, this.seenBytes);
+    if (paused.length > 0 && this.socket.bytesRead - payloadBytes < UNSEEN_BYTES) return;
+    for (const stream of paused) stream.readBuffer();
+    this.seenBytes = this.socket.bytesRead;
+  }
+}

@@ -1,0 +1,197 @@
+import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from "node:http2";
+import type { Socket } from "node:net";
+import { type Account, CHUNK_BYTES } from "../ledger/ledger.ts";
+
+/** The memory of an open stream and its handler, and that of each header beyond its text. */
+const STREAM_BYTES = 6 * 1024;
+const HEADER_BYTES = 64;
+/** Node buffers up to 64 KiB for a paused stream, and the client may then still send one window of 64 KiB. */
+export const PAUSED_BYTES = 128 * 1024;
+/** Pausing costs `PAUSED_BYTES`, so a stream goes on reading until about one full frame waits for its listener. */
+const PAUSE_AFTER_BYTES = 16_000;
+const CONGESTED_BYTES = 256 * 1024;
+
+/** The connection, as a stream sees it. */
+export interface StreamHost {
+  readonly socket: Socket;
+  readonly account: Account;
+  readonly streams: Set<Stream>;
+  /** The connection's age in seconds. */
+  readonly age: number;
+  /** Each stream adds the bytes of the request body that it has received. */
+  seenBytes: number;
+}
+
+/** Serves the request of one stream. */
+export interface StreamListener {
+  /** The next part of the body. It may be a view into a larger buffer. */
+  received(chunk: Buffer): void;
+  /** The body is complete. A request that the client cancels never ends. */
+  ended(): void;
+  /** The stream is no longer congested. */
+  drained(): void;
+  /** Called every second. */
+  tick(): void;
+  /** The server is shutting down. */
+  stopping(): void;
+  closed(): void;
+}
+
+/** A stream of `node:http2` whose memory counts in the ledger. After it has closed, its methods do nothing. */
+export class Stream {
+  readonly host: StreamHost;
+  readonly headers: IncomingHttpHeaders;
+  listener: StreamListener | undefined;
+  readonly #source: ServerHttp2Stream;
+  #chargedBytes = 0;
+  /** How much has arrived since `pause`. Null while the listener wants data. */
+  #unwantedBytes: number | null = null;
+  #isPaused = false;
+  /** The writes that the socket has not taken yet, and the connection's age when the oldest of them began to wait. */
+  readonly #unsent = { bytes: 0, sinceAge: 0 };
+  #isCongested = false;
+
+  constructor(host: StreamHost, source: ServerHttp2Stream, headers: IncomingHttpHeaders) {
+    this.host = host;
+    this.headers = headers;
+    this.#source = source;
+    host.streams.add(this);
+    source.on("data", (chunk: Buffer | string) => this.#receive(chunk));
+    // Node also ends the request when the client cancels it.
+    source.on("end", () => source.closed || this.listener?.ended());
+    // A cancelled stream would otherwise stay open until its paused request is read.
+    source.on("aborted", () => this.#close());
+    source.on("close", () => this.#close());
+    let bytes = STREAM_BYTES;
+    for (const name in headers) bytes += HEADER_BYTES + name.length + String(headers[name]).length;
+    this.#charge(bytes);
+  }
+
+  get isClosed(): boolean {
+    return this.#source.closed || this.#source.destroyed || this.host.account.isClosed;
+  }
+
+  get headersSent(): boolean {
+    return this.#source.headersSent;
+  }
+
+  /** True from when too much waits to be sent until the listener's `drained`. */
+  get congested(): boolean {
+    return this.#isCongested;
+  }
+
+  /** For how many seconds the client has left the oldest unsent write unread. */
+  get delay(): number {
+    return this.#unsent.bytes > 0 ? this.host.age - this.#unsent.sinceAge : 0;
+  }
+
+  /** The part of the request that Node holds because the stream is paused. */
+  get bufferedBytes(): number {
+    return this.#source.readableLength;
+  }
+
+  /** Passes that part to the listener. */
+  readBuffer(): void {
+    this.#source.read(this.bufferedBytes);
+  }
+
+  /** Lets flow control hold the client back. A little more data still reaches the listener. */
+  pause(): void {
+    this.#unwantedBytes ??= 0;
+  }
+
+  resume(): void {
+    this.#unwantedBytes = null;
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    this.#charge(-PAUSED_BYTES);
+    this.#source.resume();
+  }
+
+  /** Starts the response. With `waitForTrailers`, `end` needs trailers. */
+  respond(headers: OutgoingHttpHeaders, options: { waitForTrailers?: boolean } = {}): void {
+    if (!this.isClosed) this.#source.respond(headers, options);
+  }
+
+  /** Sends `parts`, and charges them until they are sent. If `sent` is given, the caller answers for their memory. */
+  write(parts: readonly (Uint8Array | string)[], sent?: () => void): void {
+    const [source, unsent] = [this.#source, this.#unsent];
+    if (this.isClosed) return;
+    const bytes = parts.reduce((sum, { length }) => sum + length + CHUNK_BYTES, 0);
+    const written = (): void => {
+      unsent.bytes -= bytes;
+      unsent.sinceAge = this.host.age;
+      if (sent === undefined) this.#charge(-bytes);
+      else sent();
+      if (unsent.bytes > 0 || !this.#isCongested) return;
+      this.#isCongested = false;
+      this.listener?.drained();
+    };
+    if (unsent.bytes === 0) unsent.sinceAge = this.host.age;
+    unsent.bytes += bytes;
+    this.#isCongested ||= unsent.bytes >= CONGESTED_BYTES || this.host.account.ledger.tight;
+    source.cork();
+    parts.forEach((part, index) => source.write(part, index === parts.length - 1 ? written : undefined));
+    source.uncork();
+    if (sent === undefined) this.#charge(bytes);
+  }
+
+  /** Ends the response after everything that was written. The rest of the request is discarded. */
+  end(trailers?: OutgoingHttpHeaders): void {
+    const source = this.#source;
+    this.resume();
+    if (this.isClosed) return;
+    const sendTrailers = (): void => {
+      source.sendTrailers(trailers ?? {});
+      this.#stopRequest();
+    };
+    source.once("wantTrailers", sendTrailers).end();
+  }
+
+  /** Sends a whole response that has no body. */
+  endWithHeaders(headers: OutgoingHttpHeaders): void {
+    this.resume();
+    if (this.isClosed) return;
+    this.#source.respond(headers, { endStream: true });
+    this.#stopRequest();
+  }
+
+  /** Cancels the stream with one of the `NGHTTP2_…` error codes. */
+  reset(code: number): void {
+    this.#source.close(code);
+    this.#close();
+  }
+
+  /** A server that has sent its whole response may ask the client to stop sending (RFC 9113, section 8.1). */
+  #stopRequest(): void {
+    if (!this.#source.readableEnded) setImmediate(() => this.#source.close(constants.NGHTTP2_NO_ERROR));
+  }
+
+  #receive(data: Buffer | string): void {
+    const chunk = typeof data === "string" ? Buffer.from(data, "latin1") : data;
+    this.host.seenBytes += chunk.length;
+    this.listener?.received(chunk);
+    if (this.#unwantedBytes === null || this.#isPaused) return;
+    this.#unwantedBytes += chunk.length;
+    if (this.#unwantedBytes < PAUSE_AFTER_BYTES) return;
+    this.#isPaused = true;
+    // Each buffered chunk would keep a whole read of the socket alive. Strings are copies.
+    this.#source.pause().setEncoding("latin1");
+    this.#charge(PAUSED_BYTES);
+  }
+
+  #charge(bytes: number): void {
+    if (!this.host.streams.has(this)) return;
+    this.#chargedBytes += bytes;
+    this.host.account.charge(bytes);
+  }
+
+  #close(): void {
+    this.resume();
+    this.#charge(-this.#chargedBytes);
+    if (!this.host.streams.delete(this)) return;
+    const { listener } = this;
+    this.listener = undefined;
+    listener?.closed();
+  }
+}

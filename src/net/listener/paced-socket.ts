@@ -1,0 +1,121 @@
+import { AsyncResource } from "node:async_hooks";
+import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import type { Account } from "../ledger/ledger.ts";
+import { type Lane, laneOf } from "../scheduler/lane.ts";
+import { setTcpSocket, tcpSocketOf } from "../tcp-socket.ts";
+
+/** Nothing can interrupt a parser. This many bytes of TLS key updates or tiny requests take it about a millisecond. */
+const PIECE_BYTES = 4 * 1024;
+/** The most that Node.js reads from a socket at once. */
+const READ_BYTES = 64 * 1024;
+const NO_BYTES = Buffer.alloc(0);
+
+type Done = (error?: Error | null) => void;
+
+const unpaced = new WeakSet<Socket>();
+
+/** From now on, the bytes of this connection never wait for the scheduler. This is for a peer that has proven itself. */
+export function stopPacing(stream: Duplex): void {
+  unpaced.add(tcpSocketOf(stream));
+}
+
+/**
+ * A stream that stands for an accepted socket in a TLS or HTTP server, and passes its bytes on in small pieces, as the
+ * scheduler gives the connection time. On a bare socket, Node.js parses up to 2 MiB for each connection in one turn of
+ * the event loop. For example, 200 connections that each pipeline 64 KiB of requests then take 900 MiB of memory.
+ */
+export class PacedSocket extends Duplex {
+  readonly #socket: Socket;
+  readonly #account: Account;
+  readonly #lane: Lane;
+  /** Whether the parser takes more bytes. */
+  #isWanted = false;
+  /** Whether `#passPiece` is running, or waits in the scheduler. */
+  #isPassing = false;
+  #chargedBytes = 0;
+
+  constructor(socket: Socket, account: Account) {
+    super({
+      readableHighWaterMark: PIECE_BYTES,
+      decodeStrings: false,
+      read: () => {
+        this.#isWanted = true;
+        if (socket.readableLength > 0) this.#pass();
+      },
+      write: (chunk, encoding, done) => {
+        socket.write(chunk, encoding);
+        whenSent(socket, done);
+      },
+      writev: (chunks, done) => {
+        socket.cork();
+        for (const { chunk, encoding } of chunks) socket.write(chunk, encoding);
+        socket.uncork();
+        whenSent(socket, done);
+      },
+      final: (done) => void socket.end(done),
+      destroy: (error, done) => {
+        if (socket.closed) done(error);
+        else socket.destroy().once("close", () => done(error));
+      },
+    });
+    this.#socket = socket;
+    this.#account = account;
+    this.#lane = laneOf(socket);
+    setTcpSocket(this, socket);
+    socket.on("readable", () => this.#pass());
+    socket.on("end", () => this.push(null));
+    // The listener tells handshakes apart by their async context, which the events of the socket lack.
+    socket.on("close", AsyncResource.bind(() => this.destroy(socket.errored ?? undefined)));
+    this.on("error", () => {});
+  }
+
+  /** As in `net.Socket`. The links between members tell by it whether their peer is alive. */
+  get bytesRead(): number {
+    return this.#socket.bytesRead;
+  }
+
+  /** As in `net.Socket`. An HTTP server calls it after a response with `Connection: close`. */
+  destroySoon(): void {
+    this.end(() => this.destroy());
+  }
+
+  #pass(): void {
+    if (!this.#isPassing) {
+      this.#isPassing = true;
+      if (unpaced.has(this.#socket)) while (this.#passPiece(Infinity));
+      else this.#lane.repeat(() => this.#passPiece(PIECE_BYTES));
+    }
+    this.#chargeWaitingBytes();
+  }
+
+  /** Returns whether another piece can follow. */
+  #passPiece(maxBytes: number): boolean {
+    const socket = this.#socket;
+    // The socket reports its end only to a `read`, so an empty buffer is read even if the parser wants nothing.
+    if ((this.#isWanted || socket.readableLength === 0) && !socket.destroyed) {
+      const piece = socket.read(socket.readableLength > maxBytes ? maxBytes : undefined) as Buffer | null;
+      if (piece !== null) this.#isWanted = this.push(piece);
+    }
+    this.#isPassing = this.#isWanted && socket.readableLength > 0 && !socket.destroyed;
+    if (!this.#isPassing) this.#chargeWaitingBytes();
+    return this.#isPassing;
+  }
+
+  /**
+   * Unauthenticated connections share little memory, so their first read is free. Otherwise a crowd of new clients
+   * would be closed while their credentials wait here, in front of their request bodies.
+   */
+  #chargeWaitingBytes(): void {
+    const bytes = Math.max(0, this.#socket.readableLength - (this.#account.isUnauthenticated ? READ_BYTES : 0));
+    const more = bytes - this.#chargedBytes;
+    this.#chargedBytes = bytes;
+    if (more !== 0) this.#account.charge(more);
+  }
+}
+
+/** Calls `done` when the operating system has taken all that was written. Usually it has taken it at once. */
+function whenSent(socket: Socket, done: Done): void {
+  if (socket.writableLength === 0) done();
+  else socket.write(NO_BYTES, done);
+}
