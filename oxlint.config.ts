@@ -1,6 +1,7 @@
 import { globSync } from "node:fs";
 import { posix } from "node:path";
 import { defineConfig, type OxlintOverride } from "oxlint";
+import { PRIVATE_MODULES } from "./tools/lint/plugin.ts";
 
 /** The folders that each folder of `src` may import. A row may name only rows above it, so there is no cycle. */
 const MAY_IMPORT: Readonly<Record<string, string>> = {
@@ -96,6 +97,18 @@ const TINY_BOUNDS = {
   message: "Only the simulator may change the internal bounds.",
 };
 
+const UNDOCUMENTED = "Use only documented APIs, and no FFI: any release may change the rest.";
+const UNDOCUMENTED_IMPORTS = [
+  { regex: PRIVATE_MODULES, message: UNDOCUMENTED },
+  { regex: "^(node:)?(v8|process)$", importNames: ["setFlagsFromString", "binding", "dlopen"], message: UNDOCUMENTED },
+];
+const UNDOCUMENTED_PROPERTIES = [
+  { object: "process", property: "binding" },
+  ...["dlopen", "setFlagsFromString", "getOwnPropertySymbols"].map((property) => ({
+    property,
+  })),
+].map((use) => ({ ...use, message: UNDOCUMENTED }));
+
 const UNFIT_IN_NODE = [
   { name: "fetch", message: "It can go through a proxy. Use security/credentials/fetch-with.ts." },
   // Their types come with those of `using`.
@@ -150,7 +163,16 @@ function rulesOf(folder: string): OxlintOverride {
     rules: {
       "no-restricted-imports": [
         "error",
-        { patterns: [forbiddenFolders(folder), detours(folder), ...banned, ...tinyBounds, TESTS] },
+        {
+          patterns: [
+            forbiddenFolders(folder),
+            detours(folder),
+            ...banned,
+            ...tinyBounds,
+            ...UNDOCUMENTED_IMPORTS,
+            TESTS,
+          ],
+        },
       ],
       "max-lines": ["error", { max: 600 }],
       "no-restricted-globals": [
@@ -159,7 +181,11 @@ function rulesOf(folder: string): OxlintOverride {
         ...(globals ?? []).map((name) => ({ name, message })),
       ],
       ...(globals && {
-        "no-restricted-properties": ["error", { object: "Math", property: "random", message }],
+        "no-restricted-properties": [
+          "error",
+          ...UNDOCUMENTED_PROPERTIES,
+          { object: "Math", property: "random", message },
+        ],
       }),
     },
   };
@@ -168,6 +194,7 @@ function rulesOf(folder: string): OxlintOverride {
 export default defineConfig({
   categories: { correctness: "error", suspicious: "error" },
   plugins: ["typescript", "unicorn", "oxc", "import", "promise"],
+  jsPlugins: ["./tools/lint/plugin.ts"],
   rules: {
     "no-restricted-imports": ["error", { patterns: [TESTS] }],
     "no-var": "error",
@@ -195,6 +222,16 @@ export default defineConfig({
   },
   ignorePatterns: ["dist", "node_modules", ".synod"],
   overrides: [
+    // The override of a folder replaces the options of these rules, so `rulesOf` repeats them.
+    {
+      files: ["src/**", "bin/**"],
+      rules: {
+        "synod/documented-apis": "error",
+        "unicorn/no-abusive-eslint-disable": "error",
+        "no-restricted-imports": ["error", { patterns: [...UNDOCUMENTED_IMPORTS, TESTS] }],
+        "no-restricted-properties": ["error", ...UNDOCUMENTED_PROPERTIES],
+      },
+    },
     ...FOLDERS.map(rulesOf),
     {
       files: [

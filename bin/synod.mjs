@@ -67,10 +67,7 @@ function findNode() {
  */
 function runWith(node) {
   process.env.SYNOD_LAUNCHER_PID = String(process.pid);
-  // In an old Node.js, the function `spawn` drops variables whose names are numbers.
-  const { ChildProcess } = require("child_process");
-  const child = new ChildProcess();
-  child.spawn({ file: node, args: [node].concat(process.argv.slice(1)), stdio: "inherit" });
+  const child = require("child_process").spawn(node, process.argv.slice(1), { stdio: "inherit" });
   const signals = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"];
   const forward = (signal) => child.kill(signal);
   for (const signal of signals) process.on(signal, forward);

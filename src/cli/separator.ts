@@ -6,10 +6,9 @@ import type { Command } from "commander";
  */
 export function requireSeparator(self: Command): void {
   const command = self.processedArgs.at(-1) as readonly string[];
-  let root = self;
-  while (root.parent !== null) root = root.parent;
-  const { rawArgs } = root as Command & { readonly rawArgs: readonly string[] };
-  const after = rawArgs.includes("--") ? rawArgs.slice(rawArgs.indexOf("--") + 1) : [];
+  // The parent's arguments still have the `--`, because it leaves all after a subcommand's name unparsed.
+  const given = self.parent?.args ?? [];
+  const after = given.includes("--") ? given.slice(given.indexOf("--") + 1) : [];
   // A name or value that starts with a dash can only stand after `--`.
   const protectsDash = after.slice(0, Math.max(0, after.length - command.length)).some((word) => word.startsWith("-"));
   if (after.length === command.length || protectsDash) return;

@@ -119,7 +119,7 @@ export class ClientConnection {
     const { handshakeTimeoutMs = DEFAULT_HANDSHAKE_TIMEOUT_MS, credentials, cluster = null } = options;
     this.url = url;
     this.#events = events;
-    this.#socket = openSocket(url, chooseCredentials(credentials), {
+    this.#socket = openSocket(url, chooseCredentials(credentials), (error) => this.#failedToOpen(error), {
       headers: cluster === null ? {} : { [CLUSTER_HEADER]: cluster },
       perMessageDeflate: false,
       maxPayload: MAX_REPLY_BYTES,
@@ -139,10 +139,7 @@ export class ClientConnection {
       this.#greeting = greetingOf(response);
     });
     this.#socket.on("unexpected-response", (_request, response) => (this.#greeting = greetingOf(response)));
-    this.#socket.on("error", (error) => {
-      this.#reason = error.message.replace(/\.$/, "");
-      if (isDenial(error)) this.#denial = error;
-    });
+    this.#socket.on("error", (error) => (this.#reason = reasonOf(error)));
     this.#socket.once("close", (code, reason) => this.#ended(code, reason.toString()));
   }
 
@@ -257,10 +254,16 @@ export class ClientConnection {
     if (this.#socket.readyState === WebSocket.CONNECTING) {
       // `ws` would report its own reason, through `process.nextTick`, which Jest's fake timers hold back.
       this.#socket.removeAllListeners("error").on("error", () => {});
-      systemClock.defer(() => this.#socket.emit("close", NORMAL, ""));
+      systemClock.defer(() => this.#ended(NORMAL, ""));
     }
     // A reply that has arrived already may come from a cluster that the client has just left.
     this.#socket.removeAllListeners("message").terminate();
+  }
+
+  #failedToOpen(error: Error): void {
+    if (this.#socket.readyState !== WebSocket.CONNECTING) return;
+    if (isDenial(error)) this.#denial = error;
+    this.cut(reasonOf(error));
   }
 
   #refusal(): SynodError | null {
@@ -364,6 +367,7 @@ export class ClientConnection {
   }
 
   #ended(code: number, reason: string): void {
+    if (this.#closed) return;
     this.#closed = true;
     this.#cancelTimeout();
     if (reason !== "" && this.#stopping === null) this.#reason = `closed with code ${code}: ${reason}`;
@@ -395,6 +399,10 @@ export class ClientConnection {
  */
 function leaveUnmasked(mask: Buffer): void {
   mask.fill(0);
+}
+
+function reasonOf({ message }: Error): string {
+  return message.replace(/\.$/, "");
 }
 
 function greetingOf({ headers }: IncomingMessage): Greeting {

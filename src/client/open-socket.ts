@@ -9,27 +9,32 @@ import { dial } from "../security/credentials/dial.ts";
 import { answeredError } from "../engine/calls/http-call.ts";
 
 type SocketOptions = WebSocket.ClientOptions;
+type Fail = (error: Error) => void;
 
 const ACCESS_STATUSES: ReadonlySet<number | undefined> = new Set([401, 403, 426]);
 const MAX_REFUSAL_BYTES = 16 * 1024;
 const UNFIT_RUNTIME = "this runtime cannot hand a connection to `ws`. With Bun, use synod-client and Bun 1.4 or newer";
 
-/** Opens a client's WebSocket. If the member denies access, the `error` event carries the member's `SynodError`. */
-export function openSocket(url: string, credentials: AnyCredentials | undefined, options: SocketOptions): WebSocket {
+/**
+ * Opens a client's WebSocket. `fail` gets the errors that `ws` does not see, and must terminate the socket. If the
+ * member denies access, that is the member's `SynodError`.
+ */
+export function openSocket(
+  url: string,
+  credentials: AnyCredentials | undefined,
+  fail: Fail,
+  options: SocketOptions,
+): WebSocket {
   const socket =
     credentials === undefined
       ? new WebSocket(url, { ...options, createConnection: () => connect(new URL(url)) })
-      : openWith(url, credentials, options);
-  socket.on("unexpected-response", (request, response) => {
-    void refusalOf(url, response)
-      .catch((error: Error) => error)
-      .then((error) => fail(request, error));
-  });
+      : openWith(url, credentials, fail, options);
+  socket.on("unexpected-response", (_request, response) => void refusalOf(url, response).then(fail, fail));
   return socket;
 }
 
 /** `ws` creates its request at once, so the request waits for its connection and its token. */
-function openWith(url: string, credentials: AnyCredentials, options: SocketOptions): WebSocket {
+function openWith(url: string, credentials: AnyCredentials, fail: Fail, options: SocketOptions): WebSocket {
   const closed = new AbortController();
   let connected = (_error: null, socket: Socket): void => {
     socket.destroy();
@@ -45,15 +50,9 @@ function openWith(url: string, credentials: AnyCredentials, options: SocketOptio
         connected(null, socket);
         request.end();
       })
-      .catch((error: Error) => fail(request, error));
+      .catch(fail);
   };
   return new WebSocket(url, { ...options, createConnection: createConnection as never, finishRequest });
-}
-
-/** `destroy` alone emits no error while the request has no socket, or after its response is complete. */
-function fail(request: ClientRequest, error: Error): void {
-  request.emit("error", error);
-  request.destroy();
 }
 
 async function refusalOf(url: string, response: IncomingMessage): Promise<Error> {

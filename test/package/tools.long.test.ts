@@ -92,13 +92,17 @@ describe.each([
     await run(tool(runner), [...flags, "--testTimeout=60000"], { cwd, env });
   });
 
-  it.each(["before", "after"])("works if they begin %s the import", async (FAKE) => {
-    write(
-      "timers.test.js",
-      `const timers = ${timers}, fake = () => timers.useFakeTimers(${options}), load = () => ${load}("synod-client");`,
-      readFileSync(join(import.meta.dirname, "fake-timers.js"), "utf8"),
-    );
-    const SILENT = await serve(() => {});
-    await run(tool(runner), [...flags, "--testTimeout=20000"], { cwd, env: { ...env, FAKE, SILENT } });
-  });
+  // The client takes its timers from `node:timers` when it is imported, so those must still be real then.
+  it.each(options.includes("fakeNodeBuiltins") ? ["after"] : ["before", "after"])(
+    "works if they begin %s the import",
+    async (FAKE) => {
+      write(
+        "timers.test.js",
+        `const timers = ${timers}, fake = () => timers.useFakeTimers(${options}), load = () => ${load}("synod-client");`,
+        readFileSync(join(import.meta.dirname, "fake-timers.js"), "utf8"),
+      );
+      const SILENT = await serve(() => {});
+      await run(tool(runner), [...flags, "--testTimeout=20000"], { cwd, env: { ...env, FAKE, SILENT } });
+    },
+  );
 });

@@ -104,7 +104,7 @@ function writerOf(request: Request, revisions: Revisions): Write {
 }
 
 function sendMessages(visit: Visit, requests: number, write: Write): Promise<void> {
-  const socket = openSocket(endpointUrl(visit.member.url), defaultCredentials(), {
+  const socket = openSocket(endpointUrl(visit.member.url), defaultCredentials(), () => socket.terminate(), {
     perMessageDeflate: false,
     handshakeTimeout: 10_000,
   });

@@ -4,15 +4,9 @@ import type { Clock, EventLoop } from "../time/clock.ts";
 
 /**
  * Members and leases live in real time, so the fake timers of a user's tests must not reach this clock. Jest and Vitest
- * replace the globals. Vitest can also replace the functions of `node:timers`, and its fakes point to the originals.
+ * replace the globals, and by default leave `node:timers` alone.
  */
-function real<Name extends keyof typeof timers>(name: Name): (typeof timers)[Name] {
-  return Reflect.get(timers[name] as object, "clock")?.[`_${name}`] ?? timers[name];
-}
-
-const [setTimeout, clearTimeout] = [real("setTimeout"), real("clearTimeout")];
-const [setInterval, clearInterval] = [real("setInterval"), real("clearInterval")];
-const setImmediate = real("setImmediate");
+const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
 /** No module exports `Date`, but the clone of a fake date has the real class. */
 const { now: realNow } = structuredClone(new Date()).constructor as DateConstructor;
 

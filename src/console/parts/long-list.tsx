@@ -1,6 +1,8 @@
-import { elementScroll, observeElementOffset, observeElementRect, Virtualizer } from "@tanstack/virtual-core";
 import type { ComponentChild } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+
+/** The rows that are drawn beyond each edge, so that scrolling shows no gap. */
+const OVERSCAN = 5;
 
 interface LongListProps<T> {
   readonly label: string;
@@ -16,35 +18,28 @@ interface LongListProps<T> {
 /** Draws only the rows in view. */
 export function LongList<T>({ label, items, rowPixels = 32, children, keyOf, onDraw }: LongListProps<T>) {
   const box = useRef<HTMLDivElement>(null);
-  const [, redraw] = useState({});
-  const options = {
-    count: items.length,
-    overscan: 5,
-    estimateSize: () => rowPixels,
-    getScrollElement: () => box.current,
-    onChange: () => redraw({}),
-    scrollToFn: elementScroll,
-    observeElementOffset,
-    observeElementRect,
-  };
-  const [list] = useState(() => new Virtualizer<HTMLDivElement, Element>(options));
-  list.setOptions(options);
-  useLayoutEffect(() => list["_didMount"](), []);
-  useLayoutEffect(() => list["_willUpdate"]());
-  const drawn = list.getVirtualItems();
-  const first = drawn[0]?.index ?? 0;
+  const [view, setView] = useState({ top: 0, height: 0 });
+  const measure = (): void => setView({ top: box.current?.scrollTop ?? 0, height: box.current?.clientHeight ?? 0 });
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(measure);
+    observer.observe(box.current as HTMLDivElement);
+    measure();
+    return () => observer.disconnect();
+  }, []);
+  const first = Math.max(0, Math.min(Math.floor(view.top / rowPixels), items.length) - OVERSCAN);
+  const drawn = items.slice(first, Math.ceil((view.top + view.height) / rowPixels) + OVERSCAN);
   useLayoutEffect(() => onDraw?.([first, first + drawn.length]), [first, drawn.length]);
   return (
-    <div class="box long" ref={box} role="group" aria-label={label} tabIndex={0}>
-      <ul style={{ height: `${list.getTotalSize()}px`, paddingTop: `${first * rowPixels}px` }}>
-        {drawn.map(({ index }) => (
+    <div class="box long" ref={box} role="group" aria-label={label} tabIndex={0} onScroll={measure}>
+      <ul style={{ height: `${items.length * rowPixels}px`, paddingTop: `${first * rowPixels}px` }}>
+        {drawn.map((item, at) => (
           <li
-            key={keyOf?.(items[index] as T) ?? index}
+            key={keyOf?.(item) ?? first + at}
             style={{ height: `${rowPixels}px` }}
-            aria-posinset={index + 1}
+            aria-posinset={first + at + 1}
             aria-setsize={items.length}
           >
-            {children(items[index] as T)}
+            {children(item)}
           </li>
         ))}
       </ul>

@@ -14,14 +14,13 @@ import { WATCH } from "./watch.ts";
 const PARTS = [KV, WATCH, LEASE, CLUSTER, MAINTENANCE, CONCURRENCY, AUTH];
 
 const { root } = protobuf.parse(`syntax = "proto3"; ${PARTS.join("")}`, { keepCase: true });
-root.resolveAll();
 
 // protobufjs decodes missing bytes as a plain array unless the field has a default.
 for (const type of root.nestedArray) {
   if (!(type instanceof protobuf.Type)) continue;
-  for (const field of type.fieldsArray)
-    if (field.bytes && !field.repeated) type.ctor.prototype[field.name] = Buffer.alloc(0);
+  for (const field of type.fieldsArray) if (field.bytes && !field.repeated) field.setOption("default", "");
 }
+root.resolveAll();
 
 /** The type with this name. Throws if there is none. */
 export function messageType(name: string): Type {

@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Socket } from "node:net";
+import type { Server } from "node:http";
 import { type LimitName, OTHER_LIMITS, onLimitReached } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import type { MemberMetrics } from "./metrics.ts";
@@ -58,9 +58,11 @@ export class LimitReports {
     return this.#sharesThread ? owner.run(this, task) : task();
   }
 
-  /** Counts the events of an accepted socket as this member's work. It inherits nothing from its listener. */
-  adopt(socket: Socket): void {
-    if (this.#sharesThread) socket.emit = this.within(() => AsyncLocalStorage.bind(socket.emit));
+  /** Counts the requests to `server` as this member's work. An accepted socket inherits nothing from its listener. */
+  adopt(server: Server): void {
+    if (!this.#sharesThread) return;
+    for (const event of ["request", "upgrade", "clientError"])
+      server.prependListener(event, () => owner.enterWith(this));
   }
 
   report(limit: LimitName, fields?: object): void {

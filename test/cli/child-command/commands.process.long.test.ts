@@ -20,8 +20,6 @@ const RUNNERS = [
 const VARIABLES = [
   "spring.profiles.active=prod",
   "with-dash=a=b\nc",
-  // Node.js 22 and 24 cannot read such a variable.
-  ...(Number.parseInt(process.versions.node) >= 26 ? ["1=one"] : []),
   "BASH_FUNC_greet%%=() { echo hello; }",
   "IFS=:",
   "OPTIND=7",
@@ -46,12 +44,15 @@ describe.each(NODES)("started by %s", (node) => {
   it.each(RUNNERS)("synod $name passes on its environment unchanged", async ({ name, args, adds }) => {
     const { url } = await startApi();
     const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "env", "-0"];
-    const { stdout } = await promisify(execFile)("env", ["-i", ...VARIABLES, ...command]);
+    // Before version 26, Node.js cannot read a variable whose name is a number.
+    const readsNumbers = node === process.execPath && Number.parseInt(process.versions.node) >= 26;
+    const variables = [...VARIABLES, ...(readsNumbers ? ["1=one"] : [])];
+    const { stdout } = await promisify(execFile)("env", ["-i", ...variables, ...command]);
     const arrived = stdout.split("\0").slice(0, -1);
-    expect(arrived).toEqual(expect.arrayContaining(VARIABLES));
+    expect(arrived).toEqual(expect.arrayContaining(variables));
     // macOS itself sets this variable in every Node.js process.
     const added = arrived.filter(
-      (variable) => !VARIABLES.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
+      (variable) => !variables.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
     );
     expect(added.map((variable) => variable.split("=")[0]).sort()).toEqual(
       findTerminal() === null ? adds : [...adds, "SYNOD_RUN_ID"],

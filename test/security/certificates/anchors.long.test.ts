@@ -50,7 +50,7 @@ const CALLERS: Record<string, (url: string) => Promise<unknown>> = {
   "a backup to S3": inProcess("backup/files/backup-bucket.ts", `new it.BackupBucket("bucket", "").list()`),
   "--health": inProcess("cli/child-command/health-check.ts", "it.healthCheck(url, 600_000)()"),
   "a request without credentials": inProcess("security/credentials/fetch-with.ts", "it.defaultFetch()(url, {})"),
-  "a client without credentials": inProcess("client/open-socket.ts", "it.openSocket(url, undefined, {})"),
+  "a client without credentials": inProcess("client/open-socket.ts", "it.openSocket(url, undefined, () => {}, {})"),
 };
 
 /** Node reads NODE_EXTRA_CA_CERTS only at its start. */

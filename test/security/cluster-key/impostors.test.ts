@@ -52,7 +52,11 @@ const CALLERS: Readonly<Record<string, (url: string) => Promise<unknown>>> = {
   "a change with retries": (url) => new AdminClient(() => url, { keys }).reset(ID),
   "a backup": (url) => download({ url: new URL("/v1/backup", url), keys, timeoutMs }).next(),
   "a WebSocket": (url) =>
-    once(openSocket(url.replace("http", "ws"), { keys }, { handshakeTimeout: timeoutMs }), "open"),
+    new Promise((resolve, reject) => {
+      const socket = openSocket(url.replace("http", "ws"), { keys }, reject, { handshakeTimeout: timeoutMs });
+      socket.on("open", resolve).on("error", reject);
+      onTestFinished(() => socket.terminate());
+    }),
   "the controller": (url) => new MemberCalls({ current: keyText(1), previous: null }).changes(url).remove(ID),
   "the controller without its Secret": async (url) => new MemberCalls(null).status(url),
   "a member": (url) => fetchByName(new NameLookup(), keys)(`${url}/v1/bootstrap`, { method: "POST" }),
