@@ -2,7 +2,7 @@
 import { hasReadableArguments } from "./process-input.ts";
 import { endOnSignalsAsProcess1, ignoreUserSignals } from "./child-command/signals.ts";
 
-/** Besides a member, these commands collect garbage or lock a data folder, so they need `NODE_FLAGS`. */
+/** Besides a member, these commands collect garbage or lock a data directory, so they need `NODE_FLAGS`. */
 const NEEDS_FLAGS = /^(backup|import|recover|fork|dev|kv revert) /;
 
 /** The arguments without the options and their values, such as `kv revert` for `--endpoint URL kv revert`. */

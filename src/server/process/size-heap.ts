@@ -13,7 +13,7 @@ const OWN_VARIABLE = /^(SYNOD|ETCD|ETCDCTL|AWS)_|^KUBECONFIG$/;
 
 /**
  * `collectGarbage` needs the first flag. Without the second, Node.js 22 and 24 warn that `node:sqlite` is experimental
- * when a data folder is locked, in the middle of a JSON log or a command's output.
+ * when a data directory is locked, in the middle of a JSON log or a command's output.
  */
 export const NODE_FLAGS = ["--expose-gc", "--disable-warning=ExperimentalWarning"] as const;
 
