@@ -163,7 +163,9 @@ it("members leave their application's process as it was, and let it end", async 
     import { setTimeout as pause } from "node:timers/promises";
     import { cachedDataVersionTag } from "node:v8";
     import { count, startCounter } from "${new URL("counting-member.ts", import.meta.url)}";
-    const traits = () => String([cachedDataVersionTag(), process.eventNames().map(String), process.cwd()]);
+    let collections = 0;
+    globalThis.gc = () => collections++;
+    const traits = () => String([collections, cachedDataVersionTag(), process.eventNames().map(String), process.cwd()]);
     const before = traits();
     const start = (name, peers) => startCounter({ name, peers, data: "${folder()}/" + name, memoryMib: 192 });
     const pair = await Promise.all(["a", "b"].map((name) => start(name, "${await peersOf("a", "b")}")));
@@ -179,6 +181,8 @@ it("members leave their application's process as it was, and let it end", async 
     console.log(String(isSame));`;
   const agent = join(folder(), "agent.cjs");
   writeFileSync(agent, 'require("node:fs").writeSync(1, "agent\\n");');
-  const ended = await run(["--input-type=module", "--eval", program], { NODE_OPTIONS: `--require=${agent}` });
+  const ended = await run(["--disable-warning=ExperimentalWarning", "--input-type=module", "--eval", program], {
+    NODE_OPTIONS: `--require=${agent}`,
+  });
   expect(ended).toEqual({ exit: 0, output: "agent\ntrue\n" });
 });
