@@ -82,7 +82,7 @@ export class CallContext {
       if (this.#reservedBytes > 0) this.signal.addEventListener("abort", () => reject(this.signal.reason));
       this.service.write(bytes, (outcome) => {
         onOutcome?.(outcome);
-        if (outcome instanceof SynodError && outcome.kind.status >= 500) this.member.metrics.failedWrites.add();
+        if (outcome instanceof SynodError && outcome.kind.status >= 500) this.member.metrics.failedWrites.inc();
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome.type === "refused") reject(new SynodError(outcome.code));
         else if (outcome.type === "denied") reject(new AuthError(outcome.reason));

@@ -217,7 +217,7 @@ export class EtcdMember {
     // another did.
     if (!this.#hasLeader || ballot.round <= this.#term) return;
     this.#term = ballot.round;
-    this.metrics.leadersSeen.add();
+    this.metrics.leadersSeen.inc();
   }
 }
 

@@ -1,12 +1,11 @@
 import { Registry } from "prom-client";
-import { BucketTally } from "../../server/metrics/histogram.ts";
+import { counter, latencyHistogram } from "../../server/metrics/constructors.ts";
 import type { TimingListener } from "../../server/metrics/metrics.ts";
 import type { MemberSample } from "../../server/metrics/sample.ts";
-import { Tally } from "../../server/metrics/counter.ts";
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from "../version.ts";
 import { CallMetrics } from "./call-metrics.ts";
 import type { StoreSample } from "../../server/metrics/store-metrics.ts";
-import { sampled, type Sampled } from "../../server/metrics/sampled.ts";
+import { labelled, sampled, type Sampled } from "../../server/metrics/sampled.ts";
 import { byPeer } from "../../server/metrics/gauges.ts";
 
 export interface EtcdSample extends MemberSample, StoreSample {
@@ -40,32 +39,41 @@ const ROWS: readonly Sampled<EtcdSample>[] = [
   ["etcd_network_peer_sent_bytes_total", "Bytes sent to the peer.", byPeer("sentBytes", "To")],
   ["etcd_network_peer_received_bytes_total", "Bytes received from the peer.", byPeer("receivedBytes", "From")],
   ["etcd_network_peer_sent_failures_total", "Messages to the peer that were dropped.", byPeer("dropped", "To")],
-  ["etcd_server_version", VERSION_HELP, () => [[{ server_version: ETCD_VERSION }, 1]]],
-  ["etcd_cluster_version", VERSION_HELP, () => [[{ cluster_version: ETCD_CLUSTER_VERSION.replace(/\.0$/, "") }, 1]]],
+  ["etcd_server_version", VERSION_HELP, labelled(["server_version"], () => [[{ server_version: ETCD_VERSION }, 1]])],
+  [
+    "etcd_cluster_version",
+    VERSION_HELP,
+    labelled(["cluster_version"], () => [[{ cluster_version: ETCD_CLUSTER_VERSION.replace(/\.0$/, "") }, 1]]),
+  ],
 ];
 
 /** The metrics that etcd's alerts and dashboard use, under etcd's names. */
 export class EtcdMetrics implements TimingListener {
   readonly #registry = new Registry();
   readonly calls = new CallMetrics(this.#registry);
-  readonly failedWrites = this.#counter(
+  readonly failedWrites = counter(
+    this.#registry,
     "etcd_server_proposals_failed_total",
     "Writes that got no result from the log.",
   );
-  readonly leadersSeen = this.#counter(
+  readonly leadersSeen = counter(
+    this.#registry,
     "etcd_server_leader_changes_seen_total",
     "New leaders since the member started.",
   );
-  readonly #syncs = new BucketTally(
+  readonly #syncs = latencyHistogram(
     this.#registry,
     "etcd_disk_wal_fsync_duration_seconds",
     "Time of one write to the log, including fdatasync.",
-  ).series();
-  readonly #roundTrips = new BucketTally(
+  );
+  readonly #roundTrips = latencyHistogram(
     this.#registry,
     "etcd_network_peer_round_trip_time_seconds",
     "Time of a ping.",
+    "To",
   );
+  /** The peers that have a series in `#roundTrips`. */
+  readonly #pinged = new Set<string>();
   readonly #show = sampled(this.#registry, ROWS);
 
   synced(seconds: number): void {
@@ -73,17 +81,18 @@ export class EtcdMetrics implements TimingListener {
   }
 
   roundTrip(peerName: string, seconds: number): void {
-    this.#roundTrips.series({ To: peerName }).observe(seconds);
+    this.#pinged.add(peerName);
+    this.#roundTrips.observe({ To: peerName }, seconds);
   }
 
   /** In Prometheus' text format. */
   scrape(sample: EtcdSample): Promise<string> {
-    this.#roundTrips.keepOnly(({ To }) => sample.peers.some(({ name }) => name === To));
+    for (const To of this.#pinged) {
+      if (sample.peers.some(({ name }) => name === To)) continue;
+      this.#pinged.delete(To);
+      this.#roundTrips.remove({ To });
+    }
     this.#show(sample);
     return this.#registry.metrics();
-  }
-
-  #counter(name: string, help: string) {
-    return new Tally(this.#registry, name, help, []).series();
   }
 }

@@ -1,42 +1,41 @@
-import { Gauge, type Registry } from "prom-client";
-import { Tally, type TallySeries } from "./counter.ts";
+import { type Counter, Gauge, type Registry } from "prom-client";
+import { counter } from "./constructors.ts";
 
 const REASONS = ["plain", "unauthenticated", "forbidden"] as const;
 
 /** The metrics about clients' identities and the member's certificate. */
 export class AccessMetrics {
-  readonly #plain: TallySeries;
-  readonly #refusals: Tally<"reason">;
+  readonly #plain: Counter;
+  readonly #refusals: Counter<"reason">;
   readonly #start: Gauge;
   readonly #expiry: Gauge;
   readonly #problems: Gauge;
 
   constructor(registry: Registry) {
     const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers: [registry] });
-    this.#plain = new Tally(
+    this.#plain = counter(
       registry,
       "synod_plain_requests_total",
       "Requests served without TLS or without an identity. An open stream counts once a second.",
-      [],
-    ).series();
-    this.#refusals = new Tally(
+    );
+    this.#refusals = counter(
       registry,
       "synod_access_refusals_total",
       "Requests that were denied access, by reason.",
-      ["reason"],
+      "reason",
     );
-    for (const reason of REASONS) this.#refusals.series(reason);
+    for (const reason of REASONS) this.#refusals.inc({ reason }, 0);
     this.#start = gauge("synod_certificate_start_timestamp_seconds", "When the certificate became valid, or 0.");
     this.#expiry = gauge("synod_certificate_expiry_timestamp_seconds", "When the certificate expires, or 0.");
     this.#problems = gauge("synod_security_problems", "Files in the key folder that are missing, broken or expired.");
   }
 
   servedPlain(): void {
-    this.#plain.add();
+    this.#plain.inc();
   }
 
   refused(reason: (typeof REASONS)[number]): void {
-    this.#refusals.series(reason).add();
+    this.#refusals.inc({ reason });
   }
 
   filesRead(certificate: { readonly startMs: number; readonly expiresMs: number } | null, problems: number): void {

@@ -1,7 +1,7 @@
 import type { Role } from "../../paxos/interface.ts";
 import type { MemberSample, PeerSample } from "./sample.ts";
 import { PLAIN_GAUGES } from "./plain-gauges.ts";
-import { fieldRows, type Sampled, type Series } from "./sampled.ts";
+import { fieldRows, labelled, type Labelled, type Sampled } from "./sampled.ts";
 import { FENCE_KINDS } from "../../engine/storage/folder/fence-file.ts";
 
 const ROLES: readonly Role[] = ["leader", "follower", "candidate", "learner", "removed", "fenced"];
@@ -11,18 +11,20 @@ export const MEMBER_ROWS: readonly Sampled<MemberSample & { readonly longestTurn
   [
     "synod_build_info",
     "Always 1. The labels have the versions of synod and Node.js.",
-    ({ version }) => [[{ version, node_version: process.version }, 1]],
+    labelled(["version", "node_version"], ({ version }) => [[{ version, node_version: process.version }, 1]]),
   ],
   [
     "synod_member_info",
     "Always 1. The labels name this member and its cluster.",
-    ({ memberName, memberId, cluster }) => [[{ member_name: memberName, member_id: memberId, cluster_id: cluster }, 1]],
+    labelled(["member_name", "member_id", "cluster_id"], ({ memberName, memberId, cluster }) => [
+      [{ member_name: memberName, member_id: memberId, cluster_id: cluster }, 1],
+    ]),
   ],
   ["synod_is_leader", "1 while the member is the leader.", ({ role }) => role === "leader"],
   [
     "synod_leader_changes_total",
     "Elections in the cluster's log. Each member that follows a working leader reports the same number, also after a restart. Take the maximum, not the sum.",
-    ({ cluster, leaderChanges }) => [[{ cluster_id: cluster }, leaderChanges]],
+    labelled(["cluster_id"], ({ cluster, leaderChanges }) => [[{ cluster_id: cluster }, leaderChanges]]),
   ],
   [
     "synod_outage_start_timestamp_seconds",
@@ -37,22 +39,22 @@ export const MEMBER_ROWS: readonly Sampled<MemberSample & { readonly longestTurn
   [
     "synod_role",
     "1 for the member's current role, 0 for all others.",
-    (sample) => ROLES.map((role) => [{ role }, sample.role === role]),
+    labelled(["role"], (sample) => ROLES.map((role) => [{ role }, sample.role === role])),
   ],
   [
     "synod_fenced",
     "1 for the reason why the member is fenced, 0 for all others.",
-    ({ fence }) => FENCE_KINDS.map((reason) => [{ reason }, fence === reason]),
+    labelled(["reason"], ({ fence }) => FENCE_KINDS.map((reason) => [{ reason }, fence === reason])),
   ],
   [
     "synod_health",
     "Always 1. The reason is ok, or says why the member is not ready.",
-    ({ problem }) => [[{ reason: problem ?? "ok" }, 1]],
+    labelled(["reason"], ({ problem }) => [[{ reason: problem ?? "ok" }, 1]]),
   ],
   [
     "synod_queue_depth",
     "The length of each queue: writes, writesWaiting, reads, apply, heldMessages.",
-    ({ queues }) => Object.entries(queues).map(([queue, items]) => [{ queue }, items]),
+    labelled(["queue"], ({ queues }) => Object.entries(queues).map(([queue, items]) => [{ queue }, items])),
   ],
   [
     "synod_eventloop_longest_turn_seconds",
@@ -94,13 +96,12 @@ export const MEMBER_ROWS: readonly Sampled<MemberSample & { readonly longestTurn
 ];
 
 /** One series for each other member, and for each removed member that is still linked. */
-export function byPeer(field: Exclude<keyof PeerSample, "name">, label = "peer"): (sample: MemberSample) => Series[] {
-  return ({ peers }) => peers.map((peer) => [{ [label]: peer.name }, peer[field]]);
+export function byPeer(field: Exclude<keyof PeerSample, "name">, label = "peer"): Labelled<MemberSample> {
+  return labelled([label], ({ peers }) => peers.map((peer) => [{ [label]: peer.name }, peer[field]]));
 }
 
-function byOutage(
-  read: (outage: MemberSample["outages"][number]) => number | null,
-): (sample: MemberSample) => Series[] {
-  return ({ cluster, outages }) =>
-    outages.map((each) => [{ cluster_id: cluster, election: each.election }, read(each)]);
+function byOutage(read: (outage: MemberSample["outages"][number]) => number | null): Labelled<MemberSample> {
+  return labelled(["cluster_id", "election"], ({ cluster, outages }) =>
+    outages.map((each) => [{ cluster_id: cluster, election: each.election }, read(each)]),
+  );
 }

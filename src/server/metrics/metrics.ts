@@ -1,12 +1,11 @@
-import { collectDefaultMetrics, Registry } from "prom-client";
+import { collectDefaultMetrics, type Counter, type Histogram, Registry } from "prom-client";
 import type { LimitName } from "../../base/limit-reached.ts";
 import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
 import type { MessageType } from "../../paxos/messages.ts";
 import { AccessMetrics } from "./access-metrics.ts";
-import { type BucketSeries, BucketTally } from "./histogram.ts";
+import { counter, latencyHistogram } from "./constructors.ts";
 import { MEMBER_ROWS } from "./gauges.ts";
 import type { MemberSample } from "./sample.ts";
-import { Tally, type TallySeries } from "./counter.ts";
 import { sampled } from "./sampled.ts";
 
 type FolderEvent = "scrubbed" | "damaged" | "repaired";
@@ -60,10 +59,7 @@ function collectProcessMetrics(): void {
       PROCESS_METRICS.removeSingleMetric(name);
 }
 
-/**
- * The metrics of one member. Each member has a registry of its own, because a process can run several members. Metrics
- * must be cheap: gauges are read only at scrape time, and counters and histograms are plain numbers until then.
- */
+/** The metrics of one member. Each member has a registry of its own, because a process can run several members. */
 export class MemberMetrics {
   readonly registry = new Registry();
   readonly access = new AccessMetrics(this.registry);
@@ -72,39 +68,42 @@ export class MemberMetrics {
   beforeScrape = (): void => {};
   listener: TimingListener | null = null;
   readonly #show;
-  readonly #commitSeconds: BucketSeries;
-  readonly #syncSeconds: BucketSeries;
-  readonly #turnSeconds: BucketSeries;
-  readonly #preVotesStarted: TallySeries;
-  readonly #electionsStarted: TallySeries;
-  readonly #electionsWon: TallySeries;
-  readonly #electionsLost: TallySeries;
-  readonly #electionMessages: ReadonlyMap<MessageType, TallySeries>;
-  readonly #stepDowns: Tally<"reason">;
-  readonly #syncFailures: TallySeries;
-  readonly #folderEvents: Record<FolderEvent, TallySeries>;
-  readonly #writtenRecords: TallySeries;
-  readonly #writtenBytes: TallySeries;
-  readonly #readBytes: TallySeries;
-  readonly #proposals: Readonly<Record<ProposalOutcome, TallySeries>>;
-  readonly #reads: Readonly<Record<ReadConsistency, Readonly<Record<ReadEnd, TallySeries>>>>;
-  readonly #dropped: Tally<"type">;
-  readonly #limits: Tally<"limit">;
+  readonly #commitSeconds: Histogram;
+  readonly #syncSeconds: Histogram;
+  readonly #turnSeconds: Histogram;
+  readonly #preVotesStarted: Counter;
+  readonly #electionsStarted: Counter;
+  readonly #electionsWon: Counter;
+  readonly #electionsLost: Counter;
+  readonly #electionMessages: Counter<"type">;
+  readonly #stepDowns: Counter<"reason">;
+  readonly #syncFailures: Counter;
+  readonly #folderEvents: Record<FolderEvent, Counter>;
+  readonly #writtenRecords: Counter;
+  readonly #writtenBytes: Counter;
+  readonly #readBytes: Counter;
+  readonly #proposals: Counter<"outcome">;
+  readonly #reads: Counter<"consistency" | "outcome">;
+  readonly #dropped: Counter<"type">;
+  readonly #limits: Counter<"limit">;
   #longestTurnSeconds = 0;
 
   /** `sample` is called once for each scrape. */
   constructor(sample: () => MemberSample) {
     this.sample = sample;
     if (PROCESS_METRICS.getMetricsAsArray().length === 0) collectProcessMetrics();
-    this.#commitSeconds = this.#histogram(
+    this.#commitSeconds = latencyHistogram(
+      this.registry,
       "synod_commit_duration_seconds",
       "Time from proposing a slot until it is chosen, measured by the leader.",
     );
-    this.#syncSeconds = this.#histogram(
+    this.#syncSeconds = latencyHistogram(
+      this.registry,
       "synod_sync_duration_seconds",
       "Time of one write to the log, including fdatasync.",
     );
-    this.#turnSeconds = this.#histogram(
+    this.#turnSeconds = latencyHistogram(
+      this.registry,
       "synod_eventloop_turn_duration_seconds",
       "Busy time of one turn of the event loop.",
     );
@@ -115,20 +114,18 @@ export class MemberMetrics {
     this.#electionsStarted = this.#counter("synod_elections_started_total", "Elections the member started.");
     this.#electionsWon = this.#counter("synod_elections_won_total", "Elections the member won.");
     this.#electionsLost = this.#counter("synod_elections_lost_total", "Elections the member lost.");
-    const messages = new Tally(
-      this.registry,
+    this.#electionMessages = this.#counter(
       "synod_election_messages_total",
       "Prepares, promises and rejections that the member sent.",
-      ["type"],
+      "type",
     );
-    this.#electionMessages = new Map(ELECTION_MESSAGES.map((type) => [type, messages.series(type)]));
-    this.#stepDowns = new Tally(
-      this.registry,
+    for (const type of ELECTION_MESSAGES) this.#electionMessages.inc({ type }, 0);
+    this.#stepDowns = this.#counter(
       "synod_stepdowns_total",
       "Times the member stopped being the leader, by reason.",
-      ["reason"],
+      "reason",
     );
-    for (const reason of STEP_DOWN_REASONS) this.#stepDowns.series(reason);
+    for (const reason of STEP_DOWN_REASONS) this.#stepDowns.inc({ reason }, 0);
     this.#folderEvents = {
       scrubbed: this.#counter(
         "synod_disk_scrubs_total",
@@ -144,44 +141,50 @@ export class MemberMetrics {
     this.#writtenRecords = this.#counter("synod_log_records_total", "Records written to the log.");
     this.#writtenBytes = this.#counter("synod_log_written_bytes_total", "Bytes written to the log.");
     this.#readBytes = this.#counter("synod_log_read_bytes_total", "Bytes of entries read from the disk for peers.");
-    this.#proposals = this.#proposalSeries();
-    this.#reads = this.#readSeries();
-    this.#dropped = new Tally(
-      this.registry,
+    this.#proposals = this.#counter("synod_proposals_total", "Commands the member proposed, by outcome.", "outcome");
+    for (const outcome of OUTCOMES) this.#proposals.inc({ outcome }, 0);
+    this.#reads = this.#counter(
+      "synod_reads_total",
+      "Reads the member answered, by consistency and outcome.",
+      "consistency",
+      "outcome",
+    );
+    for (const consistency of ["linearizable", "local"])
+      for (const outcome of ["ok", "failed"]) this.#reads.inc({ consistency, outcome }, 0);
+    this.#dropped = this.#counter(
       "synod_dropped_messages_total",
       "Messages that could not be sent to a peer, by type. The type fault counts received ones that violate the protocol.",
-      ["type"],
+      "type",
     );
-    this.#limits = new Tally(
-      this.registry,
+    this.#limits = this.#counter(
       "synod_limits_reached_total",
       "Times that clients were refused, closed or evicted, or the member had to wait, because of a limit.",
-      ["limit"],
+      "limit",
     );
-    for (const limit of CLIENT_LIMITS) this.#limits.series(limit);
+    for (const limit of CLIENT_LIMITS) this.#limits.inc({ limit }, 0);
     this.#show = sampled(this.registry, MEMBER_ROWS);
   }
 
   /** Counts an event of the protocol core. Some events have no metric. */
   paxosEvent(event: PaxosEvent): void {
-    if (event.type === "preVoteStarted") this.#preVotesStarted.add();
-    else if (event.type === "campaignStarted") this.#electionsStarted.add();
-    else if (event.type === "electionWon") this.#electionsWon.add();
-    else if (event.type === "electionLost") this.#electionsLost.add();
-    else if (event.type === "steppedDown") this.#stepDowns.series(event.reason).add();
+    if (event.type === "preVoteStarted") this.#preVotesStarted.inc();
+    else if (event.type === "campaignStarted") this.#electionsStarted.inc();
+    else if (event.type === "electionWon") this.#electionsWon.inc();
+    else if (event.type === "electionLost") this.#electionsLost.inc();
+    else if (event.type === "steppedDown") this.#stepDowns.inc({ reason: event.reason });
   }
 
   messageSent(type: MessageType): void {
-    this.#electionMessages.get(type)?.add();
+    if (ELECTION_MESSAGES.includes(type)) this.#electionMessages.inc({ type });
   }
 
   /** The outcome of a batch of commands that this member proposed. */
   proposalsEnded(outcome: ProposalOutcome, commands = 1): void {
-    this.#proposals[outcome].add(commands);
+    this.#proposals.inc({ outcome }, commands);
   }
 
   readsEnded(consistency: ReadConsistency, end: ReadEnd, reads = 1): void {
-    this.#reads[consistency][end].add(reads);
+    this.#reads.inc({ consistency, outcome: end }, reads);
   }
 
   /** Called once for each slot that this member proposed. */
@@ -201,20 +204,20 @@ export class MemberMetrics {
   }): void {
     this.#syncSeconds.observe(seconds);
     this.listener?.synced(seconds);
-    this.#writtenRecords.add(records);
-    this.#writtenBytes.add(bytes);
+    this.#writtenRecords.inc(records);
+    this.#writtenBytes.inc(bytes);
   }
 
   logRead(bytes: number): void {
-    this.#readBytes.add(bytes);
+    this.#readBytes.inc(bytes);
   }
 
   folderWas(event: FolderEvent): void {
-    this.#folderEvents[event].add();
+    this.#folderEvents[event].inc();
   }
 
   syncFailed(): void {
-    this.#syncFailures.add();
+    this.#syncFailures.inc();
   }
 
   /** Called after each turn of the event loop in which the member did any work. */
@@ -229,11 +232,11 @@ export class MemberMetrics {
 
   /** `type` must come from a small fixed set: each value becomes a series. */
   messagesDropped(type: string, messages = 1): void {
-    this.#dropped.series(type).add(messages);
+    this.#dropped.inc({ type }, messages);
   }
 
   limitReached(limit: LimitName): void {
-    this.#limits.series(limit).add();
+    this.#limits.inc({ limit });
   }
 
   /** All metrics in Prometheus' text format. */
@@ -251,35 +254,7 @@ export class MemberMetrics {
     this.registry.clear();
   }
 
-  #histogram(name: string, help: string): BucketSeries {
-    return new BucketTally(this.registry, name, help).series();
-  }
-
-  #counter(name: string, help: string): TallySeries {
-    return new Tally(this.registry, name, help, []).series();
-  }
-
-  #proposalSeries(): Readonly<Record<ProposalOutcome, TallySeries>> {
-    const tally = new Tally(this.registry, "synod_proposals_total", "Commands the member proposed, by outcome.", [
-      "outcome",
-    ]);
-    return Object.fromEntries(OUTCOMES.map((outcome) => [outcome, tally.series(outcome)])) as Record<
-      ProposalOutcome,
-      TallySeries
-    >;
-  }
-
-  #readSeries(): Readonly<Record<ReadConsistency, Readonly<Record<ReadEnd, TallySeries>>>> {
-    const tally = new Tally(
-      this.registry,
-      "synod_reads_total",
-      "Reads the member answered, by consistency and outcome.",
-      ["consistency", "outcome"],
-    );
-    const ends = (consistency: ReadConsistency): Record<ReadEnd, TallySeries> => ({
-      ok: tally.series(consistency, "ok"),
-      failed: tally.series(consistency, "failed"),
-    });
-    return { linearizable: ends("linearizable"), local: ends("local") };
+  #counter<Label extends string = never>(name: string, help: string, ...labelNames: Label[]): Counter<Label> {
+    return counter(this.registry, name, help, ...labelNames);
   }
 }

@@ -1,35 +1,44 @@
-import type { Metric, Registry } from "prom-client";
-
-export type Labels = Readonly<Record<string, string | number>>;
+import { Counter, Gauge, type LabelValues, type Registry } from "prom-client";
 
 /** A series without a value is left out. */
-export type Series = readonly [labels: Labels, value: number | boolean | null];
+export type Series<Label extends string> = readonly [labels: LabelValues<Label>, value: number | boolean | null];
 
-/** A metric that keeps no state. It is a counter if its name ends with `_total`, unless `type` says otherwise. */
+/** How to read a metric with labels from a sample. */
+export interface Labelled<Sample> {
+  readonly labelNames: readonly string[];
+  readonly series: (sample: Sample) => readonly Series<string>[];
+}
+
+/** A metric that shows a part of a sample. It is a counter if its name ends with `_total`, unless `type` says otherwise. */
 export type Sampled<Sample> = readonly [
   name: string,
   help: string,
-  read: (sample: Sample) => number | boolean | readonly Series[],
+  read: ((sample: Sample) => number | boolean) | Labelled<Sample>,
   type?: "gauge",
 ];
 
-/** Adds a metric that asks for its values at each scrape. */
-export function register(registry: Registry, name: string, help: string, type: string, values: () => object[]): void {
-  const header = { name, help, type, aggregator: "sum" };
-  // A registry needs only these fields of a metric.
-  registry.registerMetric({ ...header, get: async () => ({ ...header, values: values() }) } as unknown as Metric);
+export function labelled<Sample, Label extends string>(
+  labelNames: readonly Label[],
+  series: (sample: Sample) => readonly Series<NoInfer<Label>>[],
+): Labelled<Sample> {
+  return { labelNames, series };
 }
 
-/** Registers the rows. Returns the function that takes the sample for the next scrapes. */
+/** Registers the rows. Returns the function that replaces all their series with those of a sample. */
 export function sampled<Sample>(registry: Registry, rows: readonly Sampled<Sample>[]): (sample: Sample) => void {
-  let latest: Sample | null = null;
-  for (const [name, help, read, type = name.endsWith("_total") ? "counter" : "gauge"] of rows)
-    register(registry, name, help, type, () => {
-      const found = latest === null ? [] : read(latest);
-      const series: readonly Series[] = typeof found === "object" ? found : [[{}, found]];
-      return series.flatMap(([labels, value]) => (value === null ? [] : { labels, value: Number(value) }));
-    });
-  return (sample) => void (latest = sample);
+  const metrics = rows.map(([name, help, read, type]) => {
+    const { labelNames, series }: Labelled<Sample> =
+      typeof read === "function" ? labelled([], (sample) => [[{}, read(sample)]]) : read;
+    const options = { name, help, labelNames, registers: [registry] };
+    return { metric: name.endsWith("_total") && type !== "gauge" ? new Counter(options) : new Gauge(options), series };
+  });
+  return (sample) => {
+    for (const { metric, series } of metrics) {
+      // A counter has no `set`. The reset also drops the series that are gone, such as those of a removed peer.
+      metric.reset();
+      for (const [labels, value] of series(sample)) if (value !== null) metric.inc(labels, Number(value));
+    }
+  };
 }
 
 /** One row for each field of a sample. */

@@ -1,7 +1,8 @@
+import type { Counter } from "prom-client";
 import { COMMANDS } from "../../store/command-table.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 import type { Result } from "../../store/results.ts";
-import { Tally, type TallySeries } from "./counter.ts";
+import { counter } from "./constructors.ts";
 import { NO_ENTRIES } from "../../store/all-tables.ts";
 import type { MemberMetrics } from "./metrics.ts";
 import type { Status } from "../../engine/cluster/types.ts";
@@ -62,48 +63,49 @@ export function sampleStore(member: StoreMember | null, { archive, archives = []
 
 /** Adds the metrics about keys, leases and watches to those of a member. */
 export class StoreMetrics {
-  readonly #commands: Partial<Record<Result["type"], TallySeries>>;
-  readonly #watchesEnded: Tally<"code">;
-  readonly #earlyCompactions: TallySeries;
+  readonly #commands: Partial<Record<Result["type"], Counter.Internal>> = {};
+  readonly #watchesEnded: Counter<"code">;
+  readonly #earlyCompactions: Counter;
 
   /** `sample` is called once for each scrape. */
   constructor(member: MemberMetrics, sample: () => StoreSample) {
     const { registry } = member;
     const setGauges = sampled(registry, fieldRows(GAUGES));
     member.beforeScrape = () => setGauges(sample());
-    this.#watchesEnded = new Tally(
+    this.#watchesEnded = counter(
       registry,
       "synod_watches_ended_total",
       "Watches that the member ended, by error code.",
-      ["code"],
+      "code",
     );
-    this.#earlyCompactions = new Tally(
+    this.#earlyCompactions = counter(
       registry,
       "synod_history_cuts_total",
       "Compactions that the member proposed for lack of memory or disk space, before the retention of that history had ended.",
-      [],
-    ).series();
-    const tally = new Tally(
+    );
+    const commands = counter(
       registry,
       "synod_commands_total",
       "Commands the member proposed that were applied, by kind.",
-      ["kind"],
+      "kind",
     );
-    const series = COMMAND_KINDS.map(([result, kind]) => [result, tally.series(kind)] as const);
-    this.#commands = Object.fromEntries(series);
+    for (const [result, kind] of COMMAND_KINDS) {
+      commands.inc({ kind }, 0);
+      this.#commands[result] = commands.labels(kind);
+    }
   }
 
   /** Commands that this member proposed were applied, with these results. */
   commandsApplied(results: readonly Pick<Result, "type">[]): void {
-    for (const { type } of results) this.#commands[type]?.add();
+    for (const { type } of results) this.#commands[type]?.inc();
   }
 
   compactedEarly(): void {
-    this.#earlyCompactions.add();
+    this.#earlyCompactions.inc();
   }
 
   /** The member, not the reader, ended a watch. */
   watchEnded(code: string): void {
-    this.#watchesEnded.series(code).add(1);
+    this.#watchesEnded.inc({ code });
   }
 }
