@@ -22,3 +22,15 @@ it("aligns columns whatever the script", () => {
     ),
   ).toBe("KEY  N\n鍵   1\ncle\u0301  2\n👍   3\n");
 });
+
+it("gives a flag or an emoji with a skin tone two columns, although each has two code points", () => {
+  expect(
+    formatTable(
+      ["🇩🇪", "N"],
+      [
+        ["👍🏽", "1"],
+        ["ab", "2"],
+      ],
+    ),
+  ).toBe("🇩🇪  N\n👍🏽  1\nab  2\n");
+});
