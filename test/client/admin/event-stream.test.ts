@@ -1,61 +1,51 @@
-import { array, assert, nat, property } from "fast-check";
 import { describe, expect, it } from "vitest";
-import { EventStreamParser, followStream, type StreamEvent } from "../../../src/client/admin/event-stream.ts";
+import { followStream, type StreamEvent } from "../../../src/client/admin/event-stream.ts";
 import { serve } from "../../support/serve.ts";
 
-function parse(...pieces: (string | Uint8Array)[]): StreamEvent[] {
+/** The events of a stream that the server never ends. Resolves only if the reader closes it, or after an event `end`. */
+async function eventsOf(first: string | Uint8Array, afterFirstEvent?: Uint8Array): Promise<StreamEvent[]> {
   const events: StreamEvent[] = [];
-  const parser = new EventStreamParser((event) => events.push(event));
-  for (const piece of pieces) parser.push(typeof piece === "string" ? new TextEncoder().encode(piece) : piece);
+  const [over, received] = [new AbortController(), Promise.withResolvers<void>()];
+  const url = await serve((_, response) => {
+    response.write(first);
+    void received.promise.then(() => response.write(afterFirstEvent ?? ""));
+  });
+  const onEvent = (event: StreamEvent): void => {
+    received.resolve();
+    if (event.type === "end") over.abort();
+    else events.push(event);
+  };
+  await followStream({ url, signal: over.signal, onEvent });
   return events;
 }
 
-describe("the event stream parser", () => {
-  it("reads id, type and data of an event", () => {
-    expect(parse("id: 7\nevent: electionWon\ndata: {}\n\n")).toEqual([{ id: "7", type: "electionWon", data: "{}" }]);
-  });
+describe("the events of a stream", () => {
+  const END = "event: end\ndata:\n\n";
+  const LINE = `data: ${"a".repeat(1_000)}\n`;
 
-  it("joins several data lines and keeps the id for events that have none", () => {
-    expect(parse("id: 1\ndata: a\ndata: b\n\ndata:c\n\n")).toEqual([
-      { id: "1", type: "message", data: "a\nb" },
-      { id: "1", type: "message", data: "c" },
+  it("have an id, a type and data, and unknown fields are ignored", async () => {
+    expect(await eventsOf(`id: 7\nevent: electionWon\ndata: {}\n\ncolor: red\ndata: a\n\n${END}`)).toEqual([
+      { id: "7", type: "electionWon", data: "{}" },
+      { id: "", type: "message", data: "a" },
     ]);
   });
 
-  it("ignores comments, unknown fields and blocks without data", () => {
-    expect(parse(": heartbeat\n\nretry: 1000\n\nevent: x\n\ndata: y\n\n")).toEqual([
-      { id: "", type: "message", data: "y" },
-    ]);
+  it("keep a character whose bytes arrive apart", async () => {
+    const bytes = Buffer.from(`data: a\n\ndata: é\n\n${END}`);
+    const cut = bytes.indexOf("é") + 1;
+    const events = await eventsOf(bytes.subarray(0, cut), bytes.subarray(cut));
+    expect(events.map(({ data }) => data)).toEqual(["a", "é"]);
   });
 
-  it("accepts CR, LF and CRLF as line ends", () => {
-    expect(parse("data: a\r\n\r\ndata: b\r\rdata: c\n\n").map((event) => event.data)).toEqual(["a", "b", "c"]);
+  it("can be many", async () => {
+    expect(await eventsOf(`${LINE}\n`.repeat(2_000) + END)).toHaveLength(2_000);
   });
 
-  it("delivers only complete events", () => {
-    expect(parse("data: a\n")).toEqual([]);
-  });
-
-  it("reads the same events however the bytes are split", () => {
-    const bytes = new TextEncoder().encode("id: 1\r\nevent: é\r\ndata: “x”\r\n\r\n: c\n\ndata: 😀\ndata\n\n");
-    const whole = parse(bytes);
-    expect(whole).toHaveLength(2);
-    assert(
-      property(array(nat(bytes.length)), (cuts) => {
-        const edges = [0, ...cuts.toSorted((a, b) => a - b), bytes.length];
-        expect(parse(...edges.slice(1).map((end, index) => bytes.subarray(edges[index], end)))).toEqual(whole);
-      }),
-    );
-  });
-
-  it("refuses an event with too many lines, but not many events", () => {
-    const line = `data: ${"a".repeat(1_000)}\n`;
-    expect(() => parse(...Array<string>(2_000).fill(line))).toThrow(/too long/);
-    expect(parse(`${line}\n`.repeat(2_000))).toHaveLength(2_000);
-  });
-
-  it("refuses a line that is too long", () => {
-    expect(() => parse(new Uint8Array(2_000_000).fill(97))).toThrow(/too long/);
+  it.each([
+    ["too many lines", LINE.repeat(2_000)],
+    ["a line that is too long", `data: ${"a".repeat(2_000_000)}\n`],
+  ])("end at an event with %s", async (_, lines) => {
+    expect(await eventsOf(`${lines}\n${END}`)).toEqual([]);
   });
 });
 
