@@ -1,7 +1,6 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 import { writeOutput } from "../output.ts";
-import { formatTable } from "../table.ts";
 import { printable, printableJson, showBytes } from "../../base/text/printable.ts";
 import { keyOf, rangeOf } from "../../api/bytes.ts";
 import type { ReadOptions } from "../../client/options.ts";
@@ -42,7 +41,11 @@ export async function list(prefix: string, { limit, ...flags }: ListFlags): Prom
     if (format === undefined) rows.push(...items.map(rowOf));
     else if (!(await writeOutput(items.map(format).join("")))) return;
   }
-  if (format === undefined) process.stdout.write(formatTable(["KEY", "REVISION", "VERSION", "BYTES"], rows));
+  if (format === undefined) {
+    // string-width is slow to load, and `synod kv put` imports this file too.
+    const { formatTable } = await import("../table.ts");
+    process.stdout.write(formatTable(["KEY", "REVISION", "VERSION", "BYTES"], rows));
+  }
   if (hasMore) process.stderr.write("There are more keys. Raise --limit to see them.\n");
 }
 
