@@ -75,7 +75,7 @@ export async function* readLines<T extends KeyLine>(
 function parseLine<T>(line: Buffer, number: number, check: (line: object) => T): T | End {
   try {
     if (!isUtf8(line)) throw badRequest("It is not UTF-8.");
-    const document = anyObject(parseJson(line.toString()), "line");
+    const document = anyObject(parseJson(line), "line");
     return "exportedKeys" in document ? endCheck(document, "line") : check(document);
   } catch (error) {
     // The parser sees each line alone, so its own line number would mislead.

@@ -25,7 +25,7 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   const bytes = await reading(file, () => readAll(input, MAX_BYTES));
   if (bytes === null) throw badRequest(`The transaction has more than ${MAX_BYTES} bytes.`);
   if (!isUtf8(bytes)) throw badRequest('The transaction is not UTF-8. Write other bytes as {"base64": "…"}.');
-  const outcome = await sendTransaction(anyObject(parseJson(bytes.toString()), "The transaction"), flags);
+  const outcome = await sendTransaction(anyObject(parseJson(bytes), "The transaction"), flags);
   const document = { ...transactionDocument(outcome, null), repeated: outcome.repeated };
   process.stdout.write(flags.json === true ? `${printableJson(document)}\n` : describe(outcome));
   if (!outcome.succeeded) process.exitCode = CONDITION_FAILED;

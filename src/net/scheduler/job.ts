@@ -6,7 +6,7 @@ import { scheduler } from "./scheduler.ts";
 import { type Leave, Seats } from "./seats.ts";
 
 /** A read that ends within this many steps is cheap, and needs no seat. */
-const CHEAP_STEPS = 3;
+export const CHEAP_STEPS = 3;
 
 /** A read that waits for a seat holds only its request. */
 const READ_SEATS = new Seats(LIMITS.runningReads.value, LIMITS.waitingReads.value);

@@ -1,16 +1,18 @@
 import type { Socket } from "node:net";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { Job } from "../../net/scheduler/job.ts";
+import { CHEAP_STEPS, Job } from "../../net/scheduler/job.ts";
 import { laneOf } from "../../net/scheduler/lane.ts";
 import type { Steps } from "../../store/steps.ts";
+
+/** Parsing a JSON text of this length takes about a millisecond at worst. */
+const CHEAP_LENGTH = 16 * 1024;
 
 /** The bodies of each connection that have not been parsed yet. */
 const waiting = new WeakMap<Socket, Map<Job, unknown>>();
 
 /**
- * Parses a large body in its connection's turns, and calls `done` once. A half-read document is far larger than its
- * text, so it needs a seat, like an expensive read. Fails with `SYNOD_ERR_BUSY` if too many wait or the client has
- * gone.
+ * Parses a large body in its connection's turns, and calls `done` once. Fails with `SYNOD_ERR_BUSY` if too many wait or
+ * the client has gone.
  *
  * The ledger stops counting a body when its connection closes, so the body is dropped then. The callbacks must not keep
  * it alive.
@@ -31,6 +33,15 @@ export function parseInTurns<Body, T>(
       done(outcome);
     },
   );
+}
+
+/**
+ * The first steps of a `parse` function. `JSON.parse` cannot pause, and takes tens of milliseconds for the worst body.
+ * These empty steps make a long text count as an expensive read beforehand. So it waits for a seat and for its
+ * connection's turn, and the scheduler charges the time to that connection.
+ */
+export function* waitForSeat(length: number): Steps<void> {
+  if (length > CHEAP_LENGTH) for (let step = 0; step < CHEAP_STEPS; step++) yield;
 }
 
 function bodiesOf(socket: Socket): Map<Job, unknown> {

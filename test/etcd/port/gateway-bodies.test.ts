@@ -19,3 +19,18 @@ it.each([...MALFORMED, TWO_WATCH_REQUESTS])("the gateway refuses $body", (reques
 });
 
 it.each(WELL_FORMED)("the gateway reads $body", read);
+
+it("unlike etcd, the gateway refuses an unknown field that is given twice", () => {
+  expect(() => read({ path: "kv/range", body: '{"key":"YQ==","value":1,"value":2}' })).toThrow('"value" twice');
+});
+
+it("the gateway does not drop a condition whose name JSON.parse mistakes for an earlier name", () => {
+  const { request } = METHODS.find(({ gatewayPath }) => gatewayPath === "kv/txn") as (typeof METHODS)[number];
+  const convert = (name: string): unknown => finish(fromJson(request, `{"x":0,"${name}":[{"key":"YQ=="}]}`));
+  const earlier = JSON.parse('{"x":0,"comp\\\\u0":[]}') as object;
+  const outcome = convert("comp\\u0061re");
+  expect(Object.keys(earlier)).toEqual(["x", "comp\\u0"]);
+  expect(outcome).toEqual(
+    outcome instanceof Error ? expect.objectContaining({ code: Code.invalidArgument }) : convert("compare"),
+  );
+});

@@ -45,7 +45,6 @@ export const WELL_FORMED: readonly GatewayBody[] = [
     .map((n) => range(`"limit":${n}`)),
   range('"sort_order":10e-1'),
   range('"unheardOf":{"a":[1]}'),
-  range('"value":1,"value":2'),
   step('"request_put":{"key":"YQ=="},"request_delete_range":null'),
   compare('"version":0,"value":null'),
   { path: "auth/role/add", body: '{"name":"caf\xc3\xa9"}' },

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { parseInTurns } from "../../../src/server/http/parse-in-turns.ts";
+import { parseInTurns, waitForSeat } from "../../../src/server/http/parse-in-turns.ts";
 import { LIMITS } from "../../../src/base/limits.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { laneOf } from "../../../src/net/scheduler/lane.ts";
@@ -33,4 +33,17 @@ it("a body that waits for a seat is dropped as soon as its client has gone", asy
   for (const { socket } of seated) socket.destroy();
   expect(kept).toBeUndefined();
   for (const { outcome } of [...seated, late]) expect(await outcome).toMatchObject({ code: "SYNOD_ERR_BUSY" });
+});
+
+it("a neighbour's work does not wait until a flood of long bodies is parsed", async () => {
+  const order: string[] = [];
+  function* parse(): Steps<void> {
+    yield* waitForSeat(LIMITS.transactionBodyBytes.value);
+    order.push("body");
+  }
+  const flood = Array.from({ length: 40 }, () => new Promise((done) => parseInTurns(new Socket(), null, parse, done)));
+  const neighbour = laneOf(new Socket());
+  neighbour.identify("neighbour");
+  await Promise.all([...flood, neighbour.call(() => order.push("neighbour"))]);
+  expect(order.indexOf("neighbour")).toBeLessThanOrEqual(LIMITS.runningReads.value);
 });
