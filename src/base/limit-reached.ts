@@ -18,8 +18,7 @@ export const OTHER_LIMITS = {
 
 export type LimitName = keyof typeof LIMITS | keyof typeof OTHER_LIMITS;
 
-/** `fields` go into the log line. */
-type Listener = (limit: LimitName, fields?: object) => void;
+type Listener = (limit: LimitName) => void;
 
 // The code that enforces a limit needs no path to a log or to metrics. `LimitReports` finds the member that it works for.
 const listeners = new Set<Listener>();
@@ -31,8 +30,8 @@ export function onLimitReached(listener: Listener): () => void {
 }
 
 /** Reports that a limit has refused, closed or evicted something. */
-export function limitReached(limit: LimitName, fields?: object): void {
-  for (const listener of listeners) listener(limit, fields);
+export function limitReached(limit: LimitName): void {
+  for (const listener of listeners) listener(limit);
 }
 
 /** The same within an expression. It returns `outcome`, such as the error for the client. */

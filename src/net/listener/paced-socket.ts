@@ -29,6 +29,8 @@ export class PacedSocket extends Duplex {
   readonly #socket: Socket;
   readonly #account: Account;
   readonly #lane: Lane;
+  /** The async context of the listener, which tells handshakes and members apart. The socket's own events lack it. */
+  readonly #context = new AsyncResource("PacedSocket");
   /** Whether the parser takes more bytes. */
   #isWanted = false;
   /** Whether `#passPiece` is running, or waits in the scheduler. */
@@ -65,8 +67,7 @@ export class PacedSocket extends Duplex {
     setTcpSocket(this, socket);
     socket.on("readable", () => this.#pass());
     socket.on("end", () => this.push(null));
-    // The listener tells handshakes apart by their async context, which the events of the socket lack.
-    socket.on("close", AsyncResource.bind(() => this.destroy(socket.errored ?? undefined)));
+    socket.on("close", () => this.#context.runInAsyncScope(() => this.destroy(socket.errored ?? undefined)));
     this.on("error", () => {});
   }
 
@@ -95,7 +96,7 @@ export class PacedSocket extends Duplex {
     // The socket reports its end only to a `read`, so an empty buffer is read even if the parser wants nothing.
     if ((this.#isWanted || socket.readableLength === 0) && !socket.destroyed) {
       const piece = socket.read(socket.readableLength > maxBytes ? maxBytes : undefined) as Buffer | null;
-      if (piece !== null) this.#isWanted = this.push(piece);
+      if (piece !== null) this.#isWanted = this.#context.runInAsyncScope(this.push, this, piece);
     }
     this.#isPassing = this.#isWanted && socket.readableLength > 0 && !socket.destroyed;
     if (!this.#isPassing) this.#chargeWaitingBytes();

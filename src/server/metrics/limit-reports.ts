@@ -1,6 +1,5 @@
 import type { Logger } from "pino";
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Server } from "node:http";
 import { type LimitName, OTHER_LIMITS, onLimitReached } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import type { MemberMetrics } from "./metrics.ts";
@@ -44,8 +43,8 @@ export class LimitReports {
 
   /** Reports the limits that this member's work reaches from now on. */
   start(): void {
-    this.#unsubscribe = onLimitReached((limit, fields) => {
-      if (!this.#sharesThread || owner.getStore() === this) this.report(limit, fields);
+    this.#unsubscribe = onLimitReached((limit) => {
+      if (!this.#sharesThread || owner.getStore() === this) this.report(limit);
     });
   }
 
@@ -58,18 +57,11 @@ export class LimitReports {
     return this.#sharesThread ? owner.run(this, task) : task();
   }
 
-  /** Counts the requests to `server` as this member's work. An accepted socket inherits nothing from its listener. */
-  adopt(server: Server): void {
-    if (!this.#sharesThread) return;
-    for (const event of ["request", "upgrade", "clientError"])
-      server.prependListener(event, () => owner.enterWith(this));
-  }
-
-  report(limit: LimitName, fields?: object): void {
+  report(limit: LimitName): void {
     this.#metrics?.limitReached(limit);
     const nowMs = this.#nowMs();
     if (nowMs - (this.#loggedAtMs.get(limit) ?? -Infinity) < QUIET_MS) return;
     this.#loggedAtMs.set(limit, nowMs);
-    this.#log.warn({ limit, ...fields }, MESSAGES[limit]);
+    this.#log.warn({ limit }, MESSAGES[limit]);
   }
 }

@@ -170,7 +170,6 @@ class MemberProcess<S extends MemberService> {
     });
     this.#plugin = parts.plugin?.attach(this.#pluginHost());
     this.#api = this.#createApi();
-    parts.limits.adopt(this.#api.server);
     this.#start = createStart(this.#joinParts());
     void parts.pinned.lost.then(({ message }) => this.#start.fence({ kind: "disk", reason: message }));
   }

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import type { ServerResponse } from "node:http";
 import { type AddressInfo, Socket } from "node:net";
 import { join } from "node:path";
+import { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import { CountedRequest } from "../../../src/net/ledger/http-messages.ts";
@@ -42,6 +43,18 @@ it("closes a connection that sends more than 64 unanswered requests", async () =
   socket.resume().write(`${HEAD}\r\n`.repeat(2_000));
   await eventually(() => socket.closed, "it is closed");
   expect(responses).toHaveLength(64);
+});
+
+it("parses no buffered bytes of a connection that it has closed", async () => {
+  const server = createCountedServer(new Ledger(1024 * KIB * KIB), {}, () => {});
+  // Node answers these requests itself. It pauses a socket whose responses pile up, and asserts that no data follows.
+  const socket = new Duplex({ read() {}, write() {}, writableHighWaterMark: 16 * KIB });
+  for (let piece = 0; piece < 10; piece++) socket.push(`${HEAD}Expect: x\r\n\r\n`.repeat(100));
+  let parsed = 0;
+  server.on("checkExpectation", (_, response) => response.writeHead(417, { count: ++parsed }).end());
+  server.emit("connection", socket);
+  await once(socket, "close");
+  expect(parsed).toBe(100);
 });
 
 it("answers all pipelined requests of many connections in order, whatever their bodies contain", async () => {
