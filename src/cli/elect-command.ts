@@ -116,6 +116,6 @@ async function serveElection(
   void follow();
   return () => {
     closed.abort();
-    server.close();
+    void server.close();
   };
 }

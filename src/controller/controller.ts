@@ -2,7 +2,8 @@ import type { KubeConfig } from "@kubernetes/client-node";
 import type { Logger } from "pino";
 import { ballotText } from "../paxos/ballot.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { type HealthServer, serveHealth } from "./health-server.ts";
+import type { ProbeServer } from "../net/listener/probe-server.ts";
+import { serveHealth } from "./health-server.ts";
 import { KubeClient, type SentRequest } from "./kube/client.ts";
 import { type Clock, pause } from "../base/time/clock.ts";
 import { EventRecorder, type EventText } from "./kube/event-recorder.ts";
@@ -77,7 +78,7 @@ export class Controller {
   readonly #informers: Informers;
   readonly #streams: EventStreams;
   readonly #leaders: LeaderPublisher;
-  #health: HealthServer | null = null;
+  #health: ProbeServer | null = null;
   #synced = false;
   readonly #stop = new AbortController();
 

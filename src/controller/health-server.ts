@@ -1,8 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { createCountedServer } from "../net/ledger/http-server.ts";
-import { Ledger, SMALL_SERVER_BYTES } from "../net/ledger/ledger.ts";
-import { listenOn, nameOf } from "../net/listen.ts";
+import { type ProbeServer, serveProbes } from "../net/listener/probe-server.ts";
 
 export interface HealthServerOptions {
   readonly host: string;
@@ -12,17 +10,12 @@ export interface HealthServerOptions {
   readonly metrics: () => Promise<{ readonly contentType: string; readonly text: string }>;
 }
 
-export interface HealthServer {
-  readonly url: string;
-  close(): Promise<void>;
-}
-
 /**
  * Serves `/healthz` (the event loop responds), `/readyz` and `/metrics`. Throws `SYNOD_ERR_BAD_REQUEST` if it cannot
  * listen on the given address.
  */
-export async function serveHealth({ host, port, notReady, metrics }: HealthServerOptions): Promise<HealthServer> {
-  const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), {}, (request, response) => {
+export function serveHealth({ host, port, notReady, metrics }: HealthServerOptions): Promise<ProbeServer> {
+  return serveProbes({ host, port }, (request, response) => {
     const path = (request.url ?? "").split("?", 1)[0];
     if (path === "/healthz") return answer(response, 200, { live: true });
     if (path === "/readyz") {
@@ -34,14 +27,6 @@ export async function serveHealth({ host, port, notReady, metrics }: HealthServe
       .then(({ contentType, text }) => response.writeHead(200, { "content-type": contentType }).end(text))
       .catch(() => answer(response, 500, new SynodError("SYNOD_ERR_INTERNAL").toBody()));
   });
-  return {
-    url: `http://${nameOf(await listenOn(server, { host, port }))}`,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        server.closeAllConnections();
-      }),
-  };
 }
 
 function answer(response: ServerResponse, status: number, body: object): void {

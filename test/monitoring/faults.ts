@@ -85,7 +85,6 @@ const LOW_MEMORY = on(ALL, { synod_history_bytes: 0 });
 export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Series[]>>>> = {
   "": {
     "nothing happens": [],
-    "a busy client waits for its turns": [on("a", { 'synod_limits_reached_total{limit="flood"}': grows(9) })],
     "a pod restarts": [on("ab", { 'synod_peer_link_up{peer="c"}': "0x3 1x90" })],
     "an election meets a scrape": [on(ALL, { synod_ready: "0 1x90" })],
     "the cluster is stopped": [gone(ALL), condition("Quorate", "False", "Stopped")],

@@ -36,12 +36,12 @@ export class Examiner {
   }
 
   async #examineOne(member: Member): Promise<boolean> {
-    await using client = new SynodClient({ endpoints: [member.url], timeoutMs: PATIENCE_MS });
-    const metric = await patiently(() => client.get("stress/probe").then(() => scrape(member))).catch(
-      (error: Error) => {
+    const client = new SynodClient({ endpoints: [member.url], timeoutMs: PATIENCE_MS });
+    const metric = await patiently(() => client.get("stress/probe").then(() => scrape(member)))
+      .catch((error: Error) => {
         throw new Error(`${member.name} does not serve: ${error.message}`);
-      },
-    );
+      })
+      .finally(() => client.close());
     const start = metric("process_start_time_seconds");
     if ((this.#starts.get(member.name) ?? start) !== start) throw new Error(`${member.name} has crashed`);
     this.#starts.set(member.name, start);

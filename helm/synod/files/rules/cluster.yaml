@@ -154,7 +154,7 @@ groups:
             {{- else }}Commits are slow{{ end }}.
       - alert: SynodClientLimit
         expr: |
-          group by (namespace, app_kubernetes_io_instance) (increase(synod_limits_reached_total{limit!="flood"}[5m]) > 0 or synod_watch_lag_seconds > 30)
+          group by (namespace, app_kubernetes_io_instance) (increase(synod_limits_reached_total[5m]) > 0 or synod_watch_lag_seconds > 30)
           unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname=~"Synod(Unavailable|DiskFailing|Slow)"}
         for: 10m
         labels:
