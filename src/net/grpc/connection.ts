@@ -47,8 +47,6 @@ export class Connection implements StreamHost {
     const session = (this.#session = performServerHandshake(socket, { ...SESSION_OPTIONS, settings }));
     this.closed = new Promise((resolve) => socket.once("close", () => resolve()));
     session.setLocalWindowSize(RECEIVE_WINDOW);
-    // A socket that was accepted with `pauseOnConnect`, or whose first bytes were peeked at, may have stopped reading.
-    socket.read(0);
     session.on("error", () => socket.destroy());
     session.once("remoteSettings", () => (this.#hasSettings = true));
     session.on("stream", (source, headers) => {

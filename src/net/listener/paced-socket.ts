@@ -21,9 +21,10 @@ export function stopPacing(stream: Duplex): void {
 }
 
 /**
- * A stream that stands for an accepted socket in a TLS or HTTP server, and passes its bytes on in small pieces, as the
- * scheduler gives the connection time. On a bare socket, Node.js parses up to 2 MiB for each connection in one turn of
- * the event loop. For example, 200 connections that each pipeline 64 KiB of requests then take 900 MiB of memory.
+ * A stream that stands for an accepted socket in a TLS, HTTP/1.1 or HTTP/2 server, and passes its bytes on in small
+ * pieces, as the scheduler gives the connection time. On a bare socket, Node.js parses up to 2 MiB for each connection
+ * in one turn of the event loop. For example, 200 connections that each pipeline 64 KiB of requests then take 900 MiB
+ * of memory.
  */
 export class PacedSocket extends Duplex {
   readonly #socket: Socket;
@@ -38,6 +39,7 @@ export class PacedSocket extends Duplex {
   #chargedBytes = 0;
 
   constructor(socket: Socket, account: Account) {
+    const closed = new Promise((resolve) => socket.once("close", resolve));
     super({
       readableHighWaterMark: PIECE_BYTES,
       decodeStrings: false,
@@ -57,8 +59,8 @@ export class PacedSocket extends Duplex {
       },
       final: (done) => void socket.end(done),
       destroy: (error, done) => {
-        if (socket.closed) done(error);
-        else socket.destroy().once("close", () => done(error));
+        socket.destroy();
+        void closed.then(() => done(error));
       },
     });
     this.#socket = socket;

@@ -7,7 +7,7 @@ import { connect as connectTls, createServer as createTlsServer } from "node:tls
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { Listener } from "../../../src/net/listener/listener.ts";
-import { PacedSocket, stopPacing } from "../../../src/net/listener/paced-socket.ts";
+import { stopPacing } from "../../../src/net/listener/paced-socket.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
 import { remoteAddressOf } from "../../../src/net/tcp-socket.ts";
 import { type Seal, shakeHands } from "../../../tools/stress/tls-records.ts";
@@ -24,7 +24,7 @@ async function listen(tls: boolean) {
   const [accepted, failed]: [Duplex[], (string | undefined)[]] = [[], []];
   const server = createTlsServer({ cert: leaf.cert, key: leaf.key });
   const { port } = await listener.listen({ host: "127.0.0.1", port: 0 }, () => ({
-    plain: (socket) => accepted.push(new PacedSocket(socket, ledger.of(socket))),
+    plain: (socket) => accepted.push(socket),
     ...(tls && {
       tls: {
         server: () => server,
