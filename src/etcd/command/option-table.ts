@@ -44,7 +44,10 @@ export const OPTIONS = {
   "listen-client-http-urls": honoured("text", "Where to serve the gateway. The client URLs then serve only gRPC."),
   "listen-metrics-urls": honoured("text", "More URLs that serve only metrics and health."),
   "enable-grpc-gateway": honoured("boolean", "Serves the API as JSON too. Default: true."),
-  "max-concurrent-streams": honoured("integer", "The most open calls on a connection. Default and maximum: 16,384."),
+  "max-concurrent-streams": honoured(
+    "integer",
+    "The most open calls on a connection. Default and maximum: 4,096 with 512 MiB, up to 16,384 with more.",
+  ),
   "grpc-keepalive-min-time": needless("duration", "synod does not punish clients for pings."),
   "grpc-keepalive-interval": needless("duration", "A client gets a ping after 30 s of silence."),
   "grpc-keepalive-timeout": needless("duration", "A client has 30 s to answer a ping."),

@@ -1,9 +1,10 @@
 import { constants, performServerHandshake, type ServerHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
+import { LIMITS } from "../../base/limits.ts";
 import type { Account } from "../ledger/ledger.ts";
 import { Stream, type StreamHost } from "./stream.ts";
 
-/** The limit for open streams on one connection. Clients queue further calls. */
+/** The limit for open streams on one connection, however much memory there is. */
 export const MAX_STREAMS = 16_384;
 const MAX_HEADER_BYTES = 32 * 1024;
 /** The windows of the streams already bound memory, so that of the connection is large enough not to throttle them. */
@@ -11,6 +12,7 @@ const RECEIVE_WINDOW = 16 * 1024 * 1024;
 const SESSION_OPTIONS = {
   // The ledger bounds unsent responses. Node's default of 10 MB would refuse calls while one large response is sent.
   maxSessionMemory: 4096,
+  maxHeaderListPairs: LIMITS.headers.value,
   // By default, a program that cancels over 1,000 watches at once loses its connection.
   streamResetBurst: 2 * MAX_STREAMS,
   streamResetRate: 5000,
