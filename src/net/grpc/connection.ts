@@ -2,6 +2,7 @@ import { constants, performServerHandshake, type ServerHttp2Session } from "node
 import type { Socket } from "node:net";
 import { LIMITS } from "../../base/limits.ts";
 import type { Account } from "../ledger/ledger.ts";
+import { pacedSocketOf } from "../listener/paced-socket.ts";
 import { Stream, type StreamHost } from "./stream.ts";
 
 /** The limit for open streams on one connection, however much memory there is. */
@@ -17,7 +18,7 @@ const SESSION_OPTIONS = {
   streamResetBurst: 2 * MAX_STREAMS,
   streamResetRate: 5000,
 };
-/** The memory of a session, with its header tables and the unfinished headers of one request. Most of it is native. */
+/** The memory of a session, with its header tables. Most of it is native. */
 const SESSION_BYTES = 24 * 1024;
 
 /** A silent client gets a ping after the first time, and counts as dead after the second. No sync is in between. */
@@ -27,6 +28,10 @@ const DEAD_AFTER_SECONDS = 60;
 const PREFACE_SECONDS = 10;
 /** How many bytes of frames may pile up unseen in paused streams; see `#countPausedStreams`. */
 const UNSEEN_BYTES = 256 * 1024;
+/** Bytes that may be unfinished headers count from this many on. nghttp2 takes at most nine frames for one request. */
+const UNFINISHED_HEADERS = { fromBytes: 16 * 1024, maxBytes: 9 * 16 * 1024 };
+/** Huffman coding lets headers grow as they are decoded. */
+const BYTES_PER_HEADER_BYTE = 2;
 
 /** The server's side of one HTTP/2 connection. `node:http2` speaks the protocol, and this class bounds its costs. */
 export class Connection implements StreamHost {
@@ -37,8 +42,11 @@ export class Connection implements StreamHost {
   readonly closed: Promise<void>;
   /** In seconds. It counts ticks, so that a pause of this process does not count against the client. */
   age = 0;
-  seenBytes = 0;
   readonly #session: ServerHttp2Session;
+  /** The part of the socket's `bytesRead` that `#countPausedStreams` knows to be in no paused stream. */
+  #seenBytes = 0;
+  /** What has arrived since the last pong and was no payload, its charge, and whether a ping is on its way. */
+  readonly #unfinished = { bytes: 0, chargedBytes: 0, awaitsPong: false };
   #hasSettings = false;
   #heard = { bytes: 0, age: 0 };
 
@@ -50,6 +58,9 @@ export class Connection implements StreamHost {
     this.closed = new Promise((resolve) => socket.once("close", () => resolve()));
     session.setLocalWindowSize(RECEIVE_WINDOW);
     session.on("error", () => socket.destroy());
+    // The session does not notice that a client has hung up without GOAWAY, if the socket allows half-open connections.
+    socket.once("end", () => this.destroy());
+    pacedSocketOf(socket)?.on("data", ({ length }: Buffer) => this.#countUnfinishedHeaders(length));
     session.once("remoteSettings", () => (this.#hasSettings = true));
     session.on("stream", (source, headers) => {
       source.on("error", () => {});
@@ -70,6 +81,11 @@ export class Connection implements StreamHost {
     this.#countPausedStreams();
   }
 
+  receivedPayload(bytes: number): void {
+    this.#seenBytes += bytes;
+    this.#countUnfinishedHeaders(-bytes);
+  }
+
   /** Tells the client to open no more streams here. The connection closes after the last open stream. */
   drain(): void {
     this.#session.close();
@@ -81,15 +97,35 @@ export class Connection implements StreamHost {
   }
 
   /**
+   * Node does not say how much it holds of a request whose headers are unfinished. So all bytes but payload count,
+   * until the client answers a ping. It cannot do that in the middle of headers (RFC 9113, section 4.3).
+   */
+  #countUnfinishedHeaders(moreBytes: number): void {
+    const [unfinished, { fromBytes, maxBytes }] = [this.#unfinished, UNFINISHED_HEADERS];
+    unfinished.bytes = Math.max(0, unfinished.bytes + moreBytes);
+    const bytes = unfinished.bytes < fromBytes ? 0 : Math.min(unfinished.bytes, maxBytes) * BYTES_PER_HEADER_BYTE;
+    if (bytes === unfinished.chargedBytes) return;
+    this.account.charge(bytes - unfinished.chargedBytes);
+    unfinished.chargedBytes = bytes;
+    if (bytes === 0 || unfinished.awaitsPong || this.#session.destroyed) return;
+    unfinished.awaitsPong = true;
+    this.#session.ping((error) => {
+      if (error !== null) return;
+      unfinished.awaitsPong = false;
+      this.#countUnfinishedHeaders(-Infinity);
+    });
+  }
+
+  /**
    * Node buffers each DATA frame of a paused stream as an object of its own, and tells nobody. A window of tiny frames
    * thus takes far more memory than its charge. So once many bytes have arrived that were no payload, the paused
    * streams hand over their buffers, which the ledger then counts.
    */
   #countPausedStreams(): void {
     const paused = [...this.streams].filter(({ bufferedBytes }) => bufferedBytes > 0);
-    const payloadBytes = paused.reduce((sum, { bufferedBytes }) => sum + bufferedBytes, this.seenBytes);
+    const payloadBytes = paused.reduce((sum, { bufferedBytes }) => sum + bufferedBytes, this.#seenBytes);
     if (paused.length > 0 && this.socket.bytesRead - payloadBytes < UNSEEN_BYTES) return;
     for (const stream of paused) stream.readBuffer();
-    this.seenBytes = this.socket.bytesRead;
+    this.#seenBytes = this.socket.bytesRead;
   }
 }

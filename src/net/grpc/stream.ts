@@ -18,8 +18,8 @@ export interface StreamHost {
   readonly streams: Set<Stream>;
   /** The connection's age in seconds. */
   readonly age: number;
-  /** Each stream adds the bytes of the request body that it has received. */
-  seenBytes: number;
+  /** A stream has received this many bytes of its request's body. */
+  receivedPayload(bytes: number): void;
 }
 
 /** Serves the request of one stream. */
@@ -59,8 +59,11 @@ export class Stream {
     source.on("data", (chunk: Buffer | string) => this.#receive(chunk));
     // Node also ends the request when the client cancels it.
     source.on("end", () => source.closed || this.listener?.ended());
-    // A cancelled stream would otherwise stay open until its paused request is read.
-    source.on("aborted", () => this.#close());
+    // Node would keep a cancelled stream until its request is read. Node.js 22 also waits for its response to be sent.
+    source.on("aborted", () => {
+      this.#close();
+      setImmediate(() => source.destroy());
+    });
     source.on("close", () => this.#close());
     let bytes = STREAM_BYTES;
     for (const name in headers) bytes += HEADER_BYTES + name.length + String(headers[name]).length;
@@ -92,7 +95,9 @@ export class Stream {
 
   /** Passes that part to the listener. */
   readBuffer(): void {
-    this.#source.read(this.bufferedBytes);
+    // A larger read would raise the high-water mark, and thus what a paused stream buffers.
+    const step = this.#source.readableHighWaterMark;
+    for (let left = this.bufferedBytes; left > 0; left -= step) this.#source.read(Math.min(left, step));
   }
 
   /** Lets flow control hold the client back. A little more data still reaches the listener. */
@@ -169,7 +174,7 @@ export class Stream {
 
   #receive(data: Buffer | string): void {
     const chunk = typeof data === "string" ? Buffer.from(data, "latin1") : data;
-    this.host.seenBytes += chunk.length;
+    this.host.receivedPayload(chunk.length);
     this.listener?.received(chunk);
     if (this.#unwantedBytes === null || this.#isPaused) return;
     this.#unwantedBytes += chunk.length;

@@ -13,11 +13,11 @@ const NO_BYTES = Buffer.alloc(0);
 
 type Done = (error?: Error | null) => void;
 
-const unpaced = new WeakSet<Socket>();
+const pacedSockets = new WeakMap<Socket, PacedSocket>();
 
-/** From now on, the bytes of this connection never wait for the scheduler. This is for a peer that has proven itself. */
-export function stopPacing(stream: Duplex): void {
-  unpaced.add(tcpSocketOf(stream));
+/** The `PacedSocket` that is, or carries, `stream`. Every connection of a `Listener` has one. */
+export function pacedSocketOf(stream: Duplex): PacedSocket | undefined {
+  return pacedSockets.get(tcpSocketOf(stream));
 }
 
 /**
@@ -36,6 +36,7 @@ export class PacedSocket extends Duplex {
   #isWanted = false;
   /** Whether `#passPiece` is running, or waits in the scheduler. */
   #isPassing = false;
+  #isPaced = true;
   #chargedBytes = 0;
 
   constructor(socket: Socket, account: Account) {
@@ -67,6 +68,7 @@ export class PacedSocket extends Duplex {
     this.#account = account;
     this.#lane = laneOf(socket);
     setTcpSocket(this, socket);
+    pacedSockets.set(socket, this);
     socket.on("readable", () => this.#pass());
     socket.on("end", () => this.push(null));
     socket.on("close", () => this.#context.runInAsyncScope(() => this.destroy(socket.errored ?? undefined)));
@@ -83,10 +85,15 @@ export class PacedSocket extends Duplex {
     this.end(() => this.destroy());
   }
 
+  /** From now on, the bytes never wait for the scheduler. This is for a peer that has proven itself. */
+  stopPacing(): void {
+    this.#isPaced = false;
+  }
+
   #pass(): void {
     if (!this.#isPassing) {
       this.#isPassing = true;
-      if (unpaced.has(this.#socket)) while (this.#passPiece(Infinity));
+      if (!this.#isPaced) while (this.#passPiece(Infinity));
       else this.#lane.repeat(() => this.#passPiece(PIECE_BYTES));
     }
     this.#chargeWaitingBytes();

@@ -7,7 +7,7 @@ import { connect as connectTls, createServer as createTlsServer } from "node:tls
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { Listener } from "../../../src/net/listener/listener.ts";
-import { stopPacing } from "../../../src/net/listener/paced-socket.ts";
+import { pacedSocketOf } from "../../../src/net/listener/paced-socket.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
 import { remoteAddressOf } from "../../../src/net/tcp-socket.ts";
 import { type Seal, shakeHands } from "../../../tools/stress/tls-records.ts";
@@ -84,7 +84,7 @@ describe.each([false, true])("with TLS: %s", (tls) => {
   it("lets a proven peer pass without a turn", async () => {
     const { client, socket } = await pair();
     const [sent, turns] = [randomBytes(512 * KIB), beBusy()];
-    stopPacing(socket);
+    pacedSocketOf(socket)?.stopPacing();
     client.end(sent);
     expect((await buffer(socket)).equals(sent)).toBe(true);
     expect(turns()).toBe(0);
