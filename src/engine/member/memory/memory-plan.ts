@@ -17,6 +17,13 @@ const AHEAD_SHARE = 1 / 12;
 const WRITES_SHARE = 1 / 16;
 const CLIENTS_SHARE = 1 / 6;
 
+/**
+ * The state's share also pays for memory that nothing counts: the JavaScript heap swells under load, and a burst of
+ * small buffers leaves holes in the heap of glibc's allocator. Decision 46 has the measurements.
+ */
+const RESERVE_SHARE = 1 / 4;
+const MAX_RESERVE_BYTES = 96 * MIB;
+
 /** The store can address less than 16 GiB of memory. */
 const MAX_STATE_BYTES = 12 * 1024 * MIB;
 const MAX_AHEAD_BYTES = 512 * MIB;
@@ -52,7 +59,8 @@ export const LARGE_MEMORY: MemoryPlan = planMemory(4_096 * MIB, 2_048 * MIB);
  */
 export function planMemory(processBytes: number, heapBytes: number): MemoryPlan {
   const rest = Math.max(MIN_REST_BYTES, processBytes - PROCESS_BYTES);
-  const quotaBytes = Math.floor(Math.min(rest * STATE_SHARE, heapBytes, MAX_STATE_BYTES));
+  const reserve = Math.min(rest * RESERVE_SHARE, MAX_RESERVE_BYTES);
+  const quotaBytes = Math.floor(Math.min(rest * STATE_SHARE - reserve, heapBytes, MAX_STATE_BYTES));
   return {
     processBytes,
     quotaBytes,

@@ -7,9 +7,8 @@ import { DEFAULT_LIMITS } from "../../../../src/paxos/interface.ts";
 const MIB = 1024 * 1024;
 
 describe("the division of a member's memory", () => {
-  it("has room for a million keys of 40 bytes with values of 100 in a container of 512 MiB", () => {
-    const { quotaBytes } = planMemory(512 * MIB, 256 * MIB);
-    expect(quotaBytes).toBeGreaterThanOrEqual(240 * MIB);
+  it("gives the quotas that docs/explanation/memory.md names", () => {
+    expect([512, 768].map((mib) => planMemory(mib * MIB, Infinity).quotaBytes / MIB)).toEqual([144, 304]);
   });
 
   it("never allocates more than the process may use", () => {
