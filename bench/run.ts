@@ -69,11 +69,11 @@ try {
 /** Stops the clusters that run, and starts new ones with an empty store. Returns the one of synod. */
 async function startSynod(
   etcdLoad: EtcdLoad | null = null,
-  { secure = false, etcdPort = false } = {},
+  { secure = false, etcdPort = false, memoryMib = options.memoryMib } = {},
 ): Promise<SynodSystem> {
   await stopSystems();
   const clusters = mkdtempSync(join(folder, "clusters-"));
-  const synod = new SynodSystem({ folder: join(clusters, "synod"), load, etcdPort, ...options, secure });
+  const synod = new SynodSystem({ folder: join(clusters, "synod"), load, etcdPort, ...options, secure, memoryMib });
   // etcd uses the certificate that synod gets at its start.
   const keyFolder = secure ? join(clusters, "synod", KEY_FOLDER) : null;
   systems = etcdLoad === null ? [synod] : [synod, new EtcdSystem(join(clusters, "etcd"), etcdLoad, keyFolder)];
@@ -142,7 +142,8 @@ async function measureSecure(etcdLoad: EtcdLoad | null): Promise<Series[]> {
 }
 
 async function measureLargeStore(etcdLoad: EtcdLoad | null): Promise<TrialSeries[]> {
-  await startSynod(etcdLoad);
+  // A million keys do not fit into the default of 512 MiB.
+  await startSynod(etcdLoad, { memoryMib: Math.max(options.memoryMib, 768) });
   return measureLargeStores(systems, options);
 }
 

@@ -162,7 +162,7 @@ cluster:
     whenScaled: null
     # Retain or Delete all volumes and keys when the PaxosCluster is deleted. Null: Retain.
     whenDeleted: null
-  # The memory limit decides how much data the cluster can hold: about half of the memory above 150Mi.
+  # The memory limit decides how much data the cluster can hold: about half of the memory above 250Mi.
   resources:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 512Mi }

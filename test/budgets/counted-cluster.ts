@@ -18,8 +18,9 @@ import { HOP_MS, HOSTS } from "./simulated-connection.ts";
 const NOTHING = { syncs: 0, messages: 0, sent: 0, written: 0, timers: 0, ms: 0 };
 export type Counts = typeof NOTHING;
 
-/** The Helm chart gives a member this much. */
-const MEMORY = planMemory(512 * 1024 * 1024, Infinity);
+const MIB = 1024 * 1024;
+/** The Helm chart gives a member this much. The quota is fixed, because the load with snapshots is sized for it. */
+const MEMORY = { ...planMemory(512 * MIB, Infinity), quotaBytes: 240 * MIB };
 
 /** Simulated members with the settings of a real process. It counts what all of them do together. */
 export class CountedCluster {

@@ -178,7 +178,7 @@ spec:
                         - Delete
                       default: Retain
                 resources:
-                  description: CPU and memory for each member. All data is kept in memory, so provide twice the size of the data plus 150Mi. The member with the least memory decides how much the cluster can hold. Without a request or a limit for them, a member requests 100m of CPU and 256Mi of memory.
+                  description: CPU and memory for each member. All data is kept in memory, so provide twice the size of the data plus 250Mi. The member with the least memory decides how much the cluster can hold. Without a request or a limit for them, a member requests 100m of CPU and 256Mi of memory.
                   type: object
                   properties:
                     claims:

@@ -399,7 +399,7 @@ export const spec = object(
     storage: required(storage),
     resources: kubernetes<k8s.V1ResourceRequirements>(
       "ResourceRequirements",
-      `CPU and memory for each member. All data is kept in memory, so provide twice the size of the data plus 150Mi.
+      `CPU and memory for each member. All data is kept in memory, so provide twice the size of the data plus 250Mi.
       The member with the least memory decides how much the cluster can hold. Without a request or a limit for them, a
       member requests 100m of CPU and 256Mi of memory.`,
     ),
