@@ -11,7 +11,7 @@ const MAX_HEADER_BYTES = 32 * 1024;
 /** The windows of the streams already bound memory, so that of the connection is large enough not to throttle them. */
 const RECEIVE_WINDOW = 16 * 1024 * 1024;
 const SESSION_OPTIONS = {
-  // The ledger bounds unsent responses. Node's default of 10 MB would refuse calls while one large response is sent.
+  // Memory accounting bounds unsent responses. Node's default of 10 MB would refuse calls while one large response is sent.
   maxSessionMemory: 4096,
   maxHeaderListPairs: LIMITS.headers.value,
   // By default, a program that cancels over 1,000 watches at once loses its connection.
@@ -45,7 +45,7 @@ export class Connection implements StreamHost {
   readonly #session: ServerHttp2Session;
   /** The part of the socket's `bytesRead` that `#countPausedStreams` knows to be in no paused stream. */
   #seenBytes = 0;
-  /** What has arrived since the last pong and was no payload, its charge, and whether a ping is on its way. */
+  /** The bytes since the last pong that were no payload, their charge, and whether a ping is on its way. */
   readonly #unfinished = { bytes: 0, chargedBytes: 0, awaitsPong: false };
   #hasSettings = false;
   #heard = { bytes: 0, age: 0 };
@@ -119,7 +119,7 @@ export class Connection implements StreamHost {
   /**
    * Node buffers each DATA frame of a paused stream as an object of its own, and tells nobody. A window of tiny frames
    * thus takes far more memory than its charge. So once many bytes have arrived that were no payload, the paused
-   * streams hand over their buffers, which the ledger then counts.
+   * streams hand over their buffers, which are then charged to the account.
    */
   #countPausedStreams(): void {
     const paused = [...this.streams].filter(({ bufferedBytes }) => bufferedBytes > 0);

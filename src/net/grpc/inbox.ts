@@ -2,7 +2,7 @@ import type { Account } from "../ledger/ledger.ts";
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
 
-/** The bytes of a call that are not delivered yet. The buffer behind them counts in the ledger. */
+/** The bytes of a call that are not delivered yet. The buffer behind them is charged to the account. */
 export class Inbox {
   /** They are never overwritten, so a handler may keep a part of them. */
   bytes = NO_BYTES;

@@ -37,7 +37,10 @@ export interface StreamListener {
   closed(): void;
 }
 
-/** A stream of `node:http2` whose memory counts in the ledger. After it has closed, its methods do nothing. */
+/**
+ * A stream of `node:http2` whose memory is charged to its connection's account. After it has closed, its methods do
+ * nothing.
+ */
 export class Stream {
   readonly host: StreamHost;
   readonly headers: IncomingHttpHeaders;
