@@ -40,7 +40,9 @@ export class PacedSocket extends Duplex {
   #chargedBytes = 0;
 
   constructor(socket: Socket, account: Account) {
-    const closed = new Promise((resolve) => socket.once("close", resolve));
+    // `socket.closed` turns true before the event, and the account closes only with the event.
+    let hasClosed = false;
+    socket.once("close", () => (hasClosed = true));
     super({
       readableHighWaterMark: PIECE_BYTES,
       decodeStrings: false,
@@ -61,7 +63,8 @@ export class PacedSocket extends Duplex {
       final: (done) => void socket.end(done),
       destroy: (error, done) => {
         socket.destroy();
-        void closed.then(() => done(error));
+        if (hasClosed) done(error);
+        else socket.once("close", () => done(error));
       },
     });
     this.#socket = socket;
