@@ -4,7 +4,7 @@ import { type TestCluster, until, withCluster } from "../../tools/harness/proces
 import { type Answer, call, get, metric, put } from "../../tools/harness/process/http.ts";
 
 const MIB = 1024 * 1024;
-const MEMORY_MIB = 224;
+const MEMORY_MIB = 208;
 const VALUE = "v".repeat(64 * 1024);
 const WRITERS = 8;
 const LOAD_WRITERS = 1;

@@ -21,7 +21,9 @@ const CLIENTS_SHARE = 1 / 6;
  * The state's share also pays for memory that nothing counts: the JavaScript heap swells under load, and a burst of
  * small buffers leaves holes in the heap of glibc's allocator. Decision 46 has the measurements.
  */
-const RESERVE_SHARE = 1 / 4;
+const RESERVE_SHARE = 3 / 10;
+/** The smallest member keeps its whole quota, because the limits of one client are sized for that quota. */
+const RESERVE_FROM_BYTES = 192 * MIB;
 const MAX_RESERVE_BYTES = 96 * MIB;
 
 /** The store can address less than 16 GiB of memory. */
@@ -59,7 +61,7 @@ export const LARGE_MEMORY: MemoryPlan = planMemory(4_096 * MIB, 2_048 * MIB);
  */
 export function planMemory(processBytes: number, heapBytes: number): MemoryPlan {
   const rest = Math.max(MIN_REST_BYTES, processBytes - PROCESS_BYTES);
-  const reserve = Math.min(rest * RESERVE_SHARE, MAX_RESERVE_BYTES);
+  const reserve = Math.min(Math.max(0, processBytes - RESERVE_FROM_BYTES) * RESERVE_SHARE, MAX_RESERVE_BYTES);
   const quotaBytes = Math.floor(Math.min(rest * STATE_SHARE - reserve, heapBytes, MAX_STATE_BYTES));
   return {
     processBytes,
