@@ -54,7 +54,7 @@ function row(command: Command, clients: number): ApiRow {
     clients,
     requests: clients === 1 ? 400 : watch ? 2000 : reads ? 8000 : 6000,
     opsPerRequest: watch ? WATCHERS : 1,
-    minRatio: clients === 1 ? 0.75 : 1,
+    minRatio: 1,
     echo: reads,
     args: (requests) => [
       command,
