@@ -43,17 +43,26 @@ export interface WriteConditions {
 
 /** A put or delete of one key. */
 export type KeyWrite =
-  | { readonly type: "put"; readonly key: Uint8Array; readonly value: Uint8Array; readonly lease: LeaseId }
+  | {
+      readonly type: "put";
+      readonly key: Uint8Array;
+      readonly value: Uint8Array;
+      readonly lease: LeaseId;
+      readonly ttlMs?: number | undefined;
+    }
   | { readonly type: "delete"; readonly key: Uint8Array };
 
+/** The message for a put that has both `ttlMs` and `lease`. */
+export const TTL_OR_LEASE = "ttlMs gives the key a lease of its own, so it does not go with lease.";
+
 /**
- * Builds the command for a write. A write with a lease or a guard becomes a transaction. Any other write becomes a
- * simple command, which is cheaper.
+ * Builds the command for a write. A write with a lease, a TTL or a guard becomes a transaction. Any other write becomes
+ * a simple command, which is cheaper.
  */
 export function commandOf(write: KeyWrite, { guard, prevRevision }: WriteConditions): Write {
   const { type, key } = write;
   if (guard === null && type === "delete") return { type, key, prevRevision };
-  if (guard === null && type === "put" && write.lease === NO_LEASE)
+  if (guard === null && type === "put" && write.lease === NO_LEASE && write.ttlMs === undefined)
     return { type, key, value: write.value, prevRevision };
   return { type: "transaction", transaction: guardTransaction(transactionOf(write, prevRevision), guard) };
 }

@@ -1,4 +1,3 @@
-import { automaticKey } from "../store/retries/automatic-key.ts";
 import type { LeaseId } from "./types.ts";
 
 export const LEASE_PATTERN = /^[0-9a-fA-F]{1,16}$/;
@@ -6,11 +5,6 @@ export const LEASE_PATTERN = /^[0-9a-fA-F]{1,16}$/;
 /** Formats a lease id for display, and for use at the end of a lock's key: its 64 bits in lower-case hexadecimal. */
 export function leaseToText(id: LeaseId): string {
   return BigInt.asUintN(64, id).toString(16);
-}
-
-/** The default idempotency key for a lease grant, used if the caller gave none. `nonce` is the grant's nonce. */
-export function grantKey(id: LeaseId, nonce: number): string {
-  return automaticKey(`lease ${leaseToText(id)} ${nonce}`);
 }
 
 /** Parses the output of `leaseToText`; null for any other text. */

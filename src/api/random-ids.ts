@@ -1,9 +1,10 @@
-import { randomBytes, randomInt } from "node:crypto";
+import { randomInt } from "node:crypto";
 import type { LeaseId } from "./types.ts";
 
 /** A random positive 63-bit id. Two calls return the same one with a chance of about 1 in 10^19. */
 export function randomLeaseId(): LeaseId {
-  const id = randomBytes(8).readBigUInt64LE() >> 1n;
+  // `randomInt` draws from a cache, which makes it several times faster than `randomBytes`.
+  const id = (BigInt(randomInt(2 ** 31)) << 32n) | BigInt(randomInt(2 ** 32));
   return id === 0n ? 1n : id;
 }
 

@@ -1,5 +1,6 @@
 import {
   anyObject,
+  badRequest,
   boolean,
   type Check,
   described,
@@ -31,8 +32,8 @@ import {
   rangeOfFields,
   rangeSchemas,
 } from "./bytes.ts";
-import { type Guard, guardCheck, guardTransaction, type LockGuard } from "./conditional-write.ts";
-import { leaseId } from "./numbers.ts";
+import { type Guard, guardCheck, guardTransaction, type LockGuard, TTL_OR_LEASE } from "./conditional-write.ts";
+import { leaseId, ttl } from "./numbers.ts";
 import { type CheckedSelection, type Selection, SELECTION } from "./selection.ts";
 import type { LeaseId } from "./types.ts";
 
@@ -56,10 +57,17 @@ export type Condition<Value = string, Lease = string> = RangeName &
 
 /**
  * One step of a transaction. Steps run in order, and each sees the effects of those before it. Only `{ allKeys: true }`
- * deletes every key: an empty prefix is refused there. A `limit` of 0 means none.
+ * deletes every key: an empty prefix is refused there. A `limit` of 0 means none. A put takes a `lease`, or `ttlMs`
+ * from 1 second to 30 days, after which its key is deleted.
  */
 export type Step<Value = string, Lease = string> =
-  | { readonly put: Bytes; readonly value: Value; readonly lease?: Lease; readonly returnPrevious?: boolean }
+  | {
+      readonly put: Bytes;
+      readonly value: Value;
+      readonly lease?: Lease;
+      readonly ttlMs?: number;
+      readonly returnPrevious?: boolean;
+    }
   | { readonly delete: Bytes | RangeName | { readonly allKeys: true }; readonly returnPrevious?: boolean }
   | { readonly get: Bytes; readonly revision?: number }
   | ({ readonly range: RangeName; readonly revision?: number; readonly limit?: number } & Selection)
@@ -216,8 +224,8 @@ function stepChecks({
   const range = described({ oneOf: rangeSchemas(bytes) }, mapped(rangeName, rangeOfFields));
   const returnPrevious = optional(boolean);
   const revision = optional(integer);
-  const put = object<{ put: Uint8Array; value: Uint8Array; lease?: LeaseId; returnPrevious?: boolean }>(
-    { put: key, value: written, lease, returnPrevious },
+  const put = object<{ put: Uint8Array; value: Uint8Array; lease?: LeaseId; ttlMs?: number; returnPrevious?: boolean }>(
+    { put: key, value: written, lease, ttlMs: ttl, returnPrevious },
     ["put", "value"],
   );
   const remove = object({ delete: deletedCheck(bytes), returnPrevious }, ["delete"]);
@@ -232,9 +240,13 @@ function stepChecks({
     ["range"],
   );
   return {
-    put: mapped(put, ({ put: key, value, lease = NO_LEASE, returnPrevious = false }) => {
-      return { type: "put", key, value, lease, returnPrevious };
-    }),
+    put: described(
+      { ...put.schema, not: { required: ["lease", "ttlMs"] } },
+      mapped(put, ({ put: key, value, lease, ttlMs, returnPrevious = false }) => {
+        if (lease !== undefined && ttlMs !== undefined) throw badRequest(TTL_OR_LEASE);
+        return { type: "put", key, value, lease: lease ?? NO_LEASE, ttlMs, returnPrevious };
+      }),
+    ),
     delete: mapped(remove, ({ delete: range, returnPrevious = false }) => {
       return { type: "delete", ...range, returnPrevious };
     }),

@@ -11,6 +11,8 @@ export const OTHER_LIMITS = {
   pendingReads: "too many linearizable reads wait on this member; further ones are refused",
   ruleBytes: "a client has reached the maxBytes of its access rule; writes that add more are refused",
   ruleLeases: "a client has reached the maxLeases of its access rule; further leases are refused",
+  leaseBytes:
+    "the leases or TTLs of a client take as much memory as the maxBytes of its access rule; further ones are refused",
   ruleWatches: "a client has reached the maxWatches of its access rule; further watches are refused",
   etcdQuota:
     "the keys have reached --quota-backend-bytes, or the alarm NOSPACE is raised; writes that add more are refused",

@@ -26,9 +26,7 @@ export function kvCommand(): Command {
       .argument("[value]", "the value; - stands for standard input")
       .option("--lease <id>", "delete the key when this lease ends", parseLease)
       .addOption(
-        new Option("--ttl <duration>", "delete the key after this time")
-          .argParser(parsePeriod)
-          .conflicts(["lease", "idempotencyKey"]),
+        new Option("--ttl <duration>", "delete the key after this time").argParser(parsePeriod).conflicts("lease"),
       )
       .action(async (key, value, flags) => (await import("./kv/write.ts")).put(key, value, flags)),
     keyCommand("del")

@@ -1,4 +1,3 @@
-import { automaticKey } from "../store/retries/automatic-key.ts";
 import { leaseToText } from "../api/lease-text.ts";
 import type { LeaseStatus as RawLeaseStatus, Status } from "../api/types.ts";
 import { aFunction, integer, refuseSurplus } from "../base/input/checks.ts";
@@ -124,10 +123,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   compact(revision: number, options: CallOptions = {}): Promise<void> {
     return traceCall(this.#scope, arguments, 2, async ({ raw }) => {
       const write = { type: "compact", revision: integer(revision, "revision") } as const;
-      await raw.write(write, "compacted", {
-        ...check.call(options, "options"),
-        idempotencyKey: automaticKey(crypto.randomUUID()),
-      });
+      await raw.write(write, "compacted", check.call(options, "options"));
     });
   }
 

@@ -1,6 +1,5 @@
 import { SynodError } from "../base/errors/synod-error.ts";
-import { COMMANDS } from "../store/command-table.ts";
-import { type Command, decodeCommand, encodeCommand, type RetryToken } from "../store/commands.ts";
+import { type Command, decodeCommand, encodeCommand, NO_RETRY, type RetryToken } from "../store/commands.ts";
 import type { Result } from "../store/results.ts";
 import { countOperations } from "../store/transactions/check.ts";
 import type { ClientConnection } from "./connection.ts";
@@ -11,7 +10,13 @@ import type { Consistency, Query, QueryResult, Status, Write } from "../api/type
 export type Answer = Result | QueryResult | Status;
 
 export type Work =
-  | { readonly op: "write"; readonly write: Write; readonly idempotencyKey: string | undefined }
+  | {
+      readonly op: "write";
+      readonly write: Write;
+      readonly idempotencyKey?: string | undefined;
+      /** A second execution would do no harm, so the write needs no retry token. */
+      readonly isIdempotent?: boolean;
+    }
   | { readonly op: "read"; readonly query: Query; readonly consistency: Consistency }
   | { readonly op: "status" };
 
@@ -41,7 +46,7 @@ export class Operation {
   /** Number of failed attempts. */
   failures = 0;
   /** Whether it goes ahead of the operations that wait for their first turn. */
-  hadTurn = false;
+  goesAhead = false;
   /** These functions cancel the operation's timers. */
   cancelDeadline: () => void = () => {};
   cancelRetry: () => void = () => {};
@@ -65,18 +70,15 @@ export class Operation {
     return this.#session;
   }
 
-  /** Whether the client must assign a sequence number before it sends this. */
-  get wantsSequence(): boolean {
-    return (
-      this.work.op === "write" && COMMANDS[this.work.write.type].repeatable === "withToken" && this.#command === null
-    );
-  }
-
-  /** Whether the operation can safely be sent again when it may already have been executed. */
+  /**
+   * Whether the operation can safely be sent again when it may already have been executed. If it cannot, the client
+   * gives it a sequence number before it sends it.
+   */
   get isRepeatable(): boolean {
     const { work } = this;
-    if (work.op !== "write" || COMMANDS[work.write.type].repeatable === "always") return true;
-    return work.idempotencyKey !== undefined || this.#session !== null;
+    return (
+      work.op !== "write" || work.isIdempotent === true || work.idempotencyKey !== undefined || this.#session !== null
+    );
   }
 
   /** Whether this is a write that may have been executed, or may still be. */
@@ -93,7 +95,7 @@ export class Operation {
   /** An operation waits in at most one queue, and leaves it when it ends. */
   waitIn(queue: LinkedQueue<Operation>): void {
     this.#place?.leave();
-    this.#place = queue.add(this, this.hadTurn);
+    this.#place = queue.add(this, this.goesAhead);
   }
 
   /** Takes the session's next sequence number. All attempts use the same one. */
@@ -105,9 +107,16 @@ export class Operation {
     this.#encode(token);
   }
 
+  /** Gives up the sequence number of a write that was certainly not executed, so that it can join another session. */
+  leaveSession(): void {
+    this.#session?.finish(this.#sequence);
+    this.#session = null;
+    this.#encode(NO_RETRY);
+  }
+
   send(connection: ClientConnection, done: (outcome: Answer | SynodError) => void): void {
     this.#sending = true;
-    this.hadTurn = true;
+    this.goesAhead = true;
     const ended = (outcome: Answer | SynodError): void => {
       this.#sending = false;
       done(outcome);
@@ -115,12 +124,10 @@ export class Operation {
     const { work } = this;
     if (work.op === "status") return connection.status(ended);
     if (work.op === "read") return connection.read(work.query, work.consistency, ended);
-    if (this.#command === null) this.#encode({ kind: "none" });
-    else if (this.#session !== null && this.#lastError?.code === "SYNOD_ERR_BUSY") {
-      // Acknowledging frees this client's share. The body comes from the first attempt: the caller's bytes can change.
-      const retry = this.#session.tokenOf(this.#sequence);
-      this.#command = encodeCommand({ ...decodeCommand(this.#command), retry } as Command);
-    }
+    if (this.#command === null) this.#encode(NO_RETRY);
+    // A new token acknowledges more results, which frees this client's share of them.
+    else if (this.#session !== null && this.#lastError?.code === "SYNOD_ERR_BUSY")
+      this.#encode(this.#session.tokenOf(this.#sequence));
     connection.write(this.#command as Uint8Array, ended);
   }
 
@@ -175,7 +182,8 @@ export class Operation {
 
   #encode(retry: RetryToken): void {
     if (this.work.op !== "write") return;
-    // Command types that have no retry token ignore `retry`.
-    this.#command = encodeCommand({ retry, ...this.work.write } as Command);
+    // A later attempt takes its body from the first one, because the caller's bytes can change.
+    const command = this.#command === null ? { retry, ...this.work.write } : { ...decodeCommand(this.#command), retry };
+    this.#command = encodeCommand(command as Command);
   }
 }

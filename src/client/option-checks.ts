@@ -17,7 +17,7 @@ import {
   wrong,
 } from "../base/input/checks.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES } from "../store/limits.ts";
-import { guardCheck } from "../api/conditional-write.ts";
+import { guardCheck, TTL_OR_LEASE } from "../api/conditional-write.ts";
 import { leaseFromText } from "../api/lease-text.ts";
 import { ttl } from "../api/numbers.ts";
 import { MAX_RANGE_LIMIT } from "../api/client-protocol.ts";
@@ -140,10 +140,7 @@ export const transaction = object<Omit<WriteOptions, "prevRevision">>(TRANSACTIO
 export const write = object<WriteOptions>({ ...TRANSACTION, prevRevision: integer });
 export const put = unless(
   object<WithLeaseId<PutOptions>>({ ...TRANSACTION, prevRevision: integer, lease: leaseId, ttlMs: ttl }),
-  (options) =>
-    options.ttlMs !== undefined &&
-    (options.lease ?? options.idempotencyKey) !== undefined &&
-    "ttlMs grants a new lease each time, so it goes with neither lease nor idempotencyKey.",
+  ({ ttlMs, lease }) => ttlMs !== undefined && lease !== undefined && TTL_OR_LEASE,
 );
 export const update = unless(
   object<UpdateOptions>({ ...CALL, ttlMs: ttl, sliding: optional(boolean) }),

@@ -73,7 +73,7 @@ export interface WriteOptions extends CallOptions, OwnKeysOption {
 
 /** Without `ttlMs` or `lease`, a put makes the key permanent. */
 export interface PutOptions extends WriteOptions {
-  /** Deletes the key after this time, from 1 second to 30 days. Each such key uses one of the cluster's leases. */
+  /** Deletes the key after this time, from 1 second to 30 days. Each put starts the time again. */
   readonly ttlMs?: number;
   /** The id of a lease. The key is deleted when that lease ends. */
   readonly lease?: string;
@@ -83,7 +83,7 @@ export interface PutOptions extends WriteOptions {
 export interface UpdateOptions extends CallOptions {
   /**
    * Deletes the key after this time, from 1 second to 30 days. A key that already has a TTL or a lease keeps it, so a
-   * counter has a fixed window. Each such key uses one of the cluster's leases.
+   * counter has a fixed window.
    */
   readonly ttlMs?: number;
   /** Starts `ttlMs` again with each update, so the key lives until it is left alone. Default: false. */

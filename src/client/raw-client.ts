@@ -1,4 +1,3 @@
-import { automaticKey } from "../store/retries/automatic-key.ts";
 import { type Bytes, keyOf, type RangeName, rangeOf, valueOf } from "../api/bytes.ts";
 import {
   commandOf,
@@ -9,7 +8,6 @@ import {
   resultOfWrite,
   transactionOf,
 } from "../api/conditional-write.ts";
-import { grantKey } from "../api/lease-text.ts";
 import { randomLeaseId, randomNonce } from "../api/random-ids.ts";
 import { buildTransaction, type RawRequest } from "../api/transaction-request.ts";
 import type { KeyRecord, LeaseId, LeaseStatus, Query, QueryResult, RangeResult, Write } from "../api/types.ts";
@@ -17,7 +15,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { getQuery } from "../store/queries.ts";
 import type { Change } from "../store/records.ts";
 import type { Result } from "../store/results.ts";
-import type { Transaction } from "../store/transactions/transaction.ts";
+import { EMPTY_TRANSACTION, type Transaction } from "../store/transactions/transaction.ts";
 import { Calls, type StepOptions } from "./send-and-retry.ts";
 import type { CoordinationClient, RawRangeOptions } from "./coordination/coordination-client.ts";
 import type { CallOptions, ClientOptions, ReadOptions, WriteOptions } from "./options.ts";
@@ -26,6 +24,8 @@ import { LiveChanges } from "./watches/live-changes.ts";
 interface RawWriteOptions extends WriteOptions, StepOptions {
   /** The write happens only while all these locks are held. */
   readonly guards?: readonly LockGuard[];
+  /** See `Work`. */
+  readonly isIdempotent?: boolean;
 }
 
 type Of<Union, Type> = Union & { readonly type: Type };
@@ -52,7 +52,7 @@ export class RawClient implements CoordinationClient {
     return this.calls.run({ op: "read", query, consistency }, options) as Promise<Of<QueryResult, T>>;
   }
 
-  async write<T extends Result["type"]>(write: Write, expected: T, options: WriteOptions): Promise<Of<Result, T>> {
+  async write<T extends Result["type"]>(write: Write, expected: T, options: RawWriteOptions): Promise<Of<Result, T>> {
     const result = await this.#run(write, options);
     if (result.type === expected) return result as Of<Result, T>;
     throw new SynodError(
@@ -61,8 +61,9 @@ export class RawClient implements CoordinationClient {
     );
   }
 
-  #run(write: Write, options: WriteOptions): Promise<Result> {
-    return this.calls.run({ op: "write", write, idempotencyKey: options.idempotencyKey }, options) as Promise<Result>;
+  #run(write: Write, options: RawWriteOptions): Promise<Result> {
+    const { idempotencyKey, isIdempotent = false } = options;
+    return this.calls.run({ op: "write", write, idempotencyKey, isIdempotent }, options) as Promise<Result>;
   }
 
   async writeKey(write: KeyWrite, options: RawWriteOptions): Promise<ReturnType<typeof resultOfWrite>> {
@@ -120,21 +121,21 @@ export class RawClient implements CoordinationClient {
     { ttlMs, id = randomLeaseId() }: { readonly ttlMs: number; readonly id?: LeaseId },
     options: CallOptions = {},
   ): Promise<LeaseStatus> {
-    const nonce = randomNonce();
-    const retry = { ...options, idempotencyKey: grantKey(id, nonce) };
-    const { remainingMs } = await this.write({ type: "grantLease", id, ttlMs, nonce }, "leaseGranted", retry);
+    const grant = { type: "grantLease", id, ttlMs, nonce: randomNonce() } as const;
+    const { remainingMs } = await this.write(grant, "leaseGranted", { ...options, goesAhead: true });
     return { id, ttlMs, remainingMs };
   }
 
   renewLease(id: LeaseId, options: CallOptions = {}): Promise<Of<Result, "leaseRenewed">> {
-    return this.write({ type: "renewLease", id }, "leaseRenewed", options);
+    return this.write({ type: "renewLease", id }, "leaseRenewed", { ...options, isIdempotent: true });
   }
 
-  /** An idempotency key spares a client that only takes locks the session. */
-  revokeLease(id: LeaseId, options: CallOptions = {}): Promise<Of<Result, "leaseRevoked">> {
-    return this.write({ type: "revokeLease", id }, "leaseRevoked", {
-      ...options,
-      idempotencyKey: automaticKey(crypto.randomUUID()),
-    });
+  revokeLease(id: LeaseId, options: RawWriteOptions = {}): Promise<Of<Result, "leaseRevoked">> {
+    return this.write({ type: "revokeLease", id }, "leaseRevoked", { ...options, goesAhead: true });
+  }
+
+  async settleWrites(options: CallOptions): Promise<void> {
+    await this.calls.sentWritesEnded();
+    await this.execute(EMPTY_TRANSACTION, { ...options, goesAhead: true });
   }
 }

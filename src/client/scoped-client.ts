@@ -39,7 +39,6 @@ import { type Entry, entryOf, type Page, pageOf } from "./values/entry.ts";
 import { ANY_JSON, BYTES, type Format, jsonFormat, type Schema, TEXT } from "./values/format.ts";
 import { keyBytes } from "./values/key-text.ts";
 import { pagesOf } from "./values/pages.ts";
-import { putWithTtl } from "./values/put-with-ttl.ts";
 import { transact, type TransactionResult } from "./values/transaction.ts";
 import { update } from "./values/update.ts";
 import { type Mirror, startMirror } from "./watches/mirror.ts";
@@ -148,10 +147,9 @@ export class Client<Value = string> {
         key: writable(namespace.key(key), checked),
         value: valueOf(format.encode(value, "value")),
         lease,
+        ttlMs,
       } as const;
-      return ttlMs === undefined
-        ? raw.writeKey(put, { ...checked, guards })
-        : putWithTtl(scope, { ...put, ttlMs }, checked);
+      return raw.writeKey(put, { ...checked, guards });
     });
   }
 

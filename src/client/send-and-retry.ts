@@ -3,6 +3,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { badRequest } from "../base/input/checks.ts";
 import { LIMITS } from "../base/limits.ts";
 import { encodeCommand } from "../store/commands.ts";
+import { EMPTY_TRANSACTION } from "../store/transactions/transaction.ts";
 import type { ClientConnection } from "./connection.ts";
 import { Connector } from "./connector.ts";
 import { chooseCredentials, type Credentials, endpointsIn } from "../security/credentials/credentials.ts";
@@ -31,17 +32,17 @@ export const MAX_CALLS = 100_000;
 const BACK_OFF = { firstMs: 10, mostMs: 250 };
 /** How long a client that closes waits for responses. Its sent requests can still take effect. */
 const CLOSE_GRACE_MS = 1000;
-/** The cluster ends idle sessions, and the next write would fail. So a session is replaced after this rest. */
+/** A session is replaced after this rest, because the cluster may end it, and could then not recognize a retry. */
 const SESSION_REST_MS = 60_000;
 /** A retry runs again once the cluster has forgotten its idempotency key. The other half is for a slow last attempt. */
 const KEYED_TIMEOUT_MS = LIMITS.idempotencyWindowMs.value / 2;
 
-/** See `paced`. */
-const STARTS_PER_TURN = 256;
-
-/** These writes skip the queue and have their own limit, because a burst of calls must not cost locks. */
+/**
+ * Renewals and releases of leases skip the queue and have their own limit, because a burst of calls must not cost
+ * locks.
+ */
 function isReserved(work: Work): boolean {
-  return work.op === "write" && (work.write.type === "renewLease" || work.write.type === "revokeLease");
+  return work.op === "write" && work.isIdempotent === true;
 }
 
 /** Errors that mean this member is not serving requests right now, although another member might. */
@@ -69,8 +70,8 @@ const UNANSWERED_MS = 100;
 
 /** The options of a call that is one step of a method. */
 export interface StepOptions extends CallOptions {
-  /** An earlier step has waited in the queue, and this one must follow it soon. */
-  readonly hadTurn?: boolean;
+  /** The call overtakes this client's queued calls. A new lease needs that, because its TTL counts from the call. */
+  readonly goesAhead?: boolean;
 }
 
 /**
@@ -104,8 +105,6 @@ export class Calls {
   readonly #unconnected = new Set<Subscription>();
   #session: Session | null = null;
   #sessionUsedMs = 0;
-  #starts = 0;
-  #turn = Promise.resolve();
   #left = new AbortController();
   /** Whether any cluster has answered a call. Until then, the caller has learned nothing that a move could outdate. */
   #wasServed = false;
@@ -196,15 +195,16 @@ export class Calls {
     };
   }
 
-  /** Spreads a burst of costly methods over turns of the event loop. */
-  paced(): Promise<void> {
-    if (++this.#starts % STARTS_PER_TURN === 0)
-      this.#turn = this.#turn.then(() => new Promise<void>(systemClock.defer));
-    return this.#turn;
+  /**
+   * Resolves once all writes that were sent in the session have ended. The next write acknowledges them, and from then
+   * on the cluster refuses their delayed duplicates.
+   */
+  async sentWritesEnded(): Promise<void> {
+    await this.#session?.allFinished();
   }
 
   /** Resolves with the response. Rejects with a `SynodError`, or with the signal's reason. */
-  run(work: Work, { timeoutMs = this.#timeoutMs, signal, hadTurn = false }: StepOptions): Promise<Answer> {
+  run(work: Work, { timeoutMs = this.#timeoutMs, signal, goesAhead = false }: StepOptions): Promise<Answer> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (this.#closed !== null) return reject(new SynodError("SYNOD_ERR_CLOSED"));
@@ -216,11 +216,12 @@ export class Calls {
         place.leave();
         if (operation.failures > 0) this.#pausing.delete(operation);
         stopListening?.();
+        if (operation.session?.hasEndedBurst === true) systemClock.defer(() => this.#acknowledgeBurst());
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome instanceof Aborted) reject(outcome.reason);
         else resolve(outcome);
       });
-      operation.hadTurn = hadTurn;
+      operation.goesAhead = goesAhead;
       room.used += 1;
       const place = this.#operations.add(operation);
       const startMs = signal === undefined ? 0 : this.clock.nowMs();
@@ -235,7 +236,7 @@ export class Calls {
       const isKeyed = work.op === "write" && work.idempotencyKey !== undefined;
       const limitMs = isKeyed ? Math.min(timeoutMs, KEYED_TIMEOUT_MS) : timeoutMs;
       operation.cancelDeadline = this.clock.schedule(limitMs, () => this.#timedOut(operation, limitMs));
-      operation.waitIn(operation.wantsSequence ? this.#unnumbered : isReserved(work) ? this.#urgent : this.#waiting);
+      operation.waitIn(isReserved(work) ? this.#urgent : operation.isRepeatable ? this.#waiting : this.#unnumbered);
       this.#pump();
     });
   }
@@ -342,6 +343,18 @@ export class Calls {
     });
   }
 
+  /**
+   * Lets the cluster drop the results of a burst, unless the caller has gone on writing, which does the same. It does
+   * not wait for a timer, because a script may be about to exit. If this write is lost, the next one takes its place.
+   */
+  #acknowledgeBurst(): void {
+    const [session, connection] = [this.#session, this.#connector.current];
+    if (session?.hasEndedBurst !== true || connection === null) return;
+    const retry = session.take();
+    session.finish(retry.sequence);
+    connection.write(encodeCommand({ type: "transaction", transaction: EMPTY_TRANSACTION, retry }), () => this.#pump());
+  }
+
   /** Outside a session, a write is not repeated if it may have been executed. */
   #sendUnnumbered(): void {
     for (const operation of this.#unnumbered.toArray()) operation.waitIn(this.#waiting);
@@ -354,6 +367,10 @@ export class Calls {
     if (error === null) {
       this.#connector.succeeded();
       operation.settle(outcome);
+    } else if (needsNewSession(operation, outcome)) {
+      if (operation.session === this.#session) this.#session = null;
+      operation.leaveSession();
+      operation.waitIn(this.#unnumbered);
     } else {
       this.#attemptFailed(operation, connection, error);
     }
@@ -385,6 +402,15 @@ export class Calls {
 function mayRepeat({ isRepeatable }: Operation, { code, kind }: SynodError): boolean {
   if (kind.outcomeUnknown && !isRepeatable) return false;
   return kind.retryable || code === "SYNOD_ERR_OUTCOME_UNKNOWN" || code === "SYNOD_ERR_FENCED";
+}
+
+/**
+ * Whether the session ended before any copy of a write was executed, as after an eviction. A member that has itself
+ * sent the write twice answers `SYNOD_ERR_OUTCOME_UNKNOWN` instead (rule 22, exactly once).
+ */
+function needsNewSession({ isInDoubt, settled }: Operation, outcome: Answer | SynodError): boolean {
+  if (isInDoubt || settled || !("type" in outcome)) return false;
+  return outcome.type === "refused" && outcome.code === "SYNOD_ERR_SESSION_EXPIRED";
 }
 
 /**

@@ -8,16 +8,23 @@ import { DEFAULT_STATE_LIMITS } from "../store/limits.ts";
  * later ones unacknowledged, so it could time out. This bound leaves room for the largest transaction.
  */
 const MAX_STEPS = MAX_SESSION_WINDOW - DEFAULT_STATE_LIMITS.sessionWindow - LIMITS.totalSteps.value;
+/**
+ * The results and steps that a client may leave unacknowledged when it stops writing. Even if all of the cluster's
+ * sessions leave this many, they stay within one client's share of `LIMITS.sessionResults`.
+ */
+const MAX_IDLE_RESULTS = 16;
 
 /** The client's side of one session: assigns sequence numbers and tracks which ones are finished. */
 export class Session {
   readonly id: number;
   readonly #window: number;
   /** The writes above `#acknowledged`, oldest first. `#allSteps` is the sum of their steps. */
-  readonly #writes: { readonly steps: number; isFinished: boolean }[] = [];
+  readonly #writes: { readonly steps: number; isFinished: boolean; onAcknowledged?: (() => void)[] }[] = [];
   #allSteps = 0;
   /** All writes up to this one are finished. */
   #acknowledged = 0;
+  /** The finished writes, and their steps, that no token has acknowledged yet. The cluster still keeps their results. */
+  readonly #unreported = { writes: 0, steps: 0 };
 
   /** `window` is how many writes may be under way at once. */
   constructor(id: number, window = DEFAULT_STATE_LIMITS.sessionWindow) {
@@ -34,6 +41,18 @@ export class Session {
     return this.#writes.length === 0;
   }
 
+  /** Whether a burst of writes has ended and left many results in the cluster. A single write is no burst. */
+  get hasEndedBurst(): boolean {
+    const { writes, steps } = this.#unreported;
+    return this.isIdle && writes > 1 && writes + steps > MAX_IDLE_RESULTS;
+  }
+
+  /** Resolves once the next token acknowledges all writes that have a sequence number now. */
+  async allFinished(): Promise<void> {
+    const last = this.#writes.at(-1);
+    if (last !== undefined) await new Promise<void>((resolve) => (last.onAcknowledged ??= []).push(resolve));
+  }
+
   /** The retry token of a new write. Call `finish` when the write has its result or is abandoned. */
   take(steps = 0): RetryToken & { readonly kind: "session" } {
     this.#writes.push({ steps, isFinished: false });
@@ -43,6 +62,7 @@ export class Session {
 
   /** The retry token of an unfinished write. It acknowledges all that it can by now. */
   tokenOf(sequence: number): RetryToken & { readonly kind: "session" } {
+    this.#unreported.writes = this.#unreported.steps = 0;
     return { kind: "session", session: this.id, sequence, acknowledged: this.#acknowledged };
   }
 
@@ -50,9 +70,13 @@ export class Session {
     const write = this.#writes[sequence - this.#acknowledged - 1];
     if (write !== undefined) write.isFinished = true;
     while (this.#writes[0]?.isFinished === true) {
-      this.#acknowledged += 1;
-      this.#allSteps -= this.#writes[0].steps;
+      const { steps, onAcknowledged } = this.#writes[0];
       this.#writes.shift();
+      this.#acknowledged += 1;
+      this.#allSteps -= steps;
+      this.#unreported.writes += 1;
+      this.#unreported.steps += steps;
+      onAcknowledged?.forEach((resolve) => resolve());
     }
   }
 }

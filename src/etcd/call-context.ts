@@ -60,7 +60,13 @@ export class CallContext {
       session?.end(retry, refused("SYNOD_ERR_NO_SPACE"));
       return refuseOverQuota(this.member);
     }
-    return this.#send(withCaller(caller, bytes), (outcome) => session?.end(retry, outcome));
+    return this.#send<C>(withCaller(caller, bytes), (outcome) => session?.end(retry, outcome)).catch(
+      (error: unknown) => {
+        // The cluster evicted the member's session before it executed the write. The next attempt gets a new session.
+        if (hasCode(error, "SYNOD_ERR_SESSION_EXPIRED")) return this.write(command, caller);
+        throw error;
+      },
+    );
   }
 
   /**

@@ -79,7 +79,7 @@ const TEXTS: Partial<Record<ErrorCode, Text>> = {
 };
 
 /** etcd has no such limits, so each of its texts would name a wrong cause. */
-const OWN_LIMITS: readonly ErrorCode[] = ["SYNOD_ERR_TOO_MANY_LEASES", "SYNOD_ERR_QUOTA"];
+const OWN_LIMITS: readonly ErrorCode[] = ["SYNOD_ERR_QUOTA"];
 
 /** Translates an error for etcd's clients. Returns null for an unexpected one, which is a bug in synod. */
 export function toEtcdError(error: unknown): EtcdError | null {

@@ -185,11 +185,12 @@ export function hasIdempotencyKey(command: Uint8Array): boolean {
 
 /**
  * Whether the effect of this encoded command depends on log time. An entry with such a command first sets log time, so
- * that a lease never ends early (rule 25, leases).
+ * that a lease never ends early (rule 25, leases). Any transaction may hold a put with a TTL, and setting the time
+ * costs less than decoding it to find out.
  */
 export function needsLogTime(command: Uint8Array): boolean {
   const code = command[commandStart(command)];
-  return code === COMMANDS.grantLease.code || code === COMMANDS.renewLease.code;
+  return code === COMMANDS.grantLease.code || code === COMMANDS.renewLease.code || code === COMMANDS.transaction.code;
 }
 
 /** Whether this encoded command renews one lease: a code and an id of eight bytes. A peer can forward any length. */

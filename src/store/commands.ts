@@ -1,7 +1,5 @@
-import { atLimit } from "../base/limit-reached.ts";
 import { ByteReader, DecodeError, readWhole } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
-import { MAX_TTL_MS, MIN_TTL_MS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import {
   decodeEngineCommand,
@@ -17,7 +15,7 @@ import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.
 import { keyFromText, keyToText } from "./key.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
 import { type RosterContents, rosterOf, writeRoster } from "./roster-table.ts";
-import { checkTransaction } from "./transactions/check.ts";
+import { checkTransaction, checkTtl } from "./transactions/check.ts";
 import { readTransaction, writeTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
 import { readUserChange, type UserChange, writeUserChange } from "./etcd-users/user-change.ts";
@@ -297,5 +295,5 @@ function checkFields(fields: CommandFields, bytes: Uint8Array): void {
   if (fields.code !== COMMANDS.grantLease.code) return;
   if (fields.lease === NO_LEASE)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "A lease cannot have the id 0. Leave the id out to get a free one.");
-  if (fields.ttlMs < MIN_TTL_MS || fields.ttlMs > MAX_TTL_MS) throw atLimit("ttlMs", new SynodError("SYNOD_ERR_TTL"));
+  checkTtl(fields.ttlMs);
 }

@@ -2,7 +2,7 @@ import type { LeasedKeys } from "./leases/leased-keys.ts";
 import type { Lease, LeaseTable } from "./leases/lease-table.ts";
 import { PrefixSizes } from "./owners/prefix-sizes.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
-import type { Steps } from "./steps.ts";
+import { KEYS_PER_STEP, type Steps } from "./steps.ts";
 import type { FrozenStore } from "./keys/frozen-store.ts";
 import type { KeyStore } from "./keys/key-store.ts";
 import type { UserList } from "./etcd-users/user-table.ts";
@@ -23,6 +23,8 @@ export class Keyspace {
   /** For the metrics. These counts are not replicated, and begin at 0 after a restore. */
   readonly writes = { puts: 0, deletes: 0 };
   readonly #leasedKeys: LeasedKeys;
+  /** The implicit leases that have lost a key in the current command. */
+  readonly #detached: LeaseId[] = [];
 
   constructor(store: KeyStore, leases: LeaseTable, leasedKeys: LeasedKeys) {
     this.store = store;
@@ -60,7 +62,23 @@ export class Keyspace {
     // Usually no key has a lease, so writes can skip the lookup.
     if (this.#leasedKeys.size === 0) return;
     const lease = this.current(key)?.lease ?? NO_LEASE;
-    if (lease !== NO_LEASE) this.#leasedKeys.delete(lease, key);
+    if (lease === NO_LEASE) return;
+    this.#leasedKeys.delete(lease, key);
+    if (this.leases.get(lease)?.implicit === true) this.#detached.push(lease);
+  }
+
+  /**
+   * Ends the implicit leases that the current command has left without a key. Call it after the command's last write,
+   * because a transaction can move a lease from one key to another. It does one step of work, and returns whether more
+   * is left.
+   */
+  endUnusedLeases(): boolean {
+    for (let count = 0; count < KEYS_PER_STEP.value; count++) {
+      const lease = this.#detached.pop();
+      if (lease === undefined) return false;
+      if (this.#leasedKeys.firstFrom(lease, "") === null) this.leases.remove(lease);
+    }
+    return this.#detached.length > 0;
   }
 
   /** The key's record as the current command sees it, including its own changes. */

@@ -22,13 +22,10 @@ export interface StateLimits extends SessionLimits {
   readonly maxIdempotencyKeys: number;
   /** An idempotency key expires after this many milliseconds of log time. */
   readonly idempotencyWindowMs: number;
-  /** The maximum number of leases. Each owner gets a share. */
-  readonly maxLeases: number;
 }
 
 export const DEFAULT_STATE_LIMITS: StateLimits = Object.freeze({
   maxIdempotencyKeys: LIMITS.idempotencyKeys.value,
   idempotencyWindowMs: LIMITS.idempotencyWindowMs.value,
   ...DEFAULT_SESSION_LIMITS,
-  maxLeases: LIMITS.leases.value,
 });

@@ -72,9 +72,8 @@ export const STORE_RESULTS: ResultRules<StoreResult> = {
   mix: mixResult,
   parts: (result) => (result.type === "transaction" ? 1 + countResults(result) : 1),
   dataBytes: (result) => (result.type === "transaction" ? recordBytes(result) : 0),
-  // Another copy can succeed once the caller has the right, or there is room for another lease.
-  isForgotten: (result) =>
-    result.type === "refused" ? result.code === "SYNOD_ERR_TOO_MANY_LEASES" : result.type === "denied",
+  // Another copy can succeed once the caller has the permission.
+  isForgotten: (result) => result.type === "denied",
   separate: separateResults,
 };
 

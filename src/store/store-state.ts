@@ -1,4 +1,3 @@
-import { isStranger, isWithinShare } from "../base/shares.ts";
 import { atLimit } from "../base/limit-reached.ts";
 import { assert } from "../base/codec/assert.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
@@ -50,6 +49,11 @@ import { type ArchiveTable, markOf } from "./archive-table.ts";
 
 /** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
 const LOG_BYTES_PER_SCANNED_KEY = 4;
+/**
+ * One advance of log time ends at most this many leases, and the next one continues. Otherwise a cache whose keys all
+ * expire at midnight would hold up the renewals of locks (rule 26, bounded work).
+ */
+const EXPIRED_LEASES_PER_COMMAND = 10_000;
 
 /** The store as a machine on the engine. All members of a cluster need the same limits. */
 export function storeMachine(limits = DEFAULT_STATE_LIMITS): StateMachine<StoreState, StoreResult> {
@@ -253,11 +257,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     const command = withoutCaller(bytes);
     this.#fields.parse(command);
     const { revision, enabled } = this.users;
-    const caller = callerOf(bytes);
-    const { name } = this.#owner;
-    if (enabled && this.#fields.code === COMMANDS.grantLease.code && (name === "" || isStranger(name)))
-      this.#owner = { ...this.#owner, name: `user:${caller.user}` };
-    const result = applyUserRules(this.#tables, caller, command);
+    const result = applyUserRules(this.#tables, callerOf(bytes), command);
     if (this.users.revision !== revision || this.users.enabled !== enabled) this.#tables.archive.usersSlot = this.slot;
     return result ?? this.#applyParsed(command);
   }
@@ -323,7 +323,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     this.#idempotencyKey = byteStringOf(command, fields.idempotencyStart, fields.idempotencyEnd);
     const recorded = this.#tables.idempotencyKeys.find(this.#retryOwner.name, this.#idempotencyKey, this.logTimeMs);
     if (recorded !== null) return answerRepetition(STORE_RESULTS, recorded, this.#body);
-    const limit = this.#tables.idempotencyKeys.reachedLimit(this.#retryOwner, this.#idempotencyKey);
+    const limit = this.#tables.idempotencyKeys.reachedLimit(this.#retryOwner);
     return limit === null ? null : atLimit(limit, refused("SYNOD_ERR_BUSY"));
   }
 
@@ -337,16 +337,22 @@ export class StoreState extends ReplicatedState<StoreResult> {
     if (retry === RETRY_SESSION) this.remember(remembered(result));
     if (retry === RETRY_KEY && !isForgotten(STORE_RESULTS, result)) {
       const recorded = { low: this.#body.low, high: this.#body.high, result: remembered(result) };
-      this.#tables.idempotencyKeys.record(this.#retryOwner, this.#idempotencyKey, recorded, this.logTimeMs);
+      this.#tables.idempotencyKeys.record(this.#retryOwner.name, this.#idempotencyKey, recorded, this.logTimeMs);
     }
     return result;
   }
 
   *#recordAfter(steps: Steps<StoreResult>): Steps<StoreResult> {
+    return this.#record(yield* this.#changeKeys(steps));
+  }
+
+  /** Runs a command that changes keys in several steps. Readers see the keys of leases as they were until it ends. */
+  *#changeKeys<T>(steps: Steps<T>): Steps<T> {
     this.#tables.leasedKeys.begin();
     const result = yield* steps;
     this.#tables.leasedKeys.commit();
-    return this.#record(result);
+    while (this.#keys.endUnusedLeases()) yield;
+    return result;
   }
 
   #write(command: Uint8Array): StoreResult {
@@ -356,7 +362,12 @@ export class StoreState extends ReplicatedState<StoreResult> {
       const modRevision = this.#store.get(key)?.modRevision ?? 0;
       if (prevRevision !== modRevision) return refused("SYNOD_ERR_PRECONDITION", modRevision);
     }
-    if (code === COMMANDS.put.code) return this.#put(key, command.subarray(keyEnd));
+    const result = code === COMMANDS.put.code ? this.#put(key, command.subarray(keyEnd)) : this.#delete(key);
+    this.#keys.endUnusedLeases();
+    return result;
+  }
+
+  #delete(key: Uint8Array): StoreResult {
     const deleted = this.#keys.delete(key) ? 1 : 0;
     return { type: "deleted", revision: this.#store.commit(), deleted };
   }
@@ -388,7 +399,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     if (exceeded !== null) return atLimit(exceeded, refused("SYNOD_ERR_TOO_EXPENSIVE"));
     this.workSinceSnapshot += cost.copiedBytes + cost.scannedKeys * LOG_BYTES_PER_SCANNED_KEY;
     if (cost.copiedBytes > 0) yield;
-    const outcome = yield* runTransaction(this.#keys, transaction, this.#owner);
+    const outcome = yield* runTransaction(this.#keys, transaction, this.#owner, this.logTimeMs);
     if (typeof outcome === "string")
       return refused(outcome, outcome === "SYNOD_ERR_COMPACTED" ? this.#store.compactRevision : 0);
     const { revision, succeeded, results } = outcome;
@@ -397,18 +408,16 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   /** Ends the leases that have expired. */
   protected override timeAdvanced(): Steps<void> | null {
-    const ended = this.#tables.leases.ended(this.logTimeMs);
-    return ended.length === 0 ? null : this.#endLeases(ended.map(({ id }) => id));
+    return this.#tables.leases.firstExpired(this.logTimeMs) && this.#changeKeys(this.#endExpiredLeases());
   }
 
-  *#endLeases(ids: readonly bigint[]): Steps<void> {
-    this.#tables.leasedKeys.begin();
-    for (const id of ids) {
-      if (this.revision >= this.#lastRevision) break;
-      yield* this.#keys.end(id);
+  *#endExpiredLeases(): Steps<void> {
+    for (let count = 0; count < EXPIRED_LEASES_PER_COMMAND && this.revision < this.#lastRevision; count++) {
+      const lease = this.#tables.leases.firstExpired(this.logTimeMs);
+      if (lease === null) return;
+      yield* this.#keys.end(lease.id);
       yield;
     }
-    this.#tables.leasedKeys.commit();
   }
 
   #grantLease(command: Uint8Array): StoreResult {
@@ -419,13 +428,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
   #grantNewLease(): StoreResult {
     const { lease: id, ttlMs, nonce } = this.#fields;
     const { leases } = this.#tables;
-    const { name, maxLeases } = this.#owner;
-    if (!isWithinShare(leases.heldBy(name), this.limits.maxLeases - leases.size))
-      return atLimit("leases", refused("SYNOD_ERR_TOO_MANY_LEASES"));
     if (leases.has(id)) return refused("SYNOD_ERR_LEASE_EXISTS");
-    if (maxLeases !== null && leases.heldBy(name) >= maxLeases)
-      return atLimit("ruleLeases", refused("SYNOD_ERR_QUOTA"));
-    const lease = leases.grant(id, ttlMs, nonce, this.logTimeMs, name);
+    const limit = leases.exceededLimit(this.#owner, 1, "explicit");
+    if (limit !== null) return atLimit(limit, refused("SYNOD_ERR_QUOTA"));
+    const lease = leases.grant({ id, ttlMs, nonce, owner: this.#owner.name }, this.logTimeMs);
     return { type: "leaseGranted", ...leaseStatus(lease, this.logTimeMs) };
   }
 
@@ -470,7 +476,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
    * Older watches cannot resume. Sessions and logins end. Leases stay, because their holders may still be at work.
    */
   override beginNewCluster(nowMs: number): void {
-    this.#tables.leases.inherit(this.logTimeMs);
+    this.#tables.leases.inherit(this.logTimeMs, nowMs);
     this.#tables.alarms.clear();
     this.#tables.roster.clear();
     this.#tables.archive.marks = [];

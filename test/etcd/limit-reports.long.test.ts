@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { LIMITS } from "../../src/base/limits.ts";
+import type { LIMITS } from "../../src/base/limits.ts";
 import { freeAddresses, grpcAt, HttpClient, PortMember } from "./port/port-member.ts";
 
 const key = Buffer.from("a");
@@ -12,7 +12,6 @@ const CASES: readonly [keyof typeof LIMITS, string, number, (index: number) => o
   ["branchSteps", "KV/Txn", 0, () => ({ success: [...Array(129).keys()].map(put) }), /too many operations/],
   ["newPasswordBytes", "Auth/UserAdd", 0, () => ({ name: "a", password: "p".repeat(73) }), /at most 72 bytes/],
   ["alarms", "Maintenance/Alarm", 64, (index) => ({ action: 1, alarm: 1, memberID: index }), /Too many alarms/],
-  ["leases", "Lease/LeaseGrant", 0.8 * LIMITS.leases.value, () => ({ TTL: 3_600 }), /has reached its lease limit/],
 ];
 
 test.each(CASES)(

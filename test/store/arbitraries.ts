@@ -104,6 +104,7 @@ export const { transaction } = fc.letrec<{ transaction: Transaction; operation: 
       lease: fc.option(lease),
       returnPrevious: fc.boolean(),
     }),
+    fc.record({ type: type("put"), key: bytes, value: bytes, lease, ttlMs: integer, returnPrevious: fc.boolean() }),
     fc.record({ type: type("delete"), ...keyRange, returnPrevious: fc.boolean() }),
     fc.record({ type: type("delete"), ...dataRange, returnPrevious: fc.boolean() }),
     rangeQuery.map((fields) => ({ type: "range" as const, ...fields })),

@@ -1,6 +1,5 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { automaticKey } from "../../src/store/retries/automatic-key.ts";
 import { encodeCommand, type Command, type RetryToken } from "../../src/store/commands.ts";
 import type { StateLimits } from "../../src/store/limits.ts";
 import type { Result } from "../../src/store/results.ts";
@@ -27,7 +26,6 @@ const token = fc.oneof(
   fc.constant(NONE),
   session,
   small(0, 8).map((number): RetryToken => ({ kind: "key", key: `k${number}` })),
-  small(0, 8).map((number): RetryToken => ({ kind: "key", key: automaticKey(`k${number}`) })),
 );
 
 function commands(retry: fc.Arbitrary<RetryToken>): fc.Arbitrary<Command> {

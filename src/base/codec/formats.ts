@@ -13,5 +13,5 @@ export const STORE_IDENTITY = { name: "store", versions: STATE_VERSIONS };
  * The format of a data folder, and of a backup. All others are refused. Until a release is tagged, formats change in
  * place: raise both numbers whenever the same bytes would get another meaning.
  */
-export const FOLDER_FORMAT = 14;
-export const BACKUP_FORMAT = 12;
+export const FOLDER_FORMAT = 15;
+export const BACKUP_FORMAT = 13;

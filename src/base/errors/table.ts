@@ -80,10 +80,6 @@ export const ERRORS = {
     410,
     "This cluster inherited the lease from an earlier cluster, so it cannot be renewed. Grant a new one, and write its keys again.",
   ),
-  SYNOD_ERR_TOO_MANY_LEASES: temporary(
-    503,
-    "This client has reached its lease limit. Nothing was changed. Put several keys on one lease, or revoke some.",
-  ),
   SYNOD_ERR_TTL: final(400, "The TTL of a lease must be from 1 second to 30 days."),
   SYNOD_ERR_LOCK_LOST: final(
     412,

@@ -4,7 +4,6 @@ import { MAX_VALUE_BYTES, ttl as checkTtl } from "../../api/numbers.ts";
 import type { LeaseId } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { writable } from "../../client/own-keys.ts";
-import { putWithTtl } from "../../client/values/put-with-ttl.ts";
 import { NO_LEASE } from "../../store/records.ts";
 import { connectRaw } from "../connect.ts";
 import { count } from "../../base/text/printable.ts";
@@ -27,15 +26,9 @@ export async function put(
   const { endpoint, ttl, lease = NO_LEASE } = flags;
   const [key, options] = [writable(keyOf(name)), writeOptionsOf(flags)];
   const value = text === undefined || text === "-" ? await readValue() : Buffer.from(text);
+  const ttlMs = ttl === undefined ? undefined : checkTtl(toMs(ttl), "--ttl in milliseconds");
   await using raw = connectRaw(endpoint);
-  const written = await (ttl === undefined
-    ? raw.writeKey({ type: "put", key, value, lease }, options)
-    : putWithTtl(
-        { raw, guards: options.guards },
-        { key, value, ttlMs: checkTtl(toMs(ttl), "--ttl in milliseconds") },
-        options,
-      ));
-  print(written, flags);
+  print(await raw.writeKey({ type: "put", key, value, lease, ttlMs }, options), flags);
 }
 
 async function readValue(): Promise<Buffer<ArrayBuffer>> {

@@ -42,13 +42,14 @@ export async function acquire(
   const { client, clock } = context;
   const wait = new Wait(context, options);
   const shared = options.lease !== undefined;
+  const untilWanted = renewWhileGate(context, shared ? {} : options);
   try {
     for (;;) {
-      const lease = options.lease ?? (await grantLease(context, options, wait.retries));
+      const lease = options.lease ?? new KeptLease(context, options);
       const contender = new Contender(client, { name, limit, value, lease, shared, onlyIfFree: options.waitMs === 0 });
       const place = { lease, contender, shared };
       try {
-        await untilFirst(place, wait);
+        await untilFirst(place, wait, untilWanted);
         return place;
       } catch (error) {
         await giveUp(context, place);
@@ -63,7 +64,10 @@ export async function acquire(
 }
 
 /** Gives up a place, so that the next contender can have it. Never rejects. */
-export async function giveUp({ clock }: LeaseContext, { lease, contender, shared }: Place): Promise<void> {
+export async function giveUp(context: LeaseContext, place: Place): Promise<void> {
+  const { clock } = context;
+  const { lease, contender, shared } = place;
+  if (!shared && contender.revision === 0) return atMost(clock, END_TIMEOUT_MS, cancelGrant(context, place));
   // A lost lease may still live, and keep the others waiting. But the cluster is probably away, so do not wait for it.
   if (!shared && lease.keys.isEmpty) return lease.lost.aborted ? void lease.end() : lease.end();
   // Other locks have borrowed this lock's lease. The last of them ends it.
@@ -75,12 +79,20 @@ export async function giveUp({ clock }: LeaseContext, { lease, contender, shared
   await atMost(clock, END_TIMEOUT_MS, left);
 }
 
-async function untilFirst({ contender, lease }: Place, wait: Wait): Promise<void> {
+/** Ends a lease whose grant may still be on its way. A revocation alone could overtake it, and leave the lock taken. */
+async function cancelGrant({ client }: LeaseContext, { lease, contender }: Place): Promise<void> {
+  lease.lose("The wait for the lock has ended.");
+  if (!(await contender.mayHaveJoined)) return;
+  await client.settleWrites({ timeoutMs: END_TIMEOUT_MS }).catch(() => {});
+  await lease.end();
+}
+
+async function untilFirst({ contender, lease }: Place, wait: Wait, untilWanted: Gate): Promise<void> {
   const either = new EitherSignal(wait.signal, lease.lost);
   const { signal } = either;
   const retries = { ...wait.retries, signal };
   try {
-    const isFirst = await untilSuccess(retries, () => contender.enter(signal));
+    const isFirst = await untilSuccess(retries, () => untilWanted(signal).then(() => contender.enter(signal)));
     if (!isFirst && wait.isNone) throw new SynodError("SYNOD_ERR_LOCK_HELD");
     wait.entered();
     if (!isFirst) await untilSuccess(retries, () => contender.untilFirst(signal));
@@ -94,7 +106,21 @@ async function untilFirst({ contender, lease }: Place, wait: Wait): Promise<void
  * Grants a lease. Waits out any outage, and waits while `renewWhile` says that the lease should not be renewed.
  */
 export function grantLease(context: LeaseContext, options: LeaseOptions, retries: RetryOptions): Promise<KeptLease> {
-  const { signal, clock } = retries;
+  const { signal } = retries;
+  const untilWanted = renewWhileGate(context, options);
+  return untilSuccess(retries, async () => {
+    await untilWanted(signal);
+    const lease = await KeptLease.grant(context, { ...options, signal });
+    if (signal.aborted) void lease.end();
+    return lease;
+  });
+}
+
+/** Resolves once a lease may be granted. Rejects with the signal's reason. */
+type Gate = (signal: AbortSignal) => Promise<void>;
+
+/** Holds back a grant until `renewWhile` returns true. It warns only once of a `renewWhile` that throws. */
+function renewWhileGate(context: LeaseContext, options: LeaseOptions): Gate {
   let hasWarned = false;
   const isWanted = async (): Promise<boolean> => {
     try {
@@ -105,18 +131,21 @@ export function grantLease(context: LeaseContext, options: LeaseOptions, retries
       return false;
     }
   };
-  return untilSuccess(retries, async () => {
-    while (!(await isWanted()) && !signal.aborted) await pause(clock, AGAIN_MS, signal);
+  return async (signal) => {
+    while (!(await isWanted()) && !signal.aborted) await pause(context.clock, AGAIN_MS, signal);
     signal.throwIfAborted();
-    const lease = await KeptLease.grant(context, { ...options, signal });
-    if (signal.aborted) void lease.end();
-    return lease;
-  });
+  };
 }
 
-/** Errors after which a contender can rejoin the queue. */
+/**
+ * Errors after which a contender can rejoin the queue. Its lease exists already if an attempt with an unknown outcome
+ * granted it, and somebody has deleted the key since.
+ */
 function isLoss(error: unknown): boolean {
-  return error instanceof SynodError && ["SYNOD_ERR_LOCK_LOST", "SYNOD_ERR_NO_SUCH_LEASE"].includes(error.code);
+  return (
+    error instanceof SynodError &&
+    ["SYNOD_ERR_LOCK_LOST", "SYNOD_ERR_NO_SUCH_LEASE", "SYNOD_ERR_LEASE_EXISTS"].includes(error.code)
+  );
 }
 
 /** The timeout for an acquisition, and the error to throw when it expires. */

@@ -4,6 +4,7 @@ import type { KeyRecord, LeaseId, RangeQuery, RangeResult } from "../../api/type
 import type { Change } from "../../store/records.ts";
 import type { Transaction, TransactionResult } from "../../store/transactions/transaction.ts";
 import type { CallOptions, ReadOptions, WriteOptions } from "../options.ts";
+import type { StepOptions } from "../send-and-retry.ts";
 
 export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "order" | "leasedOnly"> & ReadOptions;
 
@@ -11,13 +12,12 @@ export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "or
 export interface CoordinationClient {
   /** Aborted when the client leaves the cluster that it uses now. */
   readonly clusterLeft: AbortSignal;
-  grantLease(
-    lease: { readonly ttlMs: number },
-    options?: CallOptions,
-  ): Promise<{ readonly id: LeaseId; readonly ttlMs: number }>;
+  grantLease(lease: { readonly id: LeaseId; readonly ttlMs: number }, options?: CallOptions): Promise<unknown>;
   renewLease(id: LeaseId, options?: CallOptions): Promise<unknown>;
-  revokeLease(id: LeaseId, options?: CallOptions): Promise<unknown>;
-  execute(transaction: Transaction, options: WriteOptions): Promise<TransactionResult & { readonly repeated: boolean }>;
+  revokeLease(id: LeaseId, options: CallOptions & { readonly isIdempotent: true }): Promise<unknown>;
+  execute(transaction: Transaction, options: StepOptions): Promise<TransactionResult & { readonly repeated: boolean }>;
+  /** Once it resolves, each earlier write with an unknown outcome either has been executed or never will be. */
+  settleWrites(options: CallOptions): Promise<unknown>;
   get(key: string): Promise<KeyRecord | null>;
   range(range: RangeName, options: RawRangeOptions): Promise<RangeResult>;
   put(

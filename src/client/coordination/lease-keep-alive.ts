@@ -1,3 +1,4 @@
+import { randomLeaseId } from "../../api/random-ids.ts";
 import { DEFAULT_TTL_MS } from "../../base/defaults.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { LeaseId } from "../../store/records.ts";
@@ -50,6 +51,8 @@ interface Sending {
   readonly pauses: number;
 }
 
+const NEVER_SENT: Sending = { ms: Number.NEGATIVE_INFINITY, pauses: 0 };
+
 /**
  * A lease that this process keeps alive (rule 25, leases). Keys written with its `id` vanish when the process dies, or
  * when it calls `end`.
@@ -58,7 +61,7 @@ interface Sending {
  * process or its machine, the lease is in doubt until a renewal that was sent afterward is acknowledged.
  */
 export class KeptLease {
-  readonly id: LeaseId;
+  readonly id: LeaseId = randomLeaseId();
   readonly ttlMs: number;
   /** The keys of the contenders on this lease. */
   readonly keys = new ContenderKeys();
@@ -75,43 +78,46 @@ export class KeptLease {
   #cancelRenewal: () => void = () => {};
   #cancelLoss: () => void = () => {};
   /** The last grant or renewal that was acknowledged. */
-  #sent: Sending;
+  #sent = NEVER_SENT;
+  #isGranted = false;
   #over = false;
 
   /** Grants a lease and starts to renew it. */
   static async grant(context: LeaseContext, options: LeaseOptions = {}): Promise<KeptLease> {
-    // A pause during the call counts, too.
-    const stopListening = context.pauses.listen(() => {});
+    const lease = new KeptLease(context, options);
+    lease.requesting();
     try {
-      const sent = sendingNow(context.pauses);
-      const granted = await context.client.grantLease(
-        { ttlMs: options.ttlMs ?? DEFAULT_TTL_MS },
-        { signal: options.signal },
-      );
-      return new KeptLease(context, granted, sent, options);
-    } finally {
-      stopListening();
+      await context.client.grantLease(lease, { signal: options.signal });
+    } catch (error) {
+      lease.#stop();
+      throw error;
     }
+    lease.granted();
+    return lease;
   }
 
-  private constructor(
-    context: LeaseContext,
-    { id, ttlMs }: { readonly id: LeaseId; readonly ttlMs: number },
-    sent: Sending,
-    { renewWhile }: LeaseOptions,
-  ) {
-    this.id = id;
+  /** A lease that the cluster does not have yet. A lock grants it in the write that creates its key. */
+  constructor(context: LeaseContext, { ttlMs = DEFAULT_TTL_MS, renewWhile }: LeaseOptions) {
     this.ttlMs = ttlMs;
     this.#context = context;
     this.#renewWhile = renewWhile ?? (() => true);
-    this.#sent = sent;
-    context.leases.set(id, this);
     this.#cleanUp.push(context.pauses.listen(() => this.#paused()));
-    this.#planLoss();
-    this.#planRenewal(this.#inDoubt ? 0 : this.#msUntil(RENEW_AFTER));
     const { clusterLeft } = context.client;
     this.#cleanUp.push(onAbort(clusterLeft, () => this.#ended((clusterLeft.reason as SynodError).message)));
     this.#cleanUp.push(onAbort(context.closed, () => this.lose("The client was closed.")));
+  }
+
+  /** Call this before the write that grants the lease. The TTL counts from now, however often that write is resent. */
+  requesting(): void {
+    this.#sent = sendingNow(this.#context.pauses);
+  }
+
+  /** Starts the renewals, once the grant is known to be executed. An earlier renewal could overtake the grant. */
+  granted(): void {
+    if (this.#over) return;
+    this.#isGranted = true;
+    this.#context.leases.set(this.id, this);
+    this.#renewed(this.#sent);
   }
 
   /** Whether the lease certainly exists. False while it is in doubt after a pause. */
@@ -122,7 +128,7 @@ export class KeptLease {
   /** How long `held` stays true without another renewal, in milliseconds. */
   get remainingMs(): number {
     const leftMs = this.#msUntil(LOST_AFTER);
-    return this.#over || this.#inDoubt ? 0 : Math.max(0, leftMs);
+    return this.#over || !this.#isGranted || this.#inDoubt ? 0 : Math.max(0, leftMs);
   }
 
   /**
@@ -172,7 +178,9 @@ export class KeptLease {
    */
   async end(): Promise<void> {
     this.#stop();
-    await (this.#revoked ??= this.#context.client.revokeLease(this.id, { timeoutMs: END_TIMEOUT_MS }).catch(() => {}));
+    // No later lease gets this random id, so a duplicate of the revocation finds nothing to end.
+    const options = { timeoutMs: END_TIMEOUT_MS, isIdempotent: true } as const;
+    await (this.#revoked ??= this.#context.client.revokeLease(this.id, options).catch(() => {}));
   }
 
   /** Ends the lease. If locks share it, they drain: it is renewed until the last of them is released. */
@@ -204,6 +212,7 @@ export class KeptLease {
   }
 
   #paused(): void {
+    if (!this.#isGranted) return;
     this.#planLoss();
     this.#planRenewal(0);
   }
@@ -247,7 +256,7 @@ export class KeptLease {
   }
 
   #ended(why: string): void {
-    this.#sent = { ms: Number.NEGATIVE_INFINITY, pauses: 0 };
+    this.#sent = NEVER_SENT;
     this.lose(why);
   }
 

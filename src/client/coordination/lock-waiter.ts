@@ -1,9 +1,7 @@
-import { randomUUID } from "node:crypto";
-import { automaticKey } from "../../store/retries/automatic-key.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { keyOf } from "../../api/bytes.ts";
-import { buildTransaction } from "../../api/transaction-request.ts";
-import type { TransactionResult } from "../../store/transactions/transaction.ts";
+import { keyOf, valueOf } from "../../api/bytes.ts";
+import { oneKey } from "../../store/key-range.ts";
+import type { Compare, Transaction } from "../../store/transactions/transaction.ts";
 import { leaseToText } from "../../api/lease-text.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { keyText } from "../values/key-text.ts";
@@ -25,7 +23,7 @@ export interface ContenderOptions {
   /** The value of the key, which others can read. */
   readonly value: string;
   readonly lease: KeptLease;
-  /** Whether the lease may have other keys, too, perhaps under the same name. */
+  /** Whether the lease exists already, and may have other keys. Otherwise the write that creates the key grants it. */
   readonly shared: boolean;
   /** Join the queue only if a place is free, so that nobody waits behind an attempt that gives up immediately. */
   readonly onlyIfFree: boolean;
@@ -51,10 +49,8 @@ export class Contender {
   readonly #client: CoordinationClient;
   readonly #options: ContenderOptions;
   readonly #queue: string;
-  /** Shared by all attempts to create the key, so a delayed duplicate of the request has no effect after `leave`. */
-  readonly #idempotencyKey = automaticKey(randomUUID());
   #revision = 0;
-  #wasSent = false;
+  #mayHaveJoined = Promise.resolve(false);
   /**
    * Those that were ahead when the key was created. Used once: after an error, the revision may be too old to watch
    * from.
@@ -74,23 +70,27 @@ export class Contender {
     return this.#revision;
   }
 
+  /** False if no attempt to create the key was executed, or ever will be. It waits for the attempt in progress. */
+  get mayHaveJoined(): Promise<boolean> {
+    return this.#mayHaveJoined;
+  }
+
   /** Creates the key. Resolves with true if it is first in line, in which case there is no need to wait. */
   async enter(signal: AbortSignal): Promise<boolean> {
-    const { name, limit, onlyIfFree } = this.#options;
-    if (onlyIfFree && !this.#wasSent) {
-      const { queue } = await readQueue(this.#client, this.#queue, { signal, count: limit + 1 });
-      if (queue.length >= limit) return false;
+    const { limit, onlyIfFree, lease, shared } = this.#options;
+    await this.#findEarlierAttempt({ signal });
+    let ahead: Ahead | null = null;
+    if (this.#revision === 0) {
+      if (onlyIfFree) {
+        const { queue } = await readQueue(this.#client, this.#queue, { signal, count: limit + 1 });
+        if (queue.length >= limit) return false;
+      }
+      if (limit > 1) await this.#refuseBesideLock(signal);
+      ahead = await this.#create(signal);
     }
+    if (!shared) lease.granted();
     if (limit > 1) await this.#refuseBesideLock(signal);
-    signal.throwIfAborted();
-    const { succeeded, repeated, results, revision } = await this.#create();
-    if (this.#revision === 0) throw otherLimit(name, limit);
-    if (limit > 1) await this.#refuseBesideLock(signal);
-    const [, range] = results;
-    this.#found =
-      succeeded && !repeated && range?.type === "range" && !range.more
-        ? { others: contendersIn(range.items, this.#queue).slice(0, -1), revision }
-        : await this.#ahead(signal);
+    this.#found = ahead ?? (await this.#ahead(signal));
     return this.#found.others.length < limit;
   }
 
@@ -126,15 +126,19 @@ export class Contender {
   }
 
   /**
-   * Deletes the key. If it is not known whether `enter` has created it, completes the creation first. On a shared
-   * lease, the next contender can have the same key, which a delayed duplicate of this request must not delete.
+   * Deletes the key. On a shared lease, the next contender can have the same key, which a delayed duplicate of this
+   * request must not delete.
    */
   async leave(): Promise<void> {
-    if (this.#revision === 0 && this.#wasSent) await this.#create();
+    await this.#findEarlierAttempt({});
     // This is not a guarded delete, which would be slower. It does not matter here who deleted the key.
-    const { key, revision: createRevision } = this;
-    if (createRevision !== 0)
-      await this.#client.execute(buildTransaction({ if: [{ key, createRevision }], then: [{ delete: key }] }), {});
+    const key = keyOf(this.key);
+    const success = [{ type: "delete", ...oneKey(key), returnPrevious: false }] as const;
+    if (this.#revision !== 0)
+      await this.#client.execute(
+        { compares: [createdAt(key, this.#revision)], success, failure: [] },
+        { goesAhead: true },
+      );
     if (this.#options.shared) this.#options.lease.keys.free(this.key);
   }
 
@@ -163,21 +167,51 @@ export class Contender {
     if ((await readQueue(this.#client, name, { signal })).queue.length > 0) throw otherLimit(name, limit);
   }
 
-  async #create(): Promise<TransactionResult & { readonly repeated: boolean }> {
-    const { name, limit, value, lease } = this.#options;
-    this.#wasSent = true;
-    const join = buildTransaction({
-      if: [{ key: this.key, exists: false }, ...noOtherSemaphore(name, limit)],
-      then: [{ put: this.key, value, lease: lease.id }],
-    });
-    const answer = await this.#client.execute(
-      { ...join, success: [...join.success, { ...SHORT_QUEUE, ...queueRange(this.#queue) }] },
-      { idempotencyKey: this.#idempotencyKey },
+  /**
+   * Creates the key with one write in the client's session, so that a delayed duplicate creates nothing (rule 22,
+   * exactly once). Returns the contenders ahead, if the response shows all of them.
+   */
+  async #create(signal: AbortSignal): Promise<Ahead | null> {
+    const { name, limit, lease, shared } = this.#options;
+    signal.throwIfAborted();
+    if (!shared) lease.requesting();
+    const writing = this.#client.execute(this.#joinTransaction(), { signal, goesAhead: true });
+    const earlier = this.#mayHaveJoined;
+    this.#mayHaveJoined = writing.then(
+      ({ succeeded }) => succeeded || earlier,
+      (error: unknown) => (error instanceof SynodError && error.outcomeUnknown) || earlier,
     );
-    if (answer.succeeded) this.#revision = answer.revision;
-    // Others have another limit, or the cluster has forgotten an earlier attempt that succeeded.
-    else this.#revision = (await this.#client.get(this.key))?.createRevision ?? 0;
-    return answer;
+    const { succeeded, repeated, results, revision } = await writing;
+    // A condition fails if others have another limit, or an earlier contender on this lease could not delete the key.
+    this.#revision = succeeded ? revision : shared ? await this.#readRevision() : 0;
+    if (this.#revision === 0) throw otherLimit(name, limit);
+    const [, range] = results;
+    if (repeated || range?.type !== "range" || range.more) return null;
+    return { others: contendersIn(range.items, this.#queue).slice(0, -1), revision };
+  }
+
+  #joinTransaction(): Transaction {
+    const { name, limit, value, lease, shared } = this.#options;
+    const [key, ttlMs] = [keyOf(this.key), shared ? undefined : lease.ttlMs];
+    return {
+      compares: [createdAt(key, 0), ...noOtherSemaphore(name, limit)],
+      success: [
+        { type: "put", key, value: valueOf(value), lease: lease.id, ttlMs, returnPrevious: false },
+        { ...SHORT_QUEUE, ...queueRange(this.#queue) },
+      ],
+      failure: [],
+    };
+  }
+
+  /** Learns whether a write with an unknown outcome has created the key, and makes sure that it cannot do so later. */
+  async #findEarlierAttempt(options: CallOptions): Promise<void> {
+    if (this.#revision !== 0 || !(await this.#mayHaveJoined)) return;
+    await this.#client.settleWrites(options);
+    this.#revision = await this.#readRevision();
+  }
+
+  async #readRevision(): Promise<number> {
+    return (await this.#client.get(this.key))?.createRevision ?? 0;
   }
 
   /**
@@ -199,4 +233,9 @@ export class Contender {
     const { revision, queue } = await readQueue(this.#client, this.#queue, { consistency, signal, upTo, count });
     return queue.at(-1)?.createRevision === upTo ? { others: queue.slice(0, -1), revision } : null;
   }
+}
+
+/** The condition that a key has this create revision. With 0, the key must not exist. */
+function createdAt(key: Uint8Array, revision: number): Compare {
+  return { ...oneKey(key), target: "createRevision", relation: "equal", operand: revision };
 }

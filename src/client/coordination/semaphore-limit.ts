@@ -1,7 +1,7 @@
-import type { Condition } from "../../api/transaction-request.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyFromText } from "../../store/key.ts";
 import { keysWithPrefix } from "../../store/key-range.ts";
+import type { Compare } from "../../store/transactions/transaction.ts";
 import { partName, partPrefix } from "./recipe-names.ts";
 
 // All who use a name at one time must agree on how many may hold it. Each limit has a queue of its own, and a contender
@@ -12,15 +12,15 @@ export function queueName(name: string, limit: number): string {
 }
 
 /** These conditions hold if no semaphore of this name has another limit. */
-export function noOtherSemaphore(name: string, limit: number): Condition<never, never>[] {
-  const prefix = partPrefix(name, "limit");
-  if (limit === 1) return [{ prefix, exists: false }];
-  const all = keysWithPrefix(keyFromText(prefix));
+export function noOtherSemaphore(name: string, limit: number): Compare[] {
+  const all = keysWithPrefix(keyFromText(partPrefix(name, "limit")));
+  if (limit === 1) return [noKeyBetween(all.start, all.end)];
   const own = keysWithPrefix(keyFromText(`${queueName(name, limit)}/`));
-  return [
-    { start: all.start, end: own.start, exists: false },
-    { start: own.end, end: all.end, exists: false },
-  ];
+  return [noKeyBetween(all.start, own.start), noKeyBetween(own.end, all.end)];
+}
+
+function noKeyBetween(start: Uint8Array, end: Uint8Array): Compare {
+  return { start, end, target: "version", relation: "equal", operand: 0 };
 }
 
 export function otherLimit(name: string, limit: number): SynodError {

@@ -10,7 +10,6 @@ import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { entryOf } from "./entry.ts";
 import { keyText } from "./key-text.ts";
-import { putWithTtl } from "./put-with-ttl.ts";
 
 /** The pause after a conflict. It stays short, so that a loser does not starve behind a winner that never pauses. */
 const BACK_OFF = { firstMs: 2, mostMs: 30 };
@@ -41,8 +40,7 @@ export async function update<V>(
         const put = { type: "put", key, value: bytes, lease: record?.lease ?? NO_LEASE } as const;
         const unchanged = { ...left(), guards, prevRevision: record?.modRevision ?? 0 };
         const startsTtl = ttlMs !== undefined && (sliding || put.lease === NO_LEASE);
-        const written = startsTtl ? putWithTtl(scope, { ...put, ttlMs }, unchanged) : raw.writeKey(put, unchanged);
-        return { value, ...(await written) };
+        return { value, ...(await raw.writeKey(startsTtl ? { ...put, lease: NO_LEASE, ttlMs } : put, unchanged)) };
       } catch (error) {
         if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_PRECONDITION") throw error;
       }

@@ -63,8 +63,12 @@ export function dataBytesOf(own: ResultRules, result: Result): number {
   return isEngineResult(result) ? 0 : (own.dataBytes?.(result) ?? 0);
 }
 
-/** Whether this refusal is not remembered. Another copy of the command can succeed, such as when its session has room. */
+/**
+ * Whether this refusal is not remembered, so that it says nothing about other copies of the command. A later copy can
+ * succeed once its session has room, and an earlier one may have succeeded before its session ended.
+ */
 export function isForgotten(own: ResultRules, result: Result): boolean {
-  if (result.type === "refused" && (result as Refusal).code === "SYNOD_ERR_BUSY") return true;
+  const code = result.type === "refused" ? (result as Refusal).code : null;
+  if (code === "SYNOD_ERR_BUSY" || code === "SYNOD_ERR_SESSION_EXPIRED") return true;
   return !isEngineResult(result) && own.isForgotten?.(result) === true;
 }

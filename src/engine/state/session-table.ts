@@ -27,8 +27,8 @@ type Limit = "keptBytes" | "sessionResults";
 
 /**
  * The open sessions of clients (rule 22, exactly once). A session ends when it is closed or has been idle for too long
- * in log time. When there are too many sessions, the owner that has most loses its least recently used session. A
- * session's results are dropped when it ends. Beyond an owner's share of the results, its new writes are refused.
+ * in log time. When there are too many sessions, an old one ends, and its client opens another. A session's results are
+ * dropped when it ends. Beyond an owner's share of the results, its new writes are refused.
  *
  * `answer` ignores an idle session even if `expire` has not ended it yet.
  */
@@ -71,8 +71,7 @@ export class SessionTable<R extends Result> implements StateTable {
 
   /** Opens a session and returns its id. Ids are never reused. */
   open(logTimeMs: number, owner: string): number {
-    if (this.#byId.size >= this.#limits.maxSessions)
-      this.#end(atLimit("sessions", this.#oldestOf(this.#sessionsOf.largest)));
+    if (this.#byId.size >= this.#limits.maxSessions) this.#end(this.#leastNeeded(logTimeMs));
     const session = new Session(this.#rules, this.#nextSession, this.#epoch);
     session.owner = owner;
     this.#sessionsOf.add(owner, 1);
@@ -132,7 +131,7 @@ export class SessionTable<R extends Result> implements StateTable {
       if (session.lastUseMs - old.lastUseMs <= ABANDONED_MS) break;
       next = old.newer;
       const holdsMore = limit === "sessionResults" && this.#partsOf.of(old.owner) > this.#partsOf.of(session.owner);
-      if (old.owner !== session.owner && !holdsMore) continue;
+      if (old.parts === 0 || (old.owner !== session.owner && !holdsMore)) continue;
       this.#end(old);
       ended += 1;
       limit = this.#reachedLimit(session, sender);
@@ -257,8 +256,14 @@ export class SessionTable<R extends Result> implements StateTable {
     this.#partsOf.add(owner, change);
   }
 
-  #oldestOf(owner: string): Session<R> {
+  /**
+   * The session to evict: an abandoned one, or else the least recently used one of the owner that has most. Programs
+   * that exit without closing their sessions make evictions routine, so they do not count as a reached limit.
+   */
+  #leastNeeded(logTimeMs: number): Session<R> {
     let session = this.#order.oldest;
+    if (session !== null && logTimeMs - session.lastUseMs > ABANDONED_MS) return session;
+    const owner = this.#sessionsOf.largest;
     while (session !== null && session.owner !== owner) session = session.newer;
     assert(session !== null, "an owner that holds something has a session");
     return session;

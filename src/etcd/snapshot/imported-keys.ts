@@ -58,11 +58,11 @@ export class ImportedKeys {
    */
   finish(leases: Iterable<EtcdLease>): StoreState {
     const tables = this.#tables;
-    for (const { id, ttlMs } of leases) tables.leases.grant(id, Math.max(ttlMs, MIN_TTL_MS), 0, 0);
+    for (const { id, ttlMs } of leases) tables.leases.grant({ id, ttlMs: Math.max(ttlMs, MIN_TTL_MS) }, 0);
     for (const key of this.store.keys(ALL_KEYS)) {
       const lease = this.store.get(key)?.lease ?? NO_LEASE;
       if (lease === NO_LEASE) continue;
-      if (!tables.leases.has(lease)) tables.leases.grant(lease, MIN_TTL_MS, 0, 0);
+      if (!tables.leases.has(lease)) tables.leases.grant({ id: lease, ttlMs: MIN_TTL_MS }, 0);
       tables.leasedKeys.add(lease, key);
     }
     return new StoreState(DEFAULT_STATE_LIMITS, tables);

@@ -1,10 +1,9 @@
-import { hash, randomUUID } from "node:crypto";
+import { hash } from "node:crypto";
 import type { FastifyReply } from "fastify";
-import { automaticKey } from "../../store/retries/automatic-key.ts";
 import { guardTransaction, resultOfGuarded } from "../../api/conditional-write.ts";
 import { leaseToText } from "../../api/lease-text.ts";
 import { ttl } from "../../api/numbers.ts";
-import { randomLeaseId } from "../../api/random-ids.ts";
+import { randomLeaseId, randomNonce } from "../../api/random-ids.ts";
 import { refusalError } from "../../api/refusal.ts";
 import { type CheckedTransaction, transactionCheck } from "../../api/transaction-request.ts";
 import { LIMITS } from "../../base/limits.ts";
@@ -20,14 +19,12 @@ import * as responses from "./openapi/key-responses.ts";
 import { consistency } from "./parameters.ts";
 import { keyDocument, transactionDocument } from "./record-documents.ts";
 import { RETRY_HEADER } from "./idempotency-key.ts";
-import { type Given, type Route, route } from "./routes.ts";
+import { type Route, route } from "./routes.ts";
 import { sendRead } from "./send-in-turn.ts";
 import type { QueryResult, Service } from "../../api/service.ts";
 
 /** Room for a transaction with the largest value, as base64. */
 const MAX_TRANSACTION_BODY_BYTES = LIMITS.transactionBodyBytes.value;
-
-type KeyToken = RetryToken & { readonly kind: "key" };
 
 const LEASE = { id: about("The id of the lease.", readLeaseId) };
 const newLeaseId = described({ ...readLeaseId.schema, not: { pattern: "^0+$" } }, readLeaseId);
@@ -68,7 +65,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     headers: RETRY_HEADER,
     body: grantBody,
     responds: responses.lease,
-    handler: (input, { caller }) => grantLease(caller.service, input.body, tokenOf(input)),
+    handler: (input, { caller }) => grantLease(caller.service, input.body, input["Idempotency-Key"] ?? NO_RETRY),
   }),
   route({
     id: "getLease",
@@ -108,7 +105,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     headers: RETRY_HEADER,
     responds: responses.deleted,
     handler: async (input, { caller }) => {
-      const command = { type: "revokeLease", id: input.id, retry: tokenOf(input) } as const;
+      const command = { type: "revokeLease", id: input.id, retry: input["Idempotency-Key"] ?? NO_RETRY } as const;
       const { revision, deleted } = await write(caller.service, command, "leaseRevoked");
       return { revision, deleted };
     },
@@ -124,7 +121,11 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     responds: responses.compaction,
     handler: async (input, { caller }) => {
       const { revision } = input.body;
-      await write(caller.service, { type: "compact", revision, retry: tokenOf(input) }, "compacted");
+      await write(
+        caller.service,
+        { type: "compact", revision, retry: input["Idempotency-Key"] ?? NO_RETRY },
+        "compacted",
+      );
       return { compactRevision: revision };
     },
   }),
@@ -146,17 +147,13 @@ function runTransaction(
 async function grantLease(
   service: Service,
   { ttlMs, id }: ReturnType<typeof grantBody>,
-  retry: KeyToken,
+  retry: RetryToken,
 ): Promise<object> {
   // A repeated request must get the same nonce, or it would count as another request.
-  const nonce = hash("sha256", `${retry.key} ${id ?? ""}`, "buffer").readUIntLE(0, 6);
+  const nonce =
+    retry.kind === "key" ? hash("sha256", `${retry.key} ${id ?? ""}`, "buffer").readUIntLE(0, 6) : randomNonce();
   const command = { type: "grantLease", id: id ?? randomLeaseId(), ttlMs, nonce, retry } as const;
   return leaseDocument(await write(service, command, "leaseGranted"));
-}
-
-/** The client's idempotency key, or a random one, with which this member can resend the write to the next leader. */
-function tokenOf(input: Given<typeof RETRY_HEADER>): KeyToken {
-  return input["Idempotency-Key"] ?? { kind: "key", key: automaticKey(randomUUID()) };
 }
 
 function answerLeases(reply: FastifyReply, { revision, leases, more }: QueryResult & { type: "leases" }): void {

@@ -1,14 +1,13 @@
 import { Shares } from "../../base/shares.ts";
-import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
-import { bigintMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
+import { bigintMap, type OrderedMap, orderedMap } from "../../engine/state/ordered-map.ts";
 import { mayUse, readOwnerName } from "../../engine/state/sender.ts";
 import type { Owner } from "../owners/owner.ts";
 import type { LeaseStatus } from "../queries.ts";
 import type { LeaseId } from "../records.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
-import { Heap } from "../../base/heap.ts";
+import { continueAfter } from "../../engine/state/new-cluster-numbers.ts";
 
 /** Immutable, so that snapshots can share it. */
 export interface Lease {
@@ -22,16 +21,24 @@ export interface Lease {
   readonly owner: string;
   /** It comes from an earlier cluster, which may have released its locks later. Only etcd's API can renew it. */
   readonly inherited: boolean;
+  /** A put with a TTL created the lease, so it also ends when no key has it. Other leases outlive their keys. */
+  readonly implicit: boolean;
 }
+
+/** A request for a lease. */
+export type Grant = Pick<Lease, "id" | "ttlMs"> & Partial<Pick<Lease, "nonce" | "owner" | "implicit">>;
 
 const RECORD_KIND = 7;
 /** The size of a record without the name of its owner, which fills the rest. */
-const RECORD_BYTES = 1 + 4 * 8 + 1;
-const MIN_STALE_ENDS = bound("staleLeaseEnds", 64);
+const RECORD_BYTES = 1 + 4 * 8 + 2;
 /** The approximate size of a lease, in bytes. */
 const LEASE_BYTES = 256;
+/** The ids of implicit leases count up from here, far from the small ids that people choose by hand. */
+const FIRST_IMPLICIT_ID = 2n ** 62n;
 
-const endOf = ({ endsAtMs }: Pick<Lease, "id" | "endsAtMs">): number => endsAtMs;
+function byExpiry(left: Lease, right: Lease): number {
+  return left.endsAtMs - right.endsAtMs || (left.id < right.id ? -1 : left.id > right.id ? 1 : 0);
+}
 
 /**
  * The leases that have not ended (rule 25, leases). Log time alone decides when one ends, so all members agree. Log
@@ -40,9 +47,11 @@ const endOf = ({ endsAtMs }: Pick<Lease, "id" | "endsAtMs">): number => endsAtMs
 export class LeaseTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
-  /** One entry per lease. The entry of a revoked lease stays until its expiry time or the next `#tidy`. */
-  #ends = new Heap(endOf);
-  readonly #leasesOf = new Shares();
+  readonly #byExpiry: OrderedMap<Lease, undefined> = orderedMap(byExpiry);
+  /** The number of leases of each owner. The two kinds count separately, so that a cache cannot cost a lock. */
+  readonly #explicitOf = new Shares();
+  readonly #implicitOf = new Shares();
+  #issuedIds = 0;
 
   get size(): number {
     return this.#leases.size;
@@ -53,9 +62,15 @@ export class LeaseTable implements StateTable {
     return this.size * LEASE_BYTES;
   }
 
-  /** The number of leases that an owner has. */
-  heldBy(owner: string): number {
-    return this.#leasesOf.of(owner);
+  /**
+   * The limit of an owner's access rule that `count` more leases of one kind would exceed, if any. Without such a rule,
+   * only the memory quota limits leases (rule 15a, full memory).
+   */
+  exceededLimit(owner: Owner, count: number, kind: "explicit" | "implicit"): "ruleLeases" | "leaseBytes" | null {
+    if (count === 0) return null;
+    const total = count + (kind === "implicit" ? this.#implicitOf : this.#explicitOf).of(owner.name);
+    if (kind === "explicit" && total > (owner.maxLeases ?? Infinity)) return "ruleLeases";
+    return total * LEASE_BYTES > (owner.maxKeptBytes ?? Infinity) ? "leaseBytes" : null;
   }
 
   get(id: LeaseId): Lease | undefined {
@@ -84,67 +99,63 @@ export class LeaseTable implements StateTable {
     return { [Symbol.iterator]: () => leases.values()[Symbol.iterator]() };
   }
 
+  /** An id for an implicit lease. No lease has it, and this method never returns it again. */
+  nextId(): LeaseId {
+    for (;;) {
+      const id = FIRST_IMPLICIT_ID + BigInt(this.#issuedIds++);
+      if (!this.has(id)) return id;
+    }
+  }
+
   /** Adds a lease with an unused id. */
-  grant(id: LeaseId, ttlMs: number, nonce: number, logTimeMs: number, owner = ""): Lease {
-    const lease = { id, ttlMs, nonce, owner, endsAtMs: logTimeMs + ttlMs, inherited: false };
+  grant({ id, ttlMs, nonce = 0, owner = "", implicit = false }: Grant, logTimeMs: number): Lease {
+    const lease = { id, ttlMs, nonce, owner, endsAtMs: logTimeMs + ttlMs, inherited: false, implicit };
     this.#add(lease);
     return lease;
   }
 
   /** Resets the lease to its full TTL. */
   renew(lease: Lease, logTimeMs: number): void {
-    // The queue is updated lazily: the lease is requeued when its old expiry time comes up.
-    this.#leases.set(lease.id, { ...lease, endsAtMs: logTimeMs + lease.ttlMs });
+    this.#byExpiry.delete(lease);
+    this.#index({ ...lease, endsAtMs: logTimeMs + lease.ttlMs });
   }
 
-  /** Gives each lease its whole TTL, because its holder may have renewed it just before the earlier cluster ended. */
-  inherit(logTimeMs: number): void {
+  /**
+   * Gives each lease its whole TTL, because its holder may have renewed it just before the earlier cluster ended. New
+   * ids continue above any that the earlier cluster could have issued. `nowMs` is in milliseconds since 1970.
+   */
+  inherit(logTimeMs: number, nowMs: number): void {
     for (const lease of this.copy()) this.renew({ ...lease, inherited: true }, logTimeMs);
+    this.#issuedIds = continueAfter(this.#issuedIds, nowMs);
   }
 
   remove(id: LeaseId): void {
     const lease = this.#leases.get(id);
-    if (lease !== undefined) this.#leasesOf.add(lease.owner, -1);
+    if (lease === undefined) return;
     this.#leases.delete(id);
-    if (this.#ends.size > 2 * this.#leases.size + MIN_STALE_ENDS.value) this.#tidy();
-  }
-
-  /** Drops the queue entries of leases that no longer exist. Otherwise revoked leases with long TTLs would pile up. */
-  #tidy(): void {
-    this.#ends = new Heap(endOf);
-    for (const lease of this.#leases.values()) this.#ends.add({ id: lease.id, endsAtMs: lease.endsAtMs });
+    this.#byExpiry.delete(lease);
+    this.#count(lease, -1);
   }
 
   /** The earliest expiry time; Infinity if there is no lease. */
   nextEndMs(): number {
-    while (this.#ends.size > 0) {
-      const queuedMs = this.#ends.lowestRank;
-      const lease = this.#leases.get(this.#ends.take().id);
-      if (lease === undefined) continue;
-      this.#ends.add({ id: lease.id, endsAtMs: lease.endsAtMs });
-      if (lease.endsAtMs <= queuedMs) break;
-    }
-    return this.#ends.lowestRank;
+    return this.#byExpiry.minKey()?.endsAtMs ?? Infinity;
   }
 
-  /** The leases that have ended by `logTimeMs`, in an order that is the same on all members. They stay in the table. */
-  ended(logTimeMs: number): readonly Lease[] {
-    const ended: Lease[] = [];
-    while (this.#ends.lowestRank < logTimeMs) {
-      const lease = this.#leases.get(this.#ends.take().id);
-      if (lease === undefined) continue;
-      if (lease.endsAtMs < logTimeMs) ended.push(lease);
-      else this.#ends.add({ id: lease.id, endsAtMs: lease.endsAtMs });
-    }
-    return ended.sort((a, b) => a.endsAtMs - b.endsAtMs || (a.id < b.id ? -1 : 1));
+  /** The lease that expired first, or null if none has expired by `logTimeMs`. It stays in the table. */
+  firstExpired(logTimeMs: number): Lease | null {
+    const first = this.#byExpiry.minKey();
+    return first !== undefined && first.endsAtMs < logTimeMs ? first : null;
   }
 
   freeze(): FrozenTable {
     const leases = this.#leases.clone();
+    const issuedIds = this.#issuedIds;
     return {
       size: leases.size,
+      writeCounters: (writer) => void writer.u53(issuedIds),
       *writeRecords(writer) {
-        for (const { id, ttlMs, endsAtMs, nonce, owner, inherited } of leases.values()) {
+        for (const { id, ttlMs, endsAtMs, nonce, owner, inherited, implicit } of leases.values()) {
           const name = utf8(owner);
           writer.u32(RECORD_BYTES + name.length).u8(RECORD_KIND);
           yield void writer
@@ -153,22 +164,35 @@ export class LeaseTable implements StateTable {
             .u53(endsAtMs)
             .u53(nonce)
             .u8(inherited ? 1 : 0)
+            .u8(implicit ? 1 : 0)
             .raw(name);
         }
       },
     };
   }
 
+  readCounters(reader: ByteReader): void {
+    this.#issuedIds = reader.u53();
+  }
+
   readRecord(reader: ByteReader): void {
     const [id, ttlMs, endsAtMs, nonce] = [reader.i64(), reader.u53(), reader.u53(), reader.u53()];
-    const inherited = reader.boolean();
-    this.#add({ id, ttlMs, nonce, owner: readOwnerName(reader), endsAtMs, inherited });
+    const [inherited, implicit] = [reader.boolean(), reader.boolean()];
+    this.#add({ id, ttlMs, nonce, owner: readOwnerName(reader), endsAtMs, inherited, implicit });
   }
 
   #add(lease: Lease): void {
+    this.#index(lease);
+    this.#count(lease, 1);
+  }
+
+  #index(lease: Lease): void {
     this.#leases.set(lease.id, lease);
-    this.#ends.add({ id: lease.id, endsAtMs: lease.endsAtMs });
-    this.#leasesOf.add(lease.owner, 1);
+    this.#byExpiry.set(lease, undefined);
+  }
+
+  #count({ owner, implicit }: Lease, change: number): void {
+    (implicit ? this.#implicitOf : this.#explicitOf).add(owner, change);
   }
 }
 

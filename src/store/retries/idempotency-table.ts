@@ -1,4 +1,3 @@
-import { limitReached } from "../../base/limit-reached.ts";
 import { isStranger, Shares } from "../../base/shares.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
@@ -17,7 +16,6 @@ import {
 } from "../../engine/state/recorded-result.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
 import { STORE_RESULTS, type StoreResult } from "../results.ts";
-import { isAutomatic } from "./automatic-key.ts";
 
 /** A request that had an idempotency key, and its result. Immutable, so snapshots can share it. */
 interface IdempotencyEntry {
@@ -39,16 +37,13 @@ const EXPIRED_PER_COMMAND = bound("expiredKeysPerCommand", 8);
 const ENTRY_BYTES = 224;
 /** Each part counts this much toward a sender's own limit. It includes an entry and a long key. */
 const CHARGED_BYTES = 512;
-/** Automatic keys get the room that chosen ones leave, and at least this much of the table. */
-const LEAST_AUTOMATIC_SHARE = 1 / 5;
 
 /**
  * The results of requests that had an idempotency key (rule 22, exactly once), for a bounded time and up to a bounded
  * number. An entry's age counts from the first request; retries do not extend its life. `find` ignores an expired entry
  * even if `expire` has not removed it yet.
  *
- * Each identity has keys of its own. A key that a user has chosen is never dropped early, so new ones are refused
- * beyond its share. That would limit the rate of locks, so automatic keys replace older automatic keys instead.
+ * Each identity has keys of its own. A key is never dropped early, so new ones are refused beyond its share.
  */
 export class IdempotencyTable implements StateTable {
   readonly recordKind = RECORD_KIND;
@@ -57,11 +52,8 @@ export class IdempotencyTable implements StateTable {
   readonly #byAge: OrderedMap<number, IdempotencyEntry>;
   #oldest: IdempotencyEntry | undefined;
   #nextOrdinal = 0;
-  /** Both count the parts of results. See `partsOf`. */
-  readonly #chosen = new Shares();
-  readonly #automatic = new Shares();
-  /** The automatic keys of each owner, by age. */
-  readonly #replaceable = new Map<string, OrderedMap<number, IdempotencyEntry>>();
+  /** See `partsOf`. */
+  readonly #partsOf = new Shares();
   #bytes = 0;
 
   constructor(limits: StateLimits) {
@@ -84,43 +76,18 @@ export class IdempotencyTable implements StateTable {
   }
 
   /** The limit that forbids this sender a new key, if any. */
-  reachedLimit({ name, maxKeptBytes = Infinity }: Sender, key: ByteString): "keptBytes" | "idempotencyKeys" | null {
-    if (isAutomatic(key)) return null;
-    if (this.#chosen.of(name) * CHARGED_BYTES >= maxKeptBytes) return "keptBytes";
-    return this.#chosen.admits(name, this.#limits.maxIdempotencyKeys) ? null : "idempotencyKeys";
+  reachedLimit({ name, maxKeptBytes = Infinity }: Sender): "keptBytes" | "idempotencyKeys" | null {
+    if (this.#partsOf.of(name) * CHARGED_BYTES >= maxKeptBytes) return "keptBytes";
+    return this.#partsOf.admits(name, this.#limits.maxIdempotencyKeys) ? null : "idempotencyKeys";
   }
 
   /** Records the result of a request whose key was not found. */
-  record(
-    { name: owner, maxKeptBytes = Infinity }: Sender,
-    key: ByteString,
-    recorded: RecordedResult<StoreResult>,
-    logTimeMs: number,
-  ): void {
+  record(owner: string, key: ByteString, recorded: RecordedResult<StoreResult>, logTimeMs: number): void {
     const expired = this.#byScope.get(scopeOf(owner))?.get(key);
     if (expired !== undefined) this.#remove(expired);
     const ordinal = this.#nextOrdinal;
     this.#nextOrdinal += 1;
-    this.#makeRoom(owner, maxKeptBytes, isAutomatic(key) ? partsOf(STORE_RESULTS, recorded) : 0);
     this.#add({ ordinal, owner, key, timeMs: logTimeMs, recorded });
-  }
-
-  /** Drops automatic keys until another one with this many parts fits. */
-  #makeRoom(owner: string, maxKeptBytes: number, parts: number): void {
-    const { maxIdempotencyKeys: size } = this.#limits;
-    const room = Math.max(size * LEAST_AUTOMATIC_SHARE, size - this.#chosen.total);
-    while ((this.#automatic.of(owner) + parts) * CHARGED_BYTES > maxKeptBytes && this.#dropOldest(owner));
-    while (this.#automatic.total + parts > room && this.#dropOldest(this.#automatic.largest));
-  }
-
-  /** Drops an owner's oldest automatic key. Returns false if it has none. */
-  #dropOldest(owner: string): boolean {
-    const entries = this.#replaceable.get(owner);
-    const oldest = entries && firstOf(entries);
-    if (oldest === undefined) return false;
-    limitReached("idempotencyKeys");
-    this.#remove(oldest);
-    return true;
   }
 
   expire(logTimeMs: number): void {
@@ -167,17 +134,10 @@ export class IdempotencyTable implements StateTable {
     this.#count(entry, 1);
   }
 
-  #count(entry: IdempotencyEntry, sign: 1 | -1): void {
-    const { ordinal, owner, key, recorded } = entry;
+  #count({ owner, key, recorded }: IdempotencyEntry, sign: 1 | -1): void {
     const parts = partsOf(STORE_RESULTS, recorded);
     this.#bytes += sign * (ENTRY_BYTES + owner.length + key.length + parts * RESULT_PART_BYTES);
-    if (!isAutomatic(key)) return this.#chosen.add(owner, sign * parts);
-    this.#automatic.add(owner, sign * parts);
-    const entries = this.#replaceable.get(owner) ?? numberMap();
-    if (sign === 1) entries.set(ordinal, entry);
-    else entries.delete(ordinal);
-    if (entries.size === 0) this.#replaceable.delete(owner);
-    else this.#replaceable.set(owner, entries);
+    this.#partsOf.add(owner, sign * parts);
   }
 
   #isExpired(entry: IdempotencyEntry, logTimeMs: number): boolean {

@@ -1,5 +1,5 @@
 import { atLimit } from "../../base/limit-reached.ts";
-import { LIMITS } from "../../base/limits.ts";
+import { LIMITS, MAX_TTL_MS, MIN_TTL_MS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import { isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../key-range.ts";
@@ -22,8 +22,8 @@ export const TRANSACTION_LIMITS: TransactionLimits = {
 };
 
 /**
- * Checks a transaction before it is proposed, with etcd's rules. Throws `SYNOD_ERR_TRANSACTION`, `SYNOD_ERR_KEY_LENGTH`
- * or `SYNOD_ERR_VALUE_TOO_LARGE`.
+ * Checks a transaction before it is proposed, with etcd's rules. Throws `SYNOD_ERR_TRANSACTION`,
+ * `SYNOD_ERR_KEY_LENGTH`, `SYNOD_ERR_TTL` or `SYNOD_ERR_VALUE_TOO_LARGE`.
  */
 export function checkTransaction(transaction: Transaction, limits = TRANSACTION_LIMITS): void {
   checkSizes(transaction, 0, limits.branchSteps);
@@ -84,6 +84,7 @@ function checkOperation(operation: Operation, used: number, limit: number): void
   switch (operation.type) {
     case "put":
       checkKey(operation.key);
+      if (operation.ttlMs !== undefined) checkTtl(operation.ttlMs);
       if ((operation.value?.length ?? 0) > MAX_VALUE_BYTES)
         throw atLimit("valueBytes", new SynodError("SYNOD_ERR_VALUE_TOO_LARGE"));
       return;
@@ -100,6 +101,11 @@ export function checkRange(range: KeyRange): void {
   if (isOneKey(range)) return checkKey(range.start);
   // The bound after a key is that key plus a zero byte, even if the key has the greatest length.
   for (const bound of [range.start, range.end]) checkKey(bound[MAX_KEY_BYTES] === 0 ? bound.subarray(0, -1) : bound);
+}
+
+/** Throws `SYNOD_ERR_TTL` unless a client of synod's own API may ask for this TTL. */
+export function checkTtl(ttlMs: number): void {
+  if (ttlMs < MIN_TTL_MS || ttlMs > MAX_TTL_MS) throw atLimit("ttlMs", new SynodError("SYNOD_ERR_TTL"));
 }
 
 function checkKey(key: Uint8Array): void {

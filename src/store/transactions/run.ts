@@ -4,12 +4,13 @@ import { LIMITS } from "../../base/limits.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
 import { isOneKey, keyAfter } from "../key-range.ts";
 import type { Keyspace } from "../keyspace.ts";
+import type { Grant } from "../leases/lease-table.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 import { keptBy } from "../own-keys.ts";
 import type { Owner } from "../owners/owner.ts";
 import type { SizeChange } from "../owners/prefix-sizes.ts";
 import { cut, MAX_ANSWER_BYTES, readRange, sizeOf } from "../read-range.ts";
-import { NO_LEASE, type RangeItem, type RangeQuery } from "../records.ts";
+import { type LeaseId, NO_LEASE, type RangeItem, type RangeQuery } from "../records.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import { allHold } from "./compare.ts";
 import type { Operation, OperationResult, Transaction, TransactionResult } from "./transaction.ts";
@@ -32,6 +33,7 @@ export function* runTransaction(
   keys: Keyspace,
   transaction: Transaction,
   owner: Owner,
+  logTimeMs: number,
 ): Steps<TransactionResult | ErrorCode> {
   const branch = yield* choose(keys, transaction);
   const error = findError(keys, branch, owner);
@@ -40,7 +42,13 @@ export function* runTransaction(
     return atLimit("previousBytes", "SYNOD_ERR_ANSWER_TOO_LARGE");
   if (owner.quotas.length > 0 && (yield* keys.prefixSizes.exceeds(owner.quotas, changesOf(branch))))
     return atLimit("ruleBytes", "SYNOD_ERR_QUOTA");
-  const run = new TransactionRun(keys);
+  const grants = grantsOf(branch);
+  const grantError = grants.length === 0 ? null : grantErrorOf(keys, grants, owner);
+  if (grantError !== null) return grantError;
+  // The leases with chosen ids come first, so that no implicit lease takes one of those ids.
+  for (const { id, ttlMs } of grants)
+    if (id !== NO_LEASE) keys.leases.grant({ id, ttlMs, owner: owner.name }, logTimeMs);
+  const run = new TransactionRun(keys, owner.name, logTimeMs);
   const results = yield* run.branch(branch);
   return { revision: keys.store.commit(), succeeded: branch.succeeded, results };
 }
@@ -64,12 +72,31 @@ function findError(keys: Keyspace, { steps }: Branch, owner: Owner): ErrorCode |
 function errorOf(keys: Keyspace, operation: Operation, owner: Owner): ErrorCode | null {
   if (operation.type === "range") return revisionError(keys.store, operation.revision);
   if (operation.type !== "put") return null;
-  const { key, value, lease } = operation;
+  const { key, value, lease, ttlMs } = operation;
   if (key.length < 1 || key.length > MAX_KEY_BYTES) return "SYNOD_ERR_KEY_LENGTH";
   if (value !== null && value.length > MAX_VALUE_BYTES) return "SYNOD_ERR_VALUE_TOO_LARGE";
-  const found = lease === null || lease === NO_LEASE ? null : keys.leases.usableBy(owner, lease);
+  const found = lease === null || lease === NO_LEASE || ttlMs !== undefined ? null : keys.leases.usableBy(owner, lease);
   if (typeof found === "string") return found;
   return (value === null || lease === null) && keys.store.get(key) === null ? "SYNOD_ERR_NOT_FOUND" : null;
+}
+
+/** The leases that the puts would grant. An implicit one has the id `NO_LEASE` here. */
+function grantsOf({ steps }: Branch, grants: Grant[] = []): Grant[] {
+  for (const { operation, nested } of steps) {
+    if (nested !== null) grantsOf(nested, grants);
+    else if (operation.type === "put" && operation.ttlMs !== undefined)
+      grants.push({ id: operation.lease ?? NO_LEASE, ttlMs: operation.ttlMs });
+  }
+  return grants;
+}
+
+function grantErrorOf({ leases }: Keyspace, grants: readonly Grant[], owner: Owner): ErrorCode | null {
+  const ids = grants.map(({ id }) => id).filter((id) => id !== NO_LEASE);
+  if (new Set(ids).size < ids.length || ids.some((id) => leases.has(id))) return "SYNOD_ERR_LEASE_EXISTS";
+  const limit =
+    leases.exceededLimit(owner, ids.length, "explicit") ??
+    leases.exceededLimit(owner, grants.length - ids.length, "implicit");
+  return limit === null ? null : atLimit(limit, "SYNOD_ERR_QUOTA");
 }
 
 /** The puts that bring a value, and the deletes of single keys. The delete of a range makes no room for its puts. */
@@ -107,12 +134,16 @@ export function revisionError(
 /** Runs the steps of one transaction. Each step sees the changes of those before it. */
 class TransactionRun {
   readonly #keys: Keyspace;
+  readonly #owner: string;
+  readonly #logTimeMs: number;
   #wrote = false;
   /** How many bytes of records the remaining steps may return. */
   #room = MAX_ANSWER_BYTES;
 
-  constructor(keys: Keyspace) {
+  constructor(keys: Keyspace, owner: string, logTimeMs: number) {
     this.#keys = keys;
+    this.#owner = owner;
+    this.#logTimeMs = logTimeMs;
   }
 
   /** The store's revision as the next step sees it. */
@@ -146,11 +177,17 @@ class TransactionRun {
     return { type: "delete", revision: this.#revision, deleted: existed ? 1 : 0, previous: [] };
   }
 
-  #put({ key, value, lease, returnPrevious }: Operation & { type: "put" }): OperationResult {
+  #put({ key, value, lease: given, ttlMs, returnPrevious }: Operation & { type: "put" }): OperationResult {
+    const lease = ttlMs !== undefined && given === NO_LEASE ? this.#grantImplicit(ttlMs) : given;
     const before = returnPrevious || value === null || lease === null ? this.#keys.current(key) : null;
     this.#keys.put(key, value ?? before?.value ?? NO_VALUE, lease ?? before?.lease ?? NO_LEASE);
     this.#wrote = true;
     return { type: "put", revision: this.#revision, previous: returnPrevious ? before : null };
+  }
+
+  #grantImplicit(ttlMs: number): LeaseId {
+    const { leases } = this.#keys;
+    return leases.grant({ id: leases.nextId(), ttlMs, owner: this.#owner, implicit: true }, this.#logTimeMs).id;
   }
 
   *#delete(operation: Operation & { type: "delete" }): Steps<OperationResult> {

@@ -8,7 +8,7 @@ import type { Compare, Operation, Relation, Transaction } from "./transaction.ts
  * A transaction is three lists, each with its length as a u32: compares, success, failure.
  *
  *     compare      target and relation u8, start bytes, end bytes, operand: u53, lease i64 or value bytes
- *     put          1 u8, flags u8, key bytes, value bytes and lease i64 if their flags are set
+ *     put          1 u8, flags u8, key bytes, value bytes, lease i64 and TTL u53 if their flags are set
  *     delete       2 u8, returnPrevious u8, start bytes, end bytes
  *     range        3 u8, query
  *     transaction  4 u8, transaction
@@ -32,6 +32,7 @@ const TRANSACTION = 4;
 const HAS_VALUE = 1;
 const HAS_LEASE = 2;
 const RETURN_PREVIOUS = 4;
+const HAS_TTL = 8;
 /** This bit joins the target and relation of a compare, and the `returnPrevious` of a delete. */
 const DATA_ONLY = 128;
 
@@ -66,14 +67,16 @@ function writeRange(writer: ByteWriter, flags: number, { start, end, dataOnly }:
 function writeOperation(writer: ByteWriter, operation: Operation): void {
   switch (operation.type) {
     case "put": {
-      const { key, value, lease, returnPrevious } = operation;
-      const flags = (value === null ? 0 : HAS_VALUE) | (lease === null ? 0 : HAS_LEASE);
+      const { key, value, lease, ttlMs, returnPrevious } = operation;
+      const flags =
+        (value === null ? 0 : HAS_VALUE) | (lease === null ? 0 : HAS_LEASE) | (ttlMs === undefined ? 0 : HAS_TTL);
       writer
         .u8(PUT)
         .u8(flags | (returnPrevious ? RETURN_PREVIOUS : 0))
         .bytes(key);
       if (value !== null) writer.bytes(value);
       if (lease !== null) writer.i64(lease);
+      if (ttlMs !== undefined) writer.u53(ttlMs);
       return;
     }
     case "delete":
@@ -142,9 +145,12 @@ function readDelete(reader: ByteReader, flags: number): Operation & { readonly t
 
 function readPut(reader: ByteReader): Operation {
   const flags = reader.u8();
-  if (flags >= 2 * RETURN_PREVIOUS) throw new DecodeError(`unknown flags of a put: ${flags}`);
+  if (flags >= 2 * HAS_TTL) throw new DecodeError(`unknown flags of a put: ${flags}`);
   const key = reader.bytes();
   const value = flags & HAS_VALUE ? reader.bytes() : null;
   const lease = flags & HAS_LEASE ? reader.i64() : null;
-  return { type: "put", key, value, lease, returnPrevious: (flags & RETURN_PREVIOUS) !== 0 };
+  const returnPrevious = (flags & RETURN_PREVIOUS) !== 0;
+  if ((flags & HAS_TTL) === 0) return { type: "put", key, value, lease, returnPrevious };
+  if (lease === null) throw new DecodeError("a put with a TTL cannot keep the key's lease");
+  return { type: "put", key, value, lease, returnPrevious, ttlMs: reader.u53() };
 }

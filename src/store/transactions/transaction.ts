@@ -26,6 +26,11 @@ export type Operation =
       readonly value: Uint8Array | null;
       /** `NO_LEASE` detaches the key from its lease. Null keeps the lease; the key must then exist. */
       readonly lease: LeaseId | null;
+      /**
+       * Grants the key a new lease with this TTL (rule 25, leases). With `NO_LEASE`, the lease is implicit: the state
+       * picks its id, and ends it when no key has it. Otherwise `lease` is the unused id of an ordinary lease.
+       */
+      readonly ttlMs?: number | undefined;
       /** Return the key's record as it was before. */
       readonly returnPrevious: boolean;
     }
@@ -42,6 +47,9 @@ export interface Transaction {
   readonly success: readonly Operation[];
   readonly failure: readonly Operation[];
 }
+
+/** Changes nothing. A client sends it in its session only to acknowledge earlier writes. */
+export const EMPTY_TRANSACTION: Transaction = { compares: [], success: [], failure: [] };
 
 /** The result of one step. `revision` is the store's revision as that step saw it. */
 export type OperationResult =

@@ -8,7 +8,7 @@ import { ProcessClock } from "./process-clock.ts";
 
 const TTL_MS = 1_000;
 const PROCESSES = 3;
-const CALLS = ["grantLease", "renewLease", "execute", "range", "get"] as const;
+const CALLS = ["renewLease", "execute", "range", "get"] as const;
 
 const network = fc.constantFrom("refuse", "loseAnswer", "swallow", "serve" as const);
 const event = fc.oneof(

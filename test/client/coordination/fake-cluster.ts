@@ -5,7 +5,7 @@ import { orAborted } from "../../../src/base/time/abort-signals.ts";
 import { refusalError } from "../../../src/api/refusal.ts";
 import type { RangeQuery } from "../../../src/api/types.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { type Command, encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
+import { type Command, encodeCommand } from "../../../src/store/commands.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { includesKey, type KeyRange } from "../../../src/store/key-range.ts";
 import { getQuery } from "../../../src/store/queries.ts";
@@ -32,7 +32,6 @@ export class FakeCluster {
   readonly #state = new StoreState();
   readonly #watchers = new Set<Watcher>();
   #slot = 0;
-  #lastLease = 0xabn;
 
   constructor(clock: ManualClock) {
     this.clock = clock;
@@ -55,12 +54,9 @@ export class FakeCluster {
     return new FakeClient(this);
   }
 
-  grant(ttlMs: number): { readonly id: bigint; readonly ttlMs: number } {
-    this.#lastLease += 1n;
-    const id = this.#lastLease;
+  grant(id: bigint, ttlMs: number): void {
     this.execute({ type: "grantLease", id, ttlMs, nonce: 0, retry: { kind: "none" } }, "leaseGranted");
     this.clock.schedule(ttlMs + 1, () => this.#advanceTime());
-    return { id, ttlMs };
   }
 
   renew(id: bigint): void {
@@ -82,8 +78,10 @@ export class FakeCluster {
     this.write({ type: "delete", key: keyFromText(key) });
   }
 
-  transaction(transaction: Transaction, retry: RetryToken): Result & { readonly type: "transaction" } {
-    return this.execute({ type: "transaction", transaction, retry }, "transaction");
+  transaction(transaction: Transaction): Result & { readonly type: "transaction" } {
+    for (const step of transaction.success)
+      if (step.type === "put" && step.ttlMs !== undefined) this.clock.schedule(step.ttlMs + 1, () => this.#advanceTime());
+    return this.execute({ type: "transaction", transaction, retry: { kind: "none" } }, "transaction");
   }
 
   get(key: string): RangeItem | null {
@@ -143,8 +141,8 @@ export class FakeClient implements CoordinationClient {
     this.#cluster = cluster;
   }
 
-  grantLease({ ttlMs }: { readonly ttlMs: number }) {
-    return this.#call("grantLease", () => this.#cluster.grant(ttlMs));
+  grantLease({ id, ttlMs }: { readonly id: bigint; readonly ttlMs: number }) {
+    return this.#call("grantLease", () => this.#cluster.grant(id, ttlMs));
   }
   renewLease(id: bigint) {
     return this.#call("renewLease", () => this.#cluster.renew(id));
@@ -152,9 +150,12 @@ export class FakeClient implements CoordinationClient {
   revokeLease(id: bigint) {
     return this.#call("revokeLease", () => this.#cluster.revoke(id));
   }
-  execute(...[transaction, { idempotencyKey: key }]: Parameters<CoordinationClient["execute"]>) {
-    const retry: RetryToken = key === undefined ? { kind: "none" } : { kind: "key", key };
-    return this.#call("execute", () => this.#cluster.transaction(transaction, retry));
+  execute(transaction: Transaction) {
+    return this.#call("execute", () => this.#cluster.transaction(transaction));
+  }
+  /** No write is ever delayed here, so this is just one more transaction. */
+  settleWrites() {
+    return this.#call("execute", () => {});
   }
   get(key: string) {
     return this.#call("get", () => this.#cluster.get(key));

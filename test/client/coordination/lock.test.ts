@@ -11,7 +11,11 @@ const TTL_MS = 10_000;
 let clock: ManualClock;
 let cluster: FakeCluster;
 
+let lastLease: bigint;
+vi.mock("../../../src/api/random-ids.ts", () => ({ randomLeaseId: () => ++lastLease }));
+
 beforeEach(() => {
+  lastLease = 0xabn;
   clock = new ManualClock();
   cluster = new FakeCluster(clock);
 });
@@ -196,7 +200,7 @@ describe("waiting for a lock", () => {
     await holder.release();
     await pass(clock, 0);
     await (await locking).release();
-    expect(client.calls).toEqual(["grantLease", "execute", "untilChanged", "range", "revokeLease"]);
+    expect(client.calls).toEqual(["execute", "untilChanged", "range", "revokeLease"]);
   });
 
   it("does not begin with waitMs 0, and makes no other contender wait", async () => {
@@ -231,7 +235,7 @@ describe("waiting for a lock", () => {
 
   it("reports the reason if the cluster never answered", async () => {
     const { client, coordination, errors } = startProcess();
-    client.network.grantLease = "refuse";
+    client.network.execute = "refuse";
     const [soon, later] = [
       codeOf(coordination.lock("backup", { waitMs: 0 })),
       codeOf(coordination.lock("backup", { waitMs: 60_000 })),
@@ -248,10 +252,10 @@ describe("waiting for a lock", () => {
     const { client, coordination } = startProcess();
     const locking = coordination.lock("backup");
     await pass(clock, 1_000);
-    for (const method of ["grantLease", "renewLease", "execute", "range"] as const) client.network[method] = "refuse";
+    for (const method of ["renewLease", "execute", "range"] as const) client.network[method] = "refuse";
     await pass(clock, 3 * TTL_MS);
     expect(cluster.keys).toEqual([holder.key]);
-    for (const method of ["grantLease", "renewLease", "execute", "range"] as const) delete client.network[method];
+    for (const method of ["renewLease", "execute", "range"] as const) delete client.network[method];
     await pass(clock, 2_000);
     expect(cluster.keys.length).toBe(2);
     await holder.release();

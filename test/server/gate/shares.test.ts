@@ -13,11 +13,10 @@ import { Authenticator } from "../../../src/security/access/authenticator.ts";
 import { Rights } from "../../../src/server/gate/rights.ts";
 import type { AccessControl, Caller } from "../../../src/server/gate/access-control.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
-import { encodeCommand, NO_RETRY, type RetryToken } from "../../../src/store/commands.ts";
+import { encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
 import { MAX_TOKENS, TokenTable } from "../../../src/store/etcd-users/token-table.ts";
 import { encodeOwner, NOBODY } from "../../../src/store/owners/owner.ts";
 import type { Result } from "../../../src/store/results.ts";
-import { automaticKey } from "../../../src/store/retries/automatic-key.ts";
 import { start } from "../../client/start.ts";
 import { WriteWorld } from "../../engine/member/writes/write-world.ts";
 import { bytesOfSnapshot, inSession, Machine, put, restore, withKey } from "../../store/helpers.ts";
@@ -46,7 +45,7 @@ function openSession(write: Write): number {
 
 /** Before each command, the member restarts, and the first command must still get its result. */
 function inState(code: string, commandOf: (number: number, write: Write) => Uint8Array): Take {
-  const limits = { maxLeases: 20, maxIdempotencyKeys: 20, maxSessionResults: 20, sessionWindow: 4 };
+  const limits = { maxIdempotencyKeys: 20, maxSessionResults: 20, sessionWindow: 4 };
   const machine = new Machine(limits);
   let first: { command: Uint8Array; result: Result } | undefined;
   return (address, number) => {
@@ -117,9 +116,6 @@ function reportedLimits(): string[] {
   return limits;
 }
 
-const grant = (id: number): Uint8Array =>
-  encodeCommand({ type: "grantLease", id: BigInt(id), ttlMs: 5_000, nonce: 1, retry: NO_RETRY });
-
 it.each<[string, number, () => Take | Promise<Take>, string?]>([
   [
     "results of sessions",
@@ -128,7 +124,6 @@ it.each<[string, number, () => Take | Promise<Take>, string?]>([
     "sessionResults",
   ],
   ["idempotency keys", 20, () => inState("SYNOD_ERR_BUSY", (number) => put("a", "", withKey(`${number}`)))],
-  ["leases", 20, () => inState("SYNOD_ERR_TOO_MANY_LEASES", grant)],
   ["streams of events", LIMITS.eventStreams.value, () => overHttp("/v1/events"), "eventStreams"],
   ["watches over HTTP", LIMITS.httpWatches.value, () => overHttp("/v1/watch"), "httpWatches"],
   ["connections", 20, () => overHttp("/v1/watch", 40)],
@@ -172,7 +167,6 @@ it("the results of a client with maxBytes take less than half of the smallest me
     for (const { retry } of [
       inSession(openSession(write), 1),
       withKey(`${number}`),
-      withKey(automaticKey(`${number}`)),
     ])
       write(encodeCommand({ type: "transaction", transaction, retry: retry as RetryToken }));
   expect(reported).toContain("keptBytes");
@@ -218,18 +212,15 @@ it("a burst that exceeds its client's share gets through, because retries acknow
 });
 
 describe("a flood replaces only its own", () => {
-  it.each<[string, (number: number, write: Write) => ReturnType<typeof withKey>]>([
-    ["sessions", (_, write) => inSession(openSession(write), 1)],
-    ["automatic keys", (number) => withKey(automaticKey(`${number}`))],
-  ])("%s", (_, tokenOf) => {
-    const machine = new Machine({ maxSessions: 4, maxIdempotencyKeys: 4 });
+  it("sessions", () => {
+    const machine = new Machine({ maxSessions: 4 });
     const [greedy, neighbour] = [writerAt(machine, GREEDY), writerAt(machine, NEIGHBOUR)];
-    const command = put("a", "", tokenOf(0, neighbour));
+    const command = put("a", "", inSession(openSession(neighbour), 1));
     const first = neighbour(command);
     for (let number = 1; number < 20; number++)
-      expect(greedy(put("a", "", tokenOf(number, greedy))).type).toBe("written");
+      expect(greedy(put("a", "", inSession(openSession(greedy), 1))).type).toBe("written");
     expect(neighbour(command)).toEqual(first);
-    expect(machine.state.counts.sessions + machine.state.counts.idempotencyKeys).toBe(4);
+    expect(machine.state.counts.sessions).toBe(4);
   });
 
   it("login tokens", () => {

@@ -136,13 +136,6 @@ test.each([
   expect(reported).toHaveBeenCalledTimes(times);
 });
 
-test("each user has a share of the leases", () => {
-  const state = restore(bytesOfSnapshot(protectedState().snapshot()), 1_000, { maxLeases: 7 });
-  const results = [3n, 4n, 5n, 6n, 7n].map((id) => run(state, "alice", grantLease(id)));
-  expect(results.indexOf("refused")).toBe(4);
-  expect(run(state, "root", grantLease(7n))).toBe("leaseGranted");
-});
-
 test("a snapshot keeps users, roles and tokens as they were, and both copies evict the same token", () => {
   const state = protectedState();
   for (let index = 0; index < MAX_TOKENS; index++) run(state, "alice", logIn(`t${index}`));

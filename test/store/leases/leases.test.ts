@@ -64,16 +64,6 @@ describe("a grant", () => {
     expect(machine.grant(7n, 2_000, 6)).toMatchObject({ type: "refused", code: "SYNOD_ERR_LEASE_EXISTS" });
     expect(machine.grant(-7n, 2_000, 6)).toMatchObject({ type: "leaseGranted", id: -7n });
   });
-
-  test("is refused when there are too many leases, but not if it is a retry", () => {
-    const machine = new Machine({ maxLeases: 2 });
-    machine.grant(1n);
-    machine.grant(2n);
-    expect(machine.grant(3n)).toMatchObject({ type: "refused", code: "SYNOD_ERR_TOO_MANY_LEASES" });
-    expect(machine.grant(2n)).toMatchObject({ type: "leaseGranted" });
-    machine.revoke(1n);
-    expect(machine.grant(3n)).toMatchObject({ type: "leaseGranted" });
-  });
 });
 
 describe("a lease", () => {

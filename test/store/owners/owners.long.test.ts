@@ -1,6 +1,5 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { automaticKey } from "../../../src/store/retries/automatic-key.ts";
 import { COMMANDS, isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/store/command-table.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../../src/store/commands.ts";
 import { growsState } from "../../../src/store/growth.ts";
@@ -113,7 +112,6 @@ describe("an idempotency key", () => {
     const anyWrite = fc.record({
       owner: fc.constantFrom(NOBODY, BEN, ADMIN),
       steps: fc.nat(7),
-      automatic: fc.boolean(),
       restarts: fc.boolean(),
     });
     fc.assert(
@@ -122,9 +120,9 @@ describe("an idempotency key", () => {
         const apply = (command: Uint8Array): unknown => [running, restarted].map((machine) => machine.apply(command));
         const writes = ["1", "2"].map((key) => as(ANNA, put("a", "", withKey(key))));
         const results = writes.map(apply);
-        flood.forEach(({ owner, steps, automatic, restarts }, index) => {
+        flood.forEach(({ owner, steps, restarts }, index) => {
           const then = Array.from({ length: steps }, () => ({ delete: "b" }));
-          apply(as(owner, transaction({ then }, withKey((automatic ? automaticKey : String)(`${index}`)))));
+          apply(as(owner, transaction({ then }, withKey(`${index}`))));
           if (restarts) restart(restarted);
           expect(running.state.counts.idempotencyKeys).toBeLessThanOrEqual(8);
         });

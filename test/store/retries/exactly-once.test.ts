@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { automaticKey } from "../../../src/store/retries/automatic-key.ts";
 import { bytesOfSnapshot, del, inSession, Machine, put, restore, withKey } from "../helpers.ts";
 
 const MINUTE = 60_000;
@@ -51,15 +50,6 @@ describe("an idempotency key", () => {
     machine.advanceTo(1001 + 10 * MINUTE);
     expect(machine.apply(command)).toEqual({ type: "written", revision: 3 });
     expect(machine.apply(command)).toEqual({ type: "written", revision: 3 });
-  });
-
-  test("is removed, oldest first, when there are too many automatic ones", () => {
-    const machine = new Machine({ maxIdempotencyKeys: 3 });
-    for (const key of ["k1", "k2", "k3", "k4"]) machine.apply(put(key, "1", withKey(automaticKey(key))));
-    expect(machine.state.counts.idempotencyKeys).toBe(3);
-    expect(machine.apply(put("k2", "1", withKey(automaticKey("k2"))))).toEqual({ type: "written", revision: 3 });
-    expect(machine.apply(put("k1", "1", withKey(automaticKey("k1"))))).toEqual({ type: "written", revision: 6 });
-    expect(machine.apply(put("k2", "1", withKey(automaticKey("k2"))))).toEqual({ type: "written", revision: 7 });
   });
 
   test("is ignored once it has expired, even before it is removed", () => {

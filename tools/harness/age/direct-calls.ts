@@ -46,7 +46,7 @@ export class DirectCalls {
 
   async #run(work: Work): Promise<Answer> {
     const operation = new Operation(work, () => {});
-    if (operation.wantsSequence) operation.joinSession((this.#session ??= await this.#openSession()));
+    if (!operation.isRepeatable) operation.joinSession((this.#session ??= await this.#openSession()));
     const answer = await this.#answer((done) => operation.send(this.#connection as ClientConnection, done));
     operation.settle(answer);
     return answer;

@@ -91,7 +91,7 @@ describe.each(UNKNOWN_ENDS)("a write with an unknown outcome, because %s,", (_, 
 
   it.each<Result>([
     { type: "refused", code: "SYNOD_ERR_BUSY", revision: 0 },
-    { type: "refused", code: "SYNOD_ERR_TOO_MANY_LEASES", revision: 0 },
+    { type: "refused", code: "SYNOD_ERR_SESSION_EXPIRED", revision: 0 },
     { type: "denied", reason: "permissionDenied" },
   ])("stays unknown after a refusal that the state does not remember: %j", (refusal) => {
     const { world, answers } = withUnknownOutcome(put("a", "", inSession(1, 1)), leads, end);

@@ -1,8 +1,6 @@
 // Runs the load in a pod of the published image, with the client library of that image. The test controls it over HTTP.
-import { randomUUID } from "node:crypto";
 import { createServer } from "node:http";
 import { SynodClient } from "synod";
-import { automaticKey } from "../../../../src/store/retries/automatic-key.ts";
 import { Audit } from "../../../../src/chaos/audit.ts";
 import { checkAll, type Checks } from "../../../../src/chaos/checks.ts";
 import { Load } from "../../../../src/chaos/load.ts";
@@ -27,11 +25,9 @@ function connect(number: number, options: { timeoutMs?: number } = {}): SynodCli
   return client;
 }
 
-/** A worker keeps its client through all faults. Every second one has idempotency keys instead of a session. */
+/** A worker keeps its client through all faults. */
 function worker(number: number): Send {
-  const client = connect(number, { timeoutMs: WORKER_TIMEOUT_MS }).namespace(prefix);
-  return (request) =>
-    overClient(client, number % 2 === 1 ? { idempotencyKey: automaticKey(randomUUID()) } : {})(request);
+  return overClient(connect(number, { timeoutMs: WORKER_TIMEOUT_MS }).namespace(prefix), {});
 }
 
 const load = new Load({ ...settings, random: new SeededRandom(settings.seed) });
