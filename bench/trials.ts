@@ -1,6 +1,7 @@
 import type { System } from "./systems/system.ts";
 import type { TRIALS } from "./workloads.ts";
 
+const LOCK_MS = 5_000;
 const MAX_LAG_MS = 1_000;
 /** The search for the highest rate starts here, and ends once it is known to this precision. */
 const FIRST_RATE = 2_000;
@@ -16,8 +17,8 @@ export const RUN_TRIAL: Readonly<
     return (await system.watch(load)).p99Ms;
   },
   "watch-rate": (system, scale) => highestRate(system, SEARCH_SECONDS * scale),
-  "lock-shared": (system, scale) => system.lock({ locks: 1, contenders: 50, ops: Math.ceil(300 * scale) }),
-  "lock-own": (system, scale) => system.lock({ locks: 50, contenders: 50, ops: Math.ceil(2_000 * scale) }),
+  "lock-shared": (system, scale) => system.lock({ locks: 1, contenders: 50, durationMs: LOCK_MS * scale }),
+  "lock-own": (system, scale) => system.lock({ locks: 50, contenders: 50, durationMs: LOCK_MS * scale }),
 };
 
 /** The highest rate of writes at which every watcher hears of each within a second. */

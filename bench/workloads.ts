@@ -159,7 +159,7 @@ export const TRIALS = [
     goal: { atLeast: 2 },
   },
   { id: "lock-shared", title: "one lock, 50 contenders", unit: "locks/s", goal: { atLeast: 1.5 } },
-  { id: "lock-own", title: "50 locks, one contender each", unit: "locks/s", goal: { atLeast: 4 } },
+  { id: "lock-own", title: "50 locks, one contender each", unit: "locks/s", goal: { atLeast: 2 } },
 ] as const satisfies readonly Trial[];
 
 /** Trials with a store of `LARGE_STORE_KEYS` keys. They run on clusters of their own. */

@@ -21,9 +21,8 @@ type throughput struct {
 	Failures     int     `json:"failures"`
 }
 
-// Runs `total` operations. Each client has one outstanding operation at a time.
-func closedLoop(operations []func() error) (any, error) {
-	var started atomic.Int64
+// Runs operations while `more` returns true. Each client has one outstanding operation at a time.
+func closedLoop(operations []func() error, more func() bool) (any, error) {
 	var wait sync.WaitGroup
 	latencies := make([][]float64, len(operations))
 	failures := make([]error, len(operations))
@@ -32,7 +31,7 @@ func closedLoop(operations []func() error) (any, error) {
 		wait.Add(1)
 		go func() {
 			defer wait.Done()
-			for started.Add(1) <= int64(*total) && failures[i] == nil {
+			for more() && failures[i] == nil {
 				sent := time.Now()
 				failures[i] = operation()
 				latencies[i] = append(latencies[i], milliseconds(time.Since(sent)))
@@ -72,7 +71,8 @@ func transactions(conns []*clientv3.Client) (any, error) {
 			return nil
 		}
 	}
-	return closedLoop(operations)
+	var started atomic.Int64
+	return closedLoop(operations, func() bool { return started.Add(1) <= int64(*total) })
 }
 
 // Each client takes and releases a lock again and again. Lock names are distributed over the clients.
@@ -92,7 +92,15 @@ func locks(conns []*clientv3.Client) (any, error) {
 			return mutex.Unlock(context.Background())
 		}
 	}
-	return closedLoop(operations)
+	measure := func() (any, error) {
+		begin := time.Now()
+		return closedLoop(operations, func() bool { return milliseconds(time.Since(begin)) < *durationMs })
+	}
+	// The first run is the warm-up.
+	if _, err := measure(); err != nil {
+		return nil, err
+	}
+	return measure()
 }
 
 func milliseconds(duration time.Duration) float64 {

@@ -21,7 +21,7 @@ var (
 	keys        = flag.Int("keys", 1, "number of keys to fill the store with, of watched prefixes, or of locks")
 	keyBytes    = flag.Int("key-bytes", 40, "size of a key, for the fill job")
 	watchers    = flag.Int("watchers", 1, "number of watchers of each prefix")
-	durationMs  = flag.Float64("duration-ms", 1000, "length of the flood job")
+	durationMs  = flag.Float64("duration-ms", 1000, "length of the flood job, and of the lock job and its warm-up")
 	rate        = flag.Float64("rate", 100, "puts per second, for the watch job")
 )
 

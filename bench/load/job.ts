@@ -34,8 +34,8 @@ export interface WatchLoad {
 export interface LockLoad {
   readonly locks: number;
   readonly contenders: number;
-  /** The load ends after this many locks were taken. */
-  readonly ops: number;
+  /** The length of the warm-up, and then of the measurement. */
+  readonly durationMs: number;
 }
 
 export interface WatchJob extends WatchLoad, Cluster {

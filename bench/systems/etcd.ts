@@ -203,8 +203,8 @@ export class EtcdSystem implements System {
     return this.#load.run("watch", this.etcdUrls(), flags);
   }
 
-  async lock({ locks, contenders, ops }: LockLoad): Promise<number> {
-    const flags = { connections: contenders, clients: contenders, keys: locks, total: ops };
+  async lock({ locks, contenders, durationMs }: LockLoad): Promise<number> {
+    const flags = { connections: contenders, clients: contenders, keys: locks, "duration-ms": durationMs };
     return (await this.#load.run<{ opsPerSecond: number }>("lock", this.etcdUrls(), flags)).opsPerSecond;
   }
 

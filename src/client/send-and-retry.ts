@@ -216,7 +216,7 @@ export class Calls {
         place.leave();
         if (operation.failures > 0) this.#pausing.delete(operation);
         stopListening?.();
-        if (operation.session?.hasEndedBurst === true) systemClock.defer(() => this.#acknowledgeBurst());
+        if (operation.session?.hasEndedBurst === true) this.clock.schedule(0, () => this.#acknowledgeBurst());
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome instanceof Aborted) reject(outcome.reason);
         else resolve(outcome);
@@ -345,7 +345,8 @@ export class Calls {
 
   /**
    * Lets the cluster drop the results of a burst, unless the caller has gone on writing, which does the same. It does
-   * not wait for a timer, because a script may be about to exit. If this write is lost, the next one takes its place.
+   * not wait for further writes, because a script may be about to exit. If this write is lost, the next one takes its
+   * place.
    */
   #acknowledgeBurst(): void {
     const [session, connection] = [this.#session, this.#connector.current];

@@ -30,7 +30,7 @@ export class CountedCluster {
   snapshots = 0;
 
   /** `shrink` divides the sizes of segments, of the log between snapshots, and of the quota. */
-  constructor(size: number, shrink = 1) {
+  constructor(size: number, shrink = 1, memory = MEMORY) {
     const program = storeProgram();
     this.#computers = createComputers(size, {
       world: this.#world,
@@ -38,7 +38,7 @@ export class CountedCluster {
       program: { ...program, createMember: (parts) => program.createMember(this.#countedParts(parts)) },
       segmentBytes: DEFAULT_SEGMENT_BYTES / shrink,
       snapshotBytes: DEFAULT_SNAPSHOT_BYTES / shrink,
-      memory: { ...MEMORY, quotaBytes: MEMORY.quotaBytes / shrink },
+      memory: { ...memory, quotaBytes: memory.quotaBytes / shrink },
     });
     const network: Network = new Network(this.#world, () => ({ latencyMs: HOP_MS, ...LOSSLESS }), this.#computers);
     for (const computer of this.#computers) {

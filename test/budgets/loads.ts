@@ -49,6 +49,12 @@ export const LOADS: readonly Load[] = [
   ...throughBoth("read", 100, read),
   ...throughBoth("100 reads at once", 10, (client) => hundred(() => read(client))),
   ...throughBoth("lock and release", 20, (client) => client.withLock("name", () => {}, HOLDER)),
+  ...throughBoth("put with a TTL", 100, (client) => client.put(keyOf(0), "v".repeat(256), { ttlMs: 60_000 })),
+  {
+    name: "100 puts at once and 50 ms of rest",
+    times: 20,
+    work: (client, cluster) => hundred((index) => put(client, index)).then(() => cluster.sleep(50)),
+  },
   { name: "idle minute", work: minute },
   {
     name: "idle minute, a lease of an hour",

@@ -54,10 +54,11 @@ it("sends no further call while the refused ones back off", async () => {
   const clock = new ManualClock();
   const client = connect({ maxOutstanding: 2, clock });
   const { id } = await client.grantLease({ ttlMs: 60_000 });
-  service.refuse = (request) => (request <= 3 ? new SynodError("SYNOD_ERR_BUSY") : null);
+  service.requests = 0;
+  service.refuse = (request) => (request <= 2 ? new SynodError("SYNOD_ERR_BUSY") : null);
   const reads = times(10, () => client.get("a"));
   for (let trips = 0; trips < 2; trips++) await client.renewLease(id);
-  expect(service.requests).toBe(5);
+  expect(service.requests).toBe(4);
   clock.advance(10);
   expect(await Promise.all(reads)).toEqual(times(10, () => null));
 });

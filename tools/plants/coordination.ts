@@ -58,8 +58,33 @@ export const COORDINATION: readonly Plant[] = [
     patches: [
       {
         file: "store/command-table.ts",
-        replace: "return code === COMMANDS.grantLease.code || code === COMMANDS.renewLease.code;",
+        replace:
+          "return code === COMMANDS.grantLease.code || code === COMMANDS.renewLease.code || code === COMMANDS.transaction.code;",
         by: "return code === undefined;",
+      },
+    ],
+  },
+  {
+    name: "ttl-counts-from-old-time",
+    rule: "25",
+    mistake: "An entry with a transaction does not set log time first, so a lock or a key with a TTL ends early.",
+    patches: [{ file: "store/command-table.ts", replace: "|| code === COMMANDS.transaction.code;", by: ";" }],
+  },
+  {
+    name: "implicit-lease-outlives-its-key",
+    rule: "25",
+    mistake: "The lease of a put with a TTL stays when its key is deleted or overwritten.",
+    patches: [{ file: "store/keyspace.ts", replace: "this.#detached.push(lease);", by: "return;" }],
+  },
+  {
+    name: "late-duplicate-takes-the-lock",
+    rule: "22",
+    mistake: "Sessions do not remember transactions, so a duplicate takes a lock again after its release.",
+    patches: [
+      {
+        file: "store/store-state.ts",
+        replace: "if (retry === RETRY_SESSION) this.remember",
+        by: 'if (retry === RETRY_SESSION && result.type !== "transaction") this.remember',
       },
     ],
   },

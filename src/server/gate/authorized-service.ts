@@ -88,9 +88,10 @@ export class AuthorizedService implements Service {
     const { scope, client, rights } = this.#caller;
     const { write, maxLeases, quotas } = rights;
     const traits = traitsOf(command);
-    const creates = traits === COMMANDS.grantLease || traits === COMMANDS.openSession || hasIdempotencyKey(command);
+    const creates = traits === COMMANDS.openSession || hasIdempotencyKey(command);
     // The leader lets the transactions of different owners take turns.
-    const needsOwner = creates || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
+    const needsOwner =
+      creates || traits === COMMANDS.grantLease || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
     const name = scope ?? (creates && isStranger(client) ? client : null);
     if (name === null || !needsOwner) return command;
     if (this.#owner?.rights !== rights)

@@ -12,6 +12,7 @@ import type { Result } from "../../store/results.ts";
 import type { QueryResult } from "../../store/queries.ts";
 import { Coordinator } from "./coordination/coordinator.ts";
 import { Journal } from "./coordination/journal.ts";
+import { startLockHolder } from "./coordination/lock-holder.ts";
 import { Tenant } from "./coordination/tenant.ts";
 import { Watcher } from "./coordination/watcher.ts";
 import type { Plan } from "./plan.ts";
@@ -127,6 +128,7 @@ export class Clients {
     const deps = this.#depsFor(random);
     for (; count > 0; count--) {
       new Coordinator(deps, count);
+      startLockHolder(deps, count);
       new Watcher(
         { ...deps, watch: (...args) => this.#watch(random.pick(this.#options.computers()), ...args) },
         this.journal.watched,

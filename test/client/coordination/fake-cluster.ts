@@ -80,7 +80,8 @@ export class FakeCluster {
 
   transaction(transaction: Transaction): Result & { readonly type: "transaction" } {
     for (const step of transaction.success)
-      if (step.type === "put" && step.ttlMs !== undefined) this.clock.schedule(step.ttlMs + 1, () => this.#advanceTime());
+      if (step.type === "put" && step.ttlMs !== undefined)
+        this.clock.schedule(step.ttlMs + 1, () => this.#advanceTime());
     return this.execute({ type: "transaction", transaction, retry: { kind: "none" } }, "transaction");
   }
 

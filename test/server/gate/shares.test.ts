@@ -164,10 +164,7 @@ it("the results of a client with maxBytes take less than half of the smallest me
   const nested = { ...empty, success: Array.from({ length: 100 }, () => empty) };
   const transaction = { ...empty, success: Array.from({ length: 10 }, () => nested) };
   for (let number = 0; number < 120; number++)
-    for (const { retry } of [
-      inSession(openSession(write), 1),
-      withKey(`${number}`),
-    ])
+    for (const { retry } of [inSession(openSession(write), 1), withKey(`${number}`)])
       write(encodeCommand({ type: "transaction", transaction, retry: retry as RetryToken }));
   expect(reported).toContain("keptBytes");
   expect(machine.state.bytes.heap).toBeGreaterThan(LIMITS.keptBytes.value);

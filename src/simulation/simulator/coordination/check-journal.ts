@@ -7,10 +7,13 @@ import { includesKey } from "../../../store/key-range.ts";
 import { keyFromText } from "../../../store/key.ts";
 import type { LeaseStatus, QueryResult } from "../../../store/queries.ts";
 import { writeRangeResult, writeRecord } from "../../../store/record-codec.ts";
-import type { Change, LeaseId, RangeResult } from "../../../store/records.ts";
+import { type Change, type KeyRecord, type LeaseId, NO_LEASE, type RangeResult } from "../../../store/records.ts";
 import { encodeResult, type Result } from "../../../store/results.ts";
 import type { StoreState } from "../../../store/store-state.ts";
 import { withoutRecords } from "../../../store/transactions/result-codec.ts";
+import type { TransactionResult } from "../../../store/transactions/transaction.ts";
+import { withoutCaller } from "../../../store/etcd-users/caller.ts";
+import type { Grant } from "../../../store/leases/lease-table.ts";
 import { GUARDED_KEY } from "./coordinator.ts";
 import type { Journal, Watched } from "./journal.ts";
 
@@ -48,7 +51,10 @@ export function checkJournal(journal: Journal, log: DecidedLog, state: StoreStat
   }
   for (const watched of journal.watched) expectAllChanges(replay.state, watched);
   expectTokensGrow(replay.state);
-  for (const { id, ttlMs, sentMs } of journal.renewals) {
+  const grants = journal.acknowledged.flatMap(({ command, sentMs }) =>
+    replay.grantsOf(command).map((grant) => ({ ...grant, sentMs })),
+  );
+  for (const { id, ttlMs, sentMs } of [...journal.renewals, ...grants]) {
     const endedMs = replay.endOf(id, sentMs);
     // Nobody can renew a lease while no leader is serving, so that time must not count (rule 25, leases).
     const livedMs = endedMs - sentMs - log.silentMs(sentMs, endedMs);
@@ -68,6 +74,9 @@ class Replay {
   /** The results of each command, by its bytes. */
   readonly #results = new Map<string, Result[]>();
   readonly #leases = new Set<LeaseId>();
+  /** The leases that puts with a TTL have granted, by the bytes of their transaction. */
+  readonly #grants = new Map<string, Grant[]>();
+  readonly #implicit = new Set<LeaseId>();
   /** When each lease ended. A grant that is repeated after its lease has ended recreates the lease. */
   readonly #ended = new Map<LeaseId, LeaseEnd[]>();
 
@@ -85,15 +94,41 @@ class Replay {
       // The replay keeps all history, to compare reads with it.
       if (command[0] === COMMANDS.compact.code) continue;
       const isRevoke = command[0] === COMMANDS.revokeLease.code;
+      const { revision } = this.state;
       const result = isRevoke ? this.#revoke(slot, command) : this.state.apply(slot, command);
       if (result.type === "leasesRenewed") this.#addRenewals(leasesOf(command), result.results);
       else this.#addResult(command, result);
       if (result.type === "leaseGranted") this.#leases.add(result.id);
+      if (result.type === "transaction" && this.state.revision > revision) this.#checkLeasesOf(slot, command, result);
     }
     for (const id of this.#leases) {
       if (this.#leaseOf(id) !== null) continue;
       this.#noteEnd(id, { atMs: this.#log.appliedAtMs(slot), revoked: false });
     }
+  }
+
+  /** Notes the grants of the transaction that made the latest revision, and checks that it left no unused lease. */
+  #checkLeasesOf(slot: number, bytes: Uint8Array, { succeeded }: TransactionResult): void {
+    for (const { previous } of this.state.changes(this.state.revision)) {
+      if (previous === null || !this.#implicit.delete(previous.lease)) continue;
+      if (this.#leaseOf(previous.lease) !== null) throw new Violation("the lease of a put with a TTL outlived its key");
+      this.#noteEnd(previous.lease, { atMs: this.#log.appliedAtMs(slot), revoked: true });
+    }
+    const { transaction } = decodeCommand(withoutCaller(bytes)) as Command & { readonly type: "transaction" };
+    const grants = (succeeded ? transaction.success : transaction.failure).flatMap((step) => {
+      if (step.type !== "put" || step.ttlMs === undefined) return [];
+      const { lease: id } = this.state.get(step.key) as KeyRecord;
+      this.#leases.add(id);
+      if (step.lease === NO_LEASE) this.#implicit.add(id);
+      return { id, ttlMs: step.ttlMs };
+    });
+    if (grants.length === 0) return;
+    if (this.#grants.has(nameOf(bytes))) throw new Violation("a duplicate of a transaction granted a lease again");
+    this.#grants.set(nameOf(bytes), grants);
+  }
+
+  grantsOf(command: Uint8Array): readonly Grant[] {
+    return this.#grants.get(nameOf(command)) ?? [];
   }
 
   #noteEnd(id: LeaseId, end: LeaseEnd): void {

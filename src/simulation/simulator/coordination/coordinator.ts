@@ -192,6 +192,8 @@ export class Coordinator {
     if (random.chance(0.2)) return { type: "delete", ...oneKey(key), returnPrevious };
     if (random.chance(0.2)) return { type: "range", ...ALL_KEYS, revision: 0, limit: 0 };
     const value = keyFromText(`value ${this.#unique()}`);
+    if (random.chance(0.2))
+      return { type: "put", key, value, lease: NO_LEASE, ttlMs: random.pick([300, 1_000]), returnPrevious };
     return { type: "put", key, value, lease: random.chance(0.3) ? lease : NO_LEASE, returnPrevious };
   }
 
