@@ -3,7 +3,7 @@ import type { Plant } from "./plant.ts";
 const JOINER = "engine/founding/joiner.ts";
 const GUARD = "engine/member/forks/fork-guard.ts";
 const STATE = "store/store-state.ts";
-const INHERIT = "this.#tables.leases.inherit(this.logTimeMs);";
+const INHERIT = "this.#tables.leases.inherit(this.logTimeMs, nowMs);";
 
 /** Beginnings, damage and repair. These bugs run in the simulation of a lifetime. */
 export const LIFETIMES: readonly Plant[] = [

@@ -310,6 +310,11 @@ export const TRACES: readonly Trace[] = [
     trace: "Sequence number 5 arrives before 4, through another member.",
     plants: ["session-keeps-its-newest-result"],
   },
+  {
+    rule: "22",
+    trace: "The write that took a lock arrives again after the release.",
+    plants: ["late-duplicate-takes-the-lock"],
+  },
   { rule: "22", trace: "A write is retried after its session has ended.", plants: ["session-that-ended-executes"] },
   { rule: "22", trace: "A forwarded write is sent again after its link broke.", plants: ["forward-is-repeated"] },
   {
@@ -352,7 +357,12 @@ export const TRACES: readonly Trace[] = [
   {
     rule: "25",
     trace: "Log time stands at 100.0. A renewal sent at 100.9 is judged as of 100.0 and ends 0.9 s early.",
-    plants: ["lease-is-judged-by-old-time"],
+    plants: ["lease-is-judged-by-old-time", "ttl-counts-from-old-time"],
+  },
+  {
+    rule: "25",
+    trace: "A key with a TTL is deleted, and its lease stays.",
+    plants: ["implicit-lease-outlives-its-key"],
   },
   { rule: "25", trace: "Nobody writes, so the lock of a dead holder never ends.", plants: ["log-time-needs-writes"] },
   {

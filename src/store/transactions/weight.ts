@@ -13,6 +13,11 @@ import { commandStart, withoutCaller } from "../etcd-users/caller.ts";
 /** A step or a condition takes about as long as scanning this many keys. The first few count as an ordinary write. */
 const KEYS_PER_PART = 4;
 const FREE_PARTS = 16;
+/**
+ * A put with a TTL takes many times more memory than bytes in the log, so a flood of them could overshoot the quota.
+ * The first one in a transaction counts as an ordinary write.
+ */
+const KEYS_PER_GRANT = 16;
 /** The size of a range is guessed from this many of its records. */
 const SAMPLE = 4;
 
@@ -38,9 +43,16 @@ export function weightOf(store: KeyStore, transaction: Transaction): number {
   const parts = Math.max(0, countOperations(transaction) + countCompares(transaction) - FREE_PARTS);
   const weight =
     parts * KEYS_PER_PART +
+    Math.max(0, countGrants(transaction) - 1) * KEYS_PER_GRANT +
     scannedKeys +
     Math.floor((copiedBytes + answerBytes(store, transaction)) / BYTES_PER_WEIGHT);
   return Math.min(FULL_WEIGHT, scansOrCopies(transaction) ? Math.max(weight, LIGHT_WEIGHT) : weight);
+}
+
+function countGrants({ success, failure }: Transaction): number {
+  const add = (count: number, step: Operation): number =>
+    count + (step.type === "transaction" ? countGrants(step) : Number(step.type === "put" && step.ttlMs !== undefined));
+  return Math.max(success.reduce(add, 0), failure.reduce(add, 0));
 }
 
 function scansOrCopies({ compares, success, failure }: Transaction): boolean {

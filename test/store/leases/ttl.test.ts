@@ -123,3 +123,8 @@ test("a step with a TTL below a second, or with a lease too, is refused before i
   expect(() => validateCommand(transaction({ else: [withTtl("a", 999)] }))).toThrow("from 1 second to 30 days");
   expect(() => transaction({ then: [{ ...withTtl("a"), lease: 1n }] })).toThrow("does not go with lease");
 });
+
+test("the leader paces a transaction with several TTLs, but not a single put with one", () => {
+  const { state } = new Machine();
+  expect([1, 16].map((count) => state.weigh(transaction({ then: many("a", count) })) > 0)).toEqual([false, true]);
+});
