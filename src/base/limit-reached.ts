@@ -2,13 +2,11 @@ import type { LIMITS } from "./limits.ts";
 
 /** The limits that are not in `LIMITS`, because they depend on the machine or on settings. Each has its log line. */
 export const OTHER_LIMITS = {
-  connections:
-    "clients have reached this member's connection limit; silent and idle ones are closed, and new requests refused",
+  connections: "clients have reached this member's connection limit; silent ones are closed, and new requests refused",
   memory:
     "clients have reached their memory limit with connections, watches, unfinished requests or unread responses; the client that holds the most is refused or closed",
   files:
     "too many open files; the log waits until one is closed. Raise the limit of open files, or close client connections",
-  pendingReads: "too many linearizable reads wait on this member; further ones are refused",
   ruleBytes: "a client has reached the maxBytes of its access rule; writes that add more are refused",
   ruleLeases: "a client has reached the maxLeases of its access rule; further leases are refused",
   leaseBytes:
@@ -31,7 +29,7 @@ export function onLimitReached(listener: Listener): () => void {
   return () => void listeners.delete(listener);
 }
 
-/** Reports that a limit has refused, closed or evicted something. */
+/** Reports that a limit has refused or ended a client's work. A routine eviction that fails no call does not count. */
 export function limitReached(limit: LimitName): void {
   for (const listener of listeners) listener(limit);
 }

@@ -85,6 +85,7 @@ const REQUEST = {
 const MEMBER = {
   pendingWrites: count(65_536, "Unanswered writes", "SYNOD_ERR_BUSY"),
   pacedWrites: count(4_096, "Expensive writes that wait at a member", "SYNOD_ERR_BUSY"),
+  pendingReads: count(65_536, "Unanswered linearizable reads", "SYNOD_ERR_BUSY"),
   runningReads: count(4, "Expensive reads and JSON bodies that run at once", "The others wait for their turn."),
   waitingReads: count(8_192, "Expensive reads and JSON bodies that wait", "SYNOD_ERR_BUSY"),
   waitingPasswords: count(1_024, "Passwords that wait for their check", "The etcd port says: too many requests."),
@@ -105,7 +106,7 @@ const MACHINE = {
   dataDepth: count(100, "Levels of nested data", "The value is refused."),
   arrayGap: count(100_000, "Holes in a new array, or from one assignment", "SYNOD_ERR_REJECTED"),
   replicaCalls: count(65_536, "Open calls of one replica", "SYNOD_ERR_BUSY"),
-  replicaCallBytes: bytes(64 * MIB, "Their commands", "SYNOD_ERR_BUSY"),
+  replicaCallBytes: bytes(64 * MIB, "The commands of a replica's open calls", "SYNOD_ERR_BUSY"),
 };
 
 /** The limits in the groups of docs/reference/limits.md, which `npm run generate limits` writes from them. */

@@ -2,7 +2,6 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import WebSocket from "ws";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { ERRORS } from "../base/errors/table.ts";
 import { connect } from "../net/dialer.ts";
 import type { AnyCredentials } from "../security/credentials/credentials.ts";
 import { dial } from "../security/credentials/dial.ts";
@@ -17,7 +16,7 @@ const UNFIT_RUNTIME = "this runtime cannot hand a connection to `ws`. With Bun, 
 
 /**
  * Opens a client's WebSocket. `fail` gets the errors that `ws` does not see, and must terminate the socket. If the
- * member denies access, that is the member's `SynodError`.
+ * member refuses the upgrade, that is the member's `SynodError`.
  */
 export function openSocket(
   url: string,
@@ -58,8 +57,6 @@ function openWith(url: string, credentials: AnyCredentials, fail: Fail, options:
 async function refusalOf(url: string, response: IncomingMessage): Promise<Error> {
   const status = response.statusCode as number;
   if (status === 101) return new Error(UNFIT_RUNTIME);
-  if (!ACCESS_STATUSES.has(status) && status !== ERRORS.SYNOD_ERR_OTHER_CLUSTER.status)
-    return new Error(`Unexpected server response: ${status}`);
   let body = Buffer.alloc(0);
   for await (const part of response) {
     body = Buffer.concat([body, part as Buffer]);

@@ -67,6 +67,7 @@ const TROUBLE: ReadonlySet<string> = new Set([
 ]);
 /** So does a call that is given up after this time without a response. An earlier end says nothing about them. */
 const UNANSWERED_MS = 100;
+const QUEUED = "The call waited behind other calls of this client. Start fewer at once, or raise timeoutMs.";
 
 /** The options of a call that is one step of a method. */
 export interface StepOptions extends CallOptions {
@@ -105,6 +106,7 @@ export class Calls {
   readonly #unconnected = new Set<Subscription>();
   #session: Session | null = null;
   #sessionUsedMs = 0;
+  #lastBusy = { message: "", atMs: -Infinity };
   #left = new AbortController();
   /** Whether any cluster has answered a call. Until then, the caller has learned nothing that a move could outdate. */
   #wasServed = false;
@@ -210,7 +212,12 @@ export class Calls {
       if (this.#closed !== null) return reject(new SynodError("SYNOD_ERR_CLOSED"));
       const room = isReserved(work) ? this.#leaseRoom : this.#room;
       if (room.used >= room.limit)
-        return reject(new SynodError("SYNOD_ERR_BUSY", `This client already has ${room.limit} calls in progress.`));
+        return reject(
+          new SynodError(
+            "SYNOD_ERR_BUSY",
+            `This client already has ${room.limit} calls in progress. Await some first.`,
+          ),
+        );
       const operation = new Operation(work, (outcome) => {
         room.used -= 1;
         place.leave();
@@ -269,18 +276,32 @@ export class Calls {
         this.#unconnected.add(subscription);
         this.#pump();
       },
-      endedBy: (connection, { code }) => {
-        if (MEMBER_ERRORS.has(code)) this.#connector.abandon(connection);
-      },
+      endedBy: (connection, error) => this.#memberFailed(connection, error),
     };
+  }
+
+  /**
+   * What has held up this client during the last `waitedMs`, as text to append to a timeout's message. It is empty if
+   * the client is connected and no limit has refused it.
+   */
+  explainDelay(waitedMs: number): string {
+    if (this.#connector.current === null) return ` Not connected: ${this.#connector.lastFailure}.`;
+    const { message, atMs } = this.#lastBusy;
+    return this.clock.nowMs() - atMs <= waitedMs ? ` Last refusal: ${message}` : "";
+  }
+
+  /** Reacts to an error from a member, whether it ended a call, a watch or the opening of a session. */
+  #memberFailed(connection: ClientConnection, { code, message }: SynodError): void {
+    if (code === "SYNOD_ERR_BUSY") this.#lastBusy = { message, atMs: this.clock.nowMs() };
+    if (MEMBER_ERRORS.has(code)) this.#connector.abandon(connection);
   }
 
   #timedOut(operation: Operation, timeoutMs: number): void {
     if (timeoutMs >= UNANSWERED_MS) this.#troubled();
     const connection = this.#connector.current;
     if (connection !== null && operation.isUntried && !this.#openingSession)
-      operation.attemptFailed(new SynodError("SYNOD_ERR_BUSY", "The call waited behind other calls of this client."));
-    const failure = connection === null ? ` Not connected: ${this.#connector.lastFailure}.` : "";
+      operation.attemptFailed(new SynodError("SYNOD_ERR_BUSY", QUEUED + this.explainDelay(timeoutMs)));
+    const failure = connection === null ? this.explainDelay(timeoutMs) : "";
     operation.settle(operation.abandonError(`No response within ${timeoutMs} ms.${failure}`));
     this.#pumpLater();
   }
@@ -338,7 +359,7 @@ export class Calls {
       // A full cluster opens no session, but deletes must work. A denied write gets an error that names its key.
       if (isDenial(outcome) || error.code === "SYNOD_ERR_NO_SPACE") return this.#sendUnnumbered();
       if (!error.outcomeUnknown) for (const operation of this.#unnumbered.toArray()) operation.attemptFailed(error);
-      if (MEMBER_ERRORS.has(error.code)) this.#connector.abandon(connection);
+      this.#memberFailed(connection, error);
       if (this.#closed === null) this.#cancelOpening = this.clock.schedule(BACK_OFF.mostMs, () => this.#pump());
     });
   }
@@ -381,7 +402,7 @@ export class Calls {
   #attemptFailed(operation: Operation, connection: ClientConnection, error: SynodError): void {
     operation.attemptFailed(error);
     if (TROUBLE.has(error.code)) this.#troubled();
-    if (MEMBER_ERRORS.has(error.code)) this.#connector.abandon(connection);
+    this.#memberFailed(connection, error);
     if (error.code === "SYNOD_ERR_SESSION_EXPIRED" && operation.session === this.#session) this.#session = null;
     if (operation.settled) return;
     if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);

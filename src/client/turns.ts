@@ -10,7 +10,10 @@ export class Turns {
   async take<T>(name: string, limit: number, signal: AbortSignal, task: () => Promise<T>): Promise<T> {
     const queue = this.#queues.get(name) ?? new Set();
     if (queue.size >= limit)
-      throw new SynodError("SYNOD_ERR_BUSY", `This client already has ${limit} ${name} in progress.`);
+      throw new SynodError(
+        "SYNOD_ERR_BUSY",
+        `This client already has ${limit} ${name} in progress. Await some of them first.`,
+      );
     let start!: () => void;
     const started = new Promise<void>((resolve) => (start = resolve));
     this.#queues.set(name, queue.add(start));

@@ -58,7 +58,8 @@ function fieldsInText(text: Buffer, maxParts: number): number {
     else if (byte === QUOTE) isInString = !isInString;
     else if (!isInString && (byte === COLON || byte === COMMA || byte === BRACE || byte === BRACKET)) {
       if (byte === COLON) fields++;
-      if (++parts > maxParts) throw atLimit("jsonParts", badRequest(`The JSON has more than ${maxParts} parts.`));
+      if (++parts > maxParts)
+        throw atLimit("jsonParts", badRequest(`The JSON has more than ${maxParts} parts. Split the request.`));
     }
   }
   return fields;

@@ -85,7 +85,10 @@ export class GatewayCall implements Call {
   send(...parts: Uint8Array[]): void {
     for (const { length } of parts) this.meter?.sent(length);
     if (this.#over || this.#output.write(parts)) return;
-    this.end(Code.unavailable, "The server had no memory for this response. Try again.");
+    this.end(
+      Code.unavailable,
+      "The server had no memory for this response. Read in smaller pages, or give it more memory.",
+    );
   }
 
   beginMessage(length: number): void {

@@ -58,7 +58,7 @@ export class JsonOutput {
   write(parts: readonly Uint8Array[]): boolean {
     if (this.#response.destroyed) return false;
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-    const fits = bytes <= SMALL_RESPONSE_BYTES || this.#account.admits(bytes);
+    const fits = bytes <= SMALL_RESPONSE_BYTES || this.#account.hasRoom(bytes);
     if (fits && bytes <= PIECE_BYTES && this.#open === null && this.#queue.length === 0) {
       const json = toJson(this.#method.response, Buffer.concat(parts));
       if (this.#method.streams) this.#response.write(`{"result":${json}}\n`);
@@ -66,7 +66,7 @@ export class JsonOutput {
       return true;
     }
     const release = fits ? this.#charge(bytes) : this.#overdraw(bytes);
-    if (release === null) return false;
+    if (release === null) return this.#account.refuse();
     const pieces = this.#open?.pieces ?? new JsonPieces(this.#method.response, bytes);
     if (this.#open !== null && (this.#open.missing -= bytes) === 0) this.#open = null;
     this.#queue.push({ steps: this.#convert(pieces, parts), release });

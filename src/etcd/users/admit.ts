@@ -108,7 +108,10 @@ function signature(context: CallContext): Promise<void> | undefined {
 function admitConnection({ call, member, identity }: CallContext): void {
   if (!call.account.isUnauthenticated || typeof identity.rights === "string") return;
   if (!call.account.admit(member.auth.users.enabled ? `user:${identity.caller.user}` : null))
-    throw new EtcdError(Code.unavailable, "The member has no memory for more connections. Use another member.");
+    throw new EtcdError(
+      Code.unavailable,
+      "The member has no memory for more connections. Reuse one client, close unused ones, or give the members more memory.",
+    );
 }
 
 function check({ identity }: CallContext, audience: Audience): Reason | null {

@@ -110,13 +110,16 @@ export class EtcdWatch implements WatchReader {
   #charge(events: Uint8Array): void {
     const { account } = this.#context.call;
     if (this.#overdraws) return;
-    if (account.admits(events.length)) {
+    if (account.hasRoom(events.length)) {
       (this.#charged ??= []).push(events);
       account.hold(events);
     } else if (account.ledger.overdrawnBy === undefined) {
       account.ledger.overdrawnBy = account;
       this.#overdraws = true;
-    } else this.#evict();
+    } else {
+      account.refuse();
+      this.#evict();
+    }
   }
 
   #release(): void {
@@ -133,7 +136,8 @@ export class EtcdWatch implements WatchReader {
     this.#held = [];
     this.#release();
     // Deferred, because the member is still iterating over its watches.
-    queueMicrotask(() => this.#context.call.end(Code.unavailable, "The member has no memory for these events now."));
+    const message = "The member has no memory for these events now. Read them faster, or give it more memory.";
+    queueMicrotask(() => this.#context.call.end(Code.unavailable, message));
   }
 
   #sendHeld(revision: number): void {

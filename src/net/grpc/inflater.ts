@@ -51,7 +51,10 @@ export class Inflater {
 
   #admit({ account }: Inflation, bytes: Buffer): Buffer | Refusal {
     if (!account.admits(bytes.length))
-      return { code: Code.unavailable, message: "The server has no memory for this request. Try again." };
+      return {
+        code: Code.unavailable,
+        message: "The server has no memory for this request. Send fewer at once, or give it more memory.",
+      };
     // A small result is a view into a chunk of 16 KiB.
     return Buffer.from(bytes);
   }

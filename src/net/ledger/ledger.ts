@@ -171,7 +171,7 @@ export class Account {
     if (this.#closed || !this.isUnauthenticated) return !this.#closed;
     const { ledger, used } = this;
     const name = identity ?? this.#client.name;
-    if (!this.#hasRoomToKeep(this.#kept, ledger.admitted.clients.get(name)?.used ?? 0)) return this.#refuse();
+    if (!this.#hasRoomToKeep(this.#kept, ledger.admitted.clients.get(name)?.used ?? 0)) return this.refuse();
     this.#count(-used);
     ledger.unauthenticated.leave(this.#client, this);
     this.#client = ledger.admitted.join(name, this);
@@ -180,23 +180,27 @@ export class Account {
     return true;
   }
 
-  /** Whether there is room for work that can wait or be refused. Everybody gets at least a fair share. */
+  /** Like `hasRoom`, for a caller that refuses the work otherwise. That counts as a reached limit. */
   admits(bytes: number): boolean {
+    return this.hasRoom(bytes) || this.refuse();
+  }
+
+  /** Whether there is room for work that can wait or be refused. Everybody gets at least a fair share. */
+  hasRoom(bytes: number): boolean {
     if (this.#closed) return false;
     const { limit, used, kept, unauthenticated, unauthenticatedLimit } = this.ledger;
     if (this.used + bytes <= MODEST_BYTES) return true;
     const fits = used + bytes <= kept + (limit - kept) * NEW_WORK_SHARE;
-    if (this.isUnauthenticated)
-      return (fits && unauthenticated.used + bytes <= unauthenticatedLimit * NEW_WORK_SHARE) || this.#refuse();
+    if (this.isUnauthenticated) return fits && unauthenticated.used + bytes <= unauthenticatedLimit * NEW_WORK_SHARE;
     const { clients, accounts } = this.#client.side;
     const isFair = this.#client.used + bytes <= limit / 2 / clients.size || this.used + bytes <= limit / 2 / accounts;
-    return fits || isFair || this.#refuse();
+    return fits || isFair;
   }
 
   /** Like `admits`, for memory that stays in use. Enough is always left for requests and responses. */
   mayKeep(bytes: number): boolean {
     if (this.#closed || this.isUnauthenticated) return this.admits(bytes);
-    return this.#hasRoomToKeep(bytes, this.#client.used) || this.#refuse();
+    return this.#hasRoomToKeep(bytes, this.#client.used) || this.refuse();
   }
 
   /** A negative number releases memory. */
@@ -271,8 +275,9 @@ export class Account {
     this.ledger.used += bytes;
   }
 
-  #refuse(): false {
-    this.ledger.onLimit();
+  /** Counts a refusal for lack of memory, unless the client has gone. */
+  refuse(): false {
+    if (!this.#closed) this.ledger.onLimit();
     return false;
   }
 }

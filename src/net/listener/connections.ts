@@ -50,7 +50,10 @@ export class Connections {
   /** Both sets are ordered by when the connections started waiting, oldest first. */
   readonly #waiting = { silent: new Set<Socket>(), idle: new Set<Socket>() };
 
-  /** `onLimit` is called for each connection that is closed or refused because of the limit. */
+  /**
+   * `onLimit` is called for each connection that is closed or refused because of the limit. Idle ones do not count,
+   * because an HTTP client just opens another for its next request.
+   */
   constructor(ledger: Ledger, limit: number, onLimit: () => void) {
     this.#ledger = ledger;
     this.#limit = limit;
@@ -65,8 +68,8 @@ export class Connections {
     this.#ledger.of(socket);
     this.#makeRoomInLedger();
     if (this.#entries.size <= this.#limit) return;
-    this.#onLimit();
     const [longest = socket] = this.#waiting.silent.size > 1 ? this.#waiting.silent : this.#waiting.idle;
+    if (!this.#waiting.idle.has(longest)) this.#onLimit();
     this.#forget(longest);
     longest.destroy();
   }
@@ -86,6 +89,7 @@ export class Connections {
   /** Called when a connection has finished its TLS handshake. */
   secured(socket: Socket): void {
     this.#ledger.of(socket).keep(-HANDSHAKE_BYTES);
+    this.#makeRoomInLedger();
   }
 
   /** Node's HTTP server enforces such timeouts only if it listens itself. */
@@ -140,6 +144,7 @@ export class Connections {
     }
     entry.client = client;
     this.#shares.add(client, 1);
+    this.#makeRoomInLedger();
     return true;
   }
 
@@ -147,12 +152,15 @@ export class Connections {
     for (const socket of this.#entries.keys()) socket.destroy();
   }
 
+  /**
+   * Closes idle connections until the ledger can admit one more. It runs before each step that can admit a connection,
+   * because in a crowd, others take the room between the accept, the handshake and the first request.
+   */
   #makeRoomInLedger(): void {
     for (const socket of this.#waiting.idle) {
       if (!this.#ledger.crowded) return;
       const account = this.#ledger.of(socket);
       if (account.isUnauthenticated) continue;
-      this.#onLimit();
       this.#forget(socket);
       account.evict();
     }

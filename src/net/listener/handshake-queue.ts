@@ -11,47 +11,56 @@ const CHECK_MS = 10;
 /** Longer than the slowest bcrypt. It counts checks instead of time, so that a pause of this process does not count. */
 const MAX_FAILED_CHECKS = 200;
 
+interface AddressQueue {
+  /** Each function begins a handshake and removes itself. */
+  readonly starts: Set<() => void>;
+  /** When the address began to wait for its next handshake. */
+  sinceMs: number;
+}
+
 /**
  * Begins TLS handshakes a few at a time. Addresses take turns.
  *
- * With `waitsForLogins`, it lets a crowd in only as fast as its clients log in. A connection needs a sixth of the
- * memory before its handshake, so the ledger need not close any. If nobody makes room, the wait ends, and the ledger
- * closes the oldest callers as usual. So idle strangers cannot keep clients out.
+ * The queue lets a crowd in only as fast as its clients authenticate. A connection needs a sixth of the memory before
+ * its handshake, so the ledger need not close any. If nobody makes room, the wait ends, and the ledger closes the
+ * oldest unauthenticated connections as usual. So stalled handshakes cannot keep clients out.
  */
 export class HandshakeQueue {
   /** When a caller last had to wait for others. */
   blockedAtMs = -Infinity;
   readonly #ledger: Ledger;
-  readonly #waitsForLogins: boolean;
-  /** By address, in the order of the next turns. Each function begins a handshake and removes itself. */
-  readonly #waiting = new Map<string, Set<() => void>>();
+  readonly #maxWaitMs: number;
+  /** By address, longest wait first. */
+  readonly #waiting = new Map<string, AddressQueue>();
   #waitingBytes = 0;
   #failedChecks = 0;
   #isScheduled = false;
 
-  constructor(ledger: Ledger, waitsForLogins: boolean) {
+  /** An address that has waited for `maxWaitMs` may begin one handshake, even if there is no room. */
+  constructor(ledger: Ledger, maxWaitMs: number) {
     this.#ledger = ledger;
-    this.#waitsForLogins = waitsForLogins;
+    this.#maxWaitMs = maxWaitMs;
   }
 
   /** Calls `begin` in the socket's turn, with all its bytes unread. Never calls it if the client has gone. */
   add(socket: Socket, begin: () => void): void {
     const address = strangerAt(socket.remoteAddress);
-    const queue = this.#waiting.get(address) ?? new Set();
+    const queue = this.#waiting.get(address) ?? { starts: new Set(), sinceMs: performance.now() };
     const putBack = this.#readAhead(socket);
     const close = (): void => void socket.destroy();
     const leave = (): void => {
       socket.off("close", leave).off("end", close);
       putBack();
-      queue.delete(start);
-      if (queue.size === 0) this.#waiting.delete(address);
+      queue.starts.delete(start);
+      if (queue.starts.size === 0) this.#waiting.delete(address);
     };
     const start = (): void => {
       leave();
       if (!socket.destroyed) begin();
     };
     socket.on("close", leave).on("end", close);
-    this.#waiting.set(address, queue.add(start));
+    queue.starts.add(start);
+    this.#waiting.set(address, queue);
     if (!this.#isScheduled) setImmediate(() => this.#beginSome());
     this.#isScheduled = true;
   }
@@ -82,14 +91,15 @@ export class HandshakeQueue {
   #beginSome(): void {
     let begun = 0;
     for (const [address, queue] of this.#waiting) {
-      if (begun++ === PER_TURN || (this.#waitsForLogins && this.#mustWait())) {
-        if (!this.#waitsForLogins) return void setImmediate(() => this.#beginSome());
-        this.blockedAtMs = performance.now();
+      const nowMs = performance.now();
+      if (begun++ === PER_TURN || (this.#mustWait() && nowMs - queue.sinceMs < this.#maxWaitMs)) {
+        this.blockedAtMs = nowMs;
         return void setTimeout(() => this.#beginSome(), CHECK_MS).unref();
       }
       this.#waiting.delete(address);
       this.#waiting.set(address, queue);
-      const [start] = queue;
+      queue.sinceMs = nowMs;
+      const [start] = queue.starts;
       start?.();
     }
     this.#isScheduled = false;

@@ -1,4 +1,5 @@
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey } from "jose";
+import { busyAtLimit } from "../../base/busy-errors.ts";
 import { Shares, strangerAt } from "../../base/shares.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
@@ -34,7 +35,8 @@ export class Authenticator {
 
   /** Throws or rejects with `SYNOD_ERR_UNAUTHENTICATED`, or `SYNOD_ERR_BUSY` if too many checks are in progress. */
   authenticate(token: string, address: string): Principal | Promise<Principal> {
-    if (token.length > MAX_TOKEN_CHARS) throw atLimit("tokenBytes", refused("it is too long"));
+    if (token.length > MAX_TOKEN_CHARS)
+      throw atLimit("tokenBytes", refused(`it has more than ${MAX_TOKEN_CHARS} bytes. Use one with fewer claims`));
     const hash = sha256(token);
     const name = this.#staticNames.get(hash);
     if (name !== undefined) return { kind: "token", name, sha256: hash };
@@ -62,11 +64,7 @@ export class Authenticator {
   }
 
   #check(token: string, hash: string, client: string): Promise<Principal> {
-    if (!this.#shares.admits(client, LIMITS.tokenChecks.value))
-      throw atLimit(
-        "tokenChecks",
-        new SynodError("SYNOD_ERR_BUSY", "This member is checking too many tokens. Try again."),
-      );
+    if (!this.#shares.admits(client, LIMITS.tokenChecks.value)) throw busyAtLimit("tokenChecks");
     const result = this.#verify(token)
       .then((account) => this.#remember(hash, account))
       .finally(() => {

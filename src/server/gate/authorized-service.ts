@@ -121,8 +121,10 @@ export class AuthorizedService implements Service {
     if (denial !== null) throw this.#caller.deny(denial);
     const { client, rights, watches, counters, revocations } = this.#caller;
     counters.watches += 1;
-    if (rights.maxWatches !== null && watches.count(client) >= rights.maxWatches)
-      throw atLimit("ruleWatches", new SynodError("SYNOD_ERR_QUOTA"));
+    if (rights.maxWatches !== null && watches.count(client) >= rights.maxWatches) {
+      const message = `This client has reached the maxWatches of its access rule, which is ${rights.maxWatches}. Close a watch, or raise maxWatches.`;
+      throw atLimit("ruleWatches", new SynodError("SYNOD_ERR_QUOTA", message));
+    }
     const watch = this.#service.watch(request, {
       take: (batch) => this.#caller.revocations === revocations && reader.take(batch),
       ended: (error) => {

@@ -1,5 +1,6 @@
+import { busyError } from "../../base/busy-errors.ts";
 import type { ChangeBatch, HistoryPosition, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Account } from "../../net/ledger/ledger.ts";
 import type { Service } from "../../api/service.ts";
 
@@ -11,8 +12,6 @@ const WATCH_BYTES = 3_840;
 /** The watch has its keys, the name of its group has them too, and the index may need the key after them. */
 const COPIES_OF_KEYS = 3;
 
-const NO_ROOM = "This member has no memory for more watches. Watch a common prefix, or give the members more memory.";
-
 /** Like `Service.watch`, and `account` pays until the watch ends. Throws `SYNOD_ERR_BUSY` if there is no room. */
 export function chargedWatch(
   account: Account,
@@ -21,7 +20,7 @@ export function chargedWatch(
   reader: WatchReader,
 ): Watch {
   const bytes = WATCH_BYTES + COPIES_OF_KEYS * (request.start.length + request.end.length);
-  if (!account.mayKeep(bytes)) throw new SynodError("SYNOD_ERR_BUSY", NO_ROOM);
+  if (!account.mayKeep(bytes)) throw busyError("memory");
   // Copy the keys, or the watch would keep the whole network buffer alive.
   const keys = { start: new Uint8Array(request.start), end: new Uint8Array(request.end) };
   return new ChargedWatch(account, bytes, reader, (own) => service.watch({ ...request, ...keys }, own));

@@ -32,9 +32,13 @@ export function toSynodError(error: unknown): SynodError | null {
   if (statusCode === undefined || statusCode >= 500) return null;
   if (code === "FST_ERR_BAD_URL")
     return new SynodError("SYNOD_ERR_BAD_REQUEST", "The path is not valid: it must be percent-encoded UTF-8.");
-  if (statusCode === 413)
-    return atLimit("transactionBodyBytes", new SynodError("SYNOD_ERR_BAD_REQUEST", "The body is too large."));
   return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
+}
+
+/** The error for a JSON body beyond the limit of its route. */
+export function bodyTooLarge({ routeOptions }: FastifyRequest): SynodError {
+  const message = `The body is too large. It can have at most ${routeOptions.bodyLimit} bytes. Split the request.`;
+  return atLimit("transactionBodyBytes", new SynodError("SYNOD_ERR_BAD_REQUEST", message));
 }
 
 /** Sends an error on a raw socket, for which there is no response object, and closes it. */

@@ -1,10 +1,10 @@
-import { atLimit } from "../../base/limit-reached.ts";
+import { busyAtLimit } from "../../base/busy-errors.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { type WatchOptions, writeChanges } from "../../api/watch-messages.ts";
 import type { ChangeBatch, HistoryPosition, Watch } from "../../store/watch-types.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Account } from "../../net/ledger/ledger.ts";
 import type { Lane } from "../../net/scheduler/lane.ts";
 import { chargedWatch } from "./charged-watch.ts";
@@ -51,11 +51,7 @@ export class LinkWatches {
   /** Throws a `SynodError` if the watch is refused at once. */
   open(id: number, options: WatchOptions): void {
     if (this.#open.has(id)) throw badRequest("Another watch on this connection has the same id.");
-    if (this.#open.size >= MAX_WATCHES)
-      throw atLimit(
-        "linkWatches",
-        new SynodError("SYNOD_ERR_BUSY", `This connection already has ${MAX_WATCHES} watches.`),
-      );
+    if (this.#open.size >= MAX_WATCHES) throw busyAtLimit("linkWatches");
     // The reader must not keep `options`, whose keys are views into the message.
     const { previous } = options;
     const watch = chargedWatch(this.#account, this.#service, options, {

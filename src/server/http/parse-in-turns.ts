@@ -23,7 +23,7 @@ export function parseInTurns<Body, T>(
   parse: (body: Body) => Steps<T>,
   done: (outcome: T | SynodError) => void,
 ): void {
-  if (socket.destroyed) return done(new SynodError("SYNOD_ERR_BUSY"));
+  if (socket.destroyed) return done(new SynodError("SYNOD_ERR_BUSY", "The client has gone."));
   const job = new Job(laneOf(socket));
   const bodies = bodiesOf(socket).set(job, body);
   job.read(

@@ -1,10 +1,10 @@
 import type { FastifyReply } from "fastify";
+import { busyError } from "../../base/busy-errors.ts";
 import type { Consistency, Query, QueryResult } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
 import { laneOf } from "../../net/scheduler/lane.ts";
 import { sendError } from "./http-errors.ts";
-import { noRoom } from "./http-memory.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";
 
 /** Answers in the turn of the read. After a promise, the scheduler would not see the time that the JSON takes. */
@@ -20,7 +20,7 @@ export function sendRead<T extends Query["type"]>(
     if (reply.raw.destroyed) return;
     if (outcome instanceof SynodError) return sendError(reply, outcome);
     // Refuse an oversized result before serializing it to JSON, which costs much more than the read itself.
-    if (!account.admits(answerBytes(outcome))) sendError(reply, noRoom());
+    if (!account.admits(answerBytes(outcome))) sendError(reply, busyError("memory"));
     else answer(reply, outcome as QueryResult & { readonly type: T });
   };
   caller.service.read(query, consistency, respond, new Job(laneOf(socket)));

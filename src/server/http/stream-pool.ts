@@ -1,11 +1,9 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
-import { atLimit } from "../../base/limit-reached.ts";
+import { busyAtLimit } from "../../base/busy-errors.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { Shares } from "../../base/shares.ts";
 import { type Caller, needsNoShare } from "../gate/access-control.ts";
 
 const SIZES = { eventStreams: LIMITS.eventStreams.value, httpWatches: LIMITS.httpWatches.value };
-const REFUSAL = "This client has used up its share of this member's streams. Close some, or ask another member.";
 
 /** The open streams of one route. A single timer sends the heartbeats for all of them. */
 export class StreamPool<Stream extends { heartbeat(): void }> {
@@ -22,8 +20,7 @@ export class StreamPool<Stream extends { heartbeat(): void }> {
   /** Throws `SYNOD_ERR_BUSY` beyond the caller's share. */
   open(caller: Caller, create: (onEnd: () => void) => Stream): Stream {
     const { client } = caller;
-    if (!needsNoShare(caller) && !this.#shares.admits(client, SIZES[this.#limit]))
-      throw atLimit(this.#limit, new SynodError("SYNOD_ERR_BUSY", REFUSAL));
+    if (!needsNoShare(caller) && !this.#shares.admits(client, SIZES[this.#limit])) throw busyAtLimit(this.#limit);
     // A stream can end while it is created.
     let onEnd: (() => void) | null = () => (onEnd = null);
     const stream = create(() => onEnd?.());

@@ -30,7 +30,11 @@ export class LogTail {
     if (after.slot > positions.lastCommandSlot || after.revision > state.revision) return this.#without("forked");
     if (known === null) return this.#without("gap");
     if (known.checksum !== after.checksum || known.revision !== after.revision) return this.#without("forked");
-    if (this.#reads >= MAX_READS) throw new SynodError("SYNOD_ERR_BUSY", "This member reads its log for others.");
+    if (this.#reads >= MAX_READS)
+      throw new SynodError(
+        "SYNOD_ERR_BUSY",
+        `This member already serves ${MAX_READS} reads of its log. Try again, or ask another member.`,
+      );
     this.#reads += 1;
     return this.#page(after.slot, positions.lastCommandSlot).finally(() => (this.#reads -= 1));
   }

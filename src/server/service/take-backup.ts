@@ -19,7 +19,8 @@ export async function takeBackup(
   about: Pick<BackupFacts, "cluster" | "origin" | "member" | "release" | "rules">,
 ): Promise<Backup> {
   for (let waitedMs = 0; member.midEntry; waitedMs += APPLYING_PAUSE_MS) {
-    if (waitedMs >= APPLYING_WAIT_MS) throw new SynodError("SYNOD_ERR_BUSY");
+    if (waitedMs >= APPLYING_WAIT_MS)
+      throw new SynodError("SYNOD_ERR_BUSY", "This member is applying a large write. Try the backup again.");
     await pause(APPLYING_PAUSE_MS);
   }
   // The state is in memory, so it can still be rescued from a member whose disk hangs.
@@ -35,7 +36,10 @@ export async function takeBackup(
   // state, because two states may not fit in memory.
   const checkMemory = (): void => {
     if (member.state !== state || (member.memory.full && !wasFull))
-      throw new SynodError("SYNOD_ERR_BUSY", "The member aborted the backup to free memory.");
+      throw new SynodError(
+        "SYNOD_ERR_BUSY",
+        "The member aborted the backup to free memory. Try again, or give it more memory.",
+      );
   };
   const release = (): void => {
     snapshot.release();

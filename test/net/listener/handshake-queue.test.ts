@@ -1,24 +1,36 @@
-import { once } from "node:events";
-import { connect, createServer, type Socket } from "node:net";
-import { setImmediate as nextTurn } from "node:timers/promises";
-import { expect, it, onTestFinished } from "vitest";
+import { Socket } from "node:net";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { Ledger, SMALL_SERVER_BYTES } from "../../../src/net/ledger/ledger.ts";
-import { listenOn } from "../../../src/net/listen.ts";
 import { HandshakeQueue } from "../../../src/net/listener/handshake-queue.ts";
 
-it.each([
-  ["waits on a port with logins", true],
-  ["begins at once on a port for peers", false],
-])("while strangers hold much memory, a handshake %s", async (_, waitsForLogins) => {
-  const server = createServer();
-  const stranger = connect(await listenOn(server, { host: "127.0.0.1", port: 0 }));
-  const [caller] = (await once(server, "connection")) as [Socket];
-  onTestFinished(() => void [stranger.destroy(), caller.destroy(), server.close()]);
-  const ledger = new Ledger(SMALL_SERVER_BYTES);
-  ledger.of(stranger).charge(ledger.unauthenticatedLimit * 0.75);
+const socketFrom = (value: string): Socket => Object.defineProperty(new Socket(), "remoteAddress", { value });
 
-  let hasBegun = false;
-  new HandshakeQueue(ledger, waitsForLogins).add(caller, () => (hasBegun = true));
-  await nextTurn();
-  expect(hasBegun).toBe(!waitsForLogins);
+/** Three connections of a crowd and one of a peer wait behind a handshake that has taken all room. */
+function fullQueue(maxWaitMs: number): { begun: string[]; makeRoom: () => void } {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const ledger = new Ledger(SMALL_SERVER_BYTES);
+  const stalled = ledger.of(socketFrom("crowd"));
+  stalled.charge(ledger.unauthenticatedLimit * 0.75);
+  const queue = new HandshakeQueue(ledger, maxWaitMs);
+  const begun: string[] = [];
+  for (const address of ["crowd", "crowd", "crowd", "peer"]) queue.add(socketFrom(address), () => begun.push(address));
+  return { begun, makeRoom: () => stalled.close() };
+}
+
+it("handshakes wait for room, and then addresses alternate", () => {
+  const { begun, makeRoom } = fullQueue(Infinity);
+  vi.advanceTimersByTime(1_500);
+  expect(begun).toEqual([]);
+  makeRoom();
+  vi.advanceTimersByTime(10);
+  expect(begun).toEqual(["crowd", "peer", "crowd", "crowd"]);
+});
+
+it("without room, each address begins one handshake after the longest wait", () => {
+  const { begun } = fullQueue(1_000);
+  vi.advanceTimersByTime(990);
+  expect(begun).toEqual([]);
+  vi.advanceTimersByTime(20);
+  expect(begun).toEqual(["crowd", "peer"]);
 });

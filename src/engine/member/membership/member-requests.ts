@@ -11,6 +11,7 @@ import type { MemberRequest, MembersView, MemberAnswer } from "./member-request-
 
 /** The maximum number of open requests, counted separately for clients and for peers. */
 const MAX_REQUESTS = bound("memberRequests", 64);
+const TOO_MANY = "Too many membership requests are in progress on this member. Send one at a time.";
 /** The timeout for listing the members: one round trip. The caller can fall back on what this member knows. */
 const VIEW_TIMEOUT_MS = 1_000;
 /** The pause before the next attempt when there is no leader to ask. */
@@ -57,7 +58,7 @@ export class MemberRequests {
   }
 
   submit(request: MemberRequest, done: (answer: MemberAnswer) => void): void {
-    if (this.#open.size >= MAX_REQUESTS.value) return done(new SynodError("SYNOD_ERR_BUSY"));
+    if (this.#open.size >= MAX_REQUESTS.value) return done(new SynodError("SYNOD_ERR_BUSY", TOO_MANY));
     const nowMs = this.#context.clock.nowMs();
     this.#open.set(this.#nextId++, {
       request,
@@ -109,7 +110,7 @@ export class MemberRequests {
   take(from: MemberId, id: number, request: MemberRequest, answer: (answer: MemberAnswer) => void): void {
     const key = `${from} ${id}`;
     if (this.#fromPeers.has(key)) return;
-    if (this.#fromPeers.size >= MAX_REQUESTS.value) return answer(new SynodError("SYNOD_ERR_BUSY"));
+    if (this.#fromPeers.size >= MAX_REQUESTS.value) return answer(new SynodError("SYNOD_ERR_BUSY", TOO_MANY));
     this.#fromPeers.add(key);
     this.#serve(request, (outcome) => {
       this.#fromPeers.delete(key);

@@ -1,5 +1,6 @@
+import { LIMITS } from "../../../base/limits.ts";
+import { busyAtLimit } from "../../../base/busy-errors.ts";
 import { assert } from "../../../base/codec/assert.ts";
-import { atLimit } from "../../../base/limit-reached.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { ReadOutcome } from "../../../paxos/interface.ts";
@@ -13,7 +14,7 @@ export interface ReadLimits {
   readonly maxReads: number;
 }
 
-const MAX_READS = bound("pendingReads", 65_536, 4);
+const MAX_READS = bound("pendingReads", LIMITS.pendingReads.value, 4);
 
 interface Read {
   readonly answer: ReadAnswer;
@@ -55,7 +56,7 @@ export class ReadRouter {
   }
 
   submit(answer: ReadAnswer): void {
-    if (this.#held >= this.#limits.maxReads) return answer(atLimit("pendingReads", new SynodError("SYNOD_ERR_BUSY")));
+    if (this.#held >= this.#limits.maxReads) return answer(busyAtLimit("pendingReads"));
     this.#held += 1;
     this.#waiting.push({ answer, acceptedAtMs: this.#context.clock.nowMs() });
   }

@@ -1,5 +1,5 @@
+import { busyAtLimit } from "../../../base/busy-errors.ts";
 import { isWithinShare, Shares } from "../../../base/shares.ts";
-import { atLimit } from "../../../base/limit-reached.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import { LIMITS } from "../../../base/limits.ts";
@@ -156,7 +156,7 @@ export class WriteRouter {
       (party !== null && !isWithinShare(this.#shares.of(party), freeBytes));
     const goesFirst = (isFull || this.#exceedsWindow) && this.#context.commands.isUrgent(command);
     if (isFull && !(goesFirst && this.#held < maxWrites + URGENT_RESERVE.value))
-      return done(atLimit("pendingWrites", new SynodError("SYNOD_ERR_BUSY")));
+      return done(busyAtLimit("pendingWrites"));
     this.#disordered ||= goesFirst;
     this.#held += 1;
     this.#heldBytes += command.length;
@@ -300,7 +300,7 @@ export class WriteRouter {
     const rest = this.#waiting.slice(taken.length + passed.length);
     const surplus = passed.splice(this.#countWithinShare(passed));
     this.#waiting = passed.length === 0 ? rest : passed.concat(rest);
-    for (const write of surplus) this.#answer(write, atLimit("pacedWrites", new SynodError("SYNOD_ERR_BUSY")));
+    for (const write of surplus) this.#answer(write, busyAtLimit("pacedWrites"));
     return taken;
   }
 
@@ -446,16 +446,16 @@ export class WriteRouter {
       case "superseded":
         return this.#requeue(proposalId);
       case "busy":
-        return this.#fail(proposalId, atLimit("pendingWrites", "SYNOD_ERR_BUSY"));
+        return this.#fail(proposalId, busyAtLimit("pendingWrites"));
       case "diskFull":
-        return this.#fail(proposalId, "SYNOD_ERR_NO_SPACE");
+        return this.#fail(proposalId, new SynodError("SYNOD_ERR_NO_SPACE"));
       case "unknown":
         return this.#retryOrGiveUp(proposalId);
     }
   }
 
-  #fail(id: number, code: ErrorCode): void {
-    for (const write of this.#close(id)?.writes ?? []) this.#answer(write, new SynodError(code));
+  #fail(id: number, error: SynodError): void {
+    for (const write of this.#close(id)?.writes ?? []) this.#answer(write, error);
   }
 
   /**
@@ -531,7 +531,7 @@ export class WriteRouter {
     const expired = this.#waiting.filter(isExpired);
     this.#waiting = this.#waiting.filter((write) => !isExpired(write));
     for (const write of expired)
-      this.#answer(write, new SynodError(hasLeader ? atLimit("writeWaitMs", "SYNOD_ERR_BUSY") : "SYNOD_ERR_NO_LEADER"));
+      this.#answer(write, hasLeader ? busyAtLimit("writeWaitMs") : new SynodError("SYNOD_ERR_NO_LEADER"));
   }
 
   /** Answers the expired writes of a batch in progress. The other writes keep waiting for its result. */
@@ -546,7 +546,7 @@ export class WriteRouter {
   /** Answers all writes. Waiting ones were not executed; for the others the outcome is unknown. */
   stop(): void {
     for (const write of this.#waiting.splice(0)) this.#answer(write, new SynodError("SYNOD_ERR_STOPPING"));
-    for (const id of [...this.#batches.keys()]) this.#fail(id, "SYNOD_ERR_OUTCOME_UNKNOWN");
+    for (const id of [...this.#batches.keys()]) this.#fail(id, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
   }
 }
 
