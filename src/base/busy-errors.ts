@@ -6,7 +6,7 @@ import { LIMITS } from "./limits.ts";
 const ADVICE = {
   connections: "Reuse one client, and close those that you no longer need. Or raise the member's limit of open files.",
   memory:
-    "Reuse one client, close unused clients and watches, and transfer fewer large values at once. Or give the members more memory.",
+    "Reuse one client, close unused ones, watch a common prefix, and transfer fewer large values at once. Or give the members more memory.",
   pendingWrites: "Send fewer or smaller writes at once.",
   pacedWrites: "Send fewer transactions over large ranges at once.",
   writeWaitMs: "Writes arrive faster than the cluster commits them. Send fewer, or give it faster disks and more CPU.",
@@ -22,7 +22,7 @@ const ADVICE = {
   replicaCallBytes: "Await some calls before you make more, or send smaller commands.",
 } satisfies Partial<Record<LimitName, string>>;
 
-export type BusyLimit = keyof typeof ADVICE;
+type BusyLimit = keyof typeof ADVICE;
 
 /** Each limit has the name of its row in docs/reference/limits.md, so that a search for the message finds it. */
 const ROWS = {

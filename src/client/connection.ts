@@ -68,6 +68,8 @@ export interface ConnectionEvents {
   readonly onOpen?: () => void;
   /** The member is about to stop. It still serves this connection for a moment. */
   readonly onLeaving?: () => void;
+  /** The connection did not open because of this error, such as the member's refusal. `onClose` follows. */
+  readonly onRefused?: (error: SynodError) => void;
   /** Called once, after every outstanding request has failed. Also called if the connection never opened. */
   readonly onClose?: (reason: string) => void;
 }
@@ -264,6 +266,7 @@ export class ClientConnection {
   #failedToOpen(error: Error): void {
     if (this.#socket.readyState !== WebSocket.CONNECTING) return;
     if (isDenial(error)) this.#denial = error;
+    if (error instanceof SynodError) this.#events.onRefused?.(error);
     this.cut(reasonOf(error));
   }
 

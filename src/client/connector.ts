@@ -33,6 +33,8 @@ export interface ConnectorOwner {
   /** Whether a call or a watch is open. */
   readonly isNeeded: () => boolean;
   readonly credentials: Credentials | false | undefined;
+  /** Called for each attempt to connect that fails with a `SynodError`. */
+  readonly onRefused: (error: SynodError) => void;
   /** Called when members keep denying access. The connector still retries. */
   readonly onDenied: (error: SynodError) => void;
   /** Called when the client leaves its cluster for another, before it connects to that one. */
@@ -139,6 +141,7 @@ export class Connector {
       {
         onOpen: () => this.#opened(connection),
         onLeaving: () => this.#replace(connection),
+        onRefused: this.#owner.onRefused,
         onClose: (reason) => this.#lost(connection, reason),
       },
       { credentials: this.#owner.credentials, cluster: this.#cluster.id, handshakeTimeoutMs },

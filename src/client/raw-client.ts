@@ -47,6 +47,10 @@ export class RawClient implements CoordinationClient {
     return this.calls.clusterLeft;
   }
 
+  explainDelay(): string {
+    return this.calls.explainDelay();
+  }
+
   read<T extends Query["type"]>(query: Of<Query, T>, options: ReadOptions): Promise<Of<QueryResult, T>> {
     const { consistency = "linearizable" } = options;
     return this.calls.run({ op: "read", query, consistency }, options) as Promise<Of<QueryResult, T>>;

@@ -67,6 +67,8 @@ const TROUBLE: ReadonlySet<string> = new Set([
 ]);
 /** So does a call that is given up after this time without a response. An earlier end says nothing about them. */
 const UNANSWERED_MS = 100;
+/** A timeout mentions a refusal of at most this age. A refused call or watch tries again within this time. */
+const RECENT_REFUSAL_MS = 10_000;
 const QUEUED = "The call waited behind other calls of this client. Start fewer at once, or raise timeoutMs.";
 
 /** The options of a call that is one step of a method. */
@@ -128,6 +130,7 @@ export class Calls {
       onUp: () => this.#pump(),
       isNeeded: () => this.#operations.first !== null || this.#watches.size > 0,
       credentials,
+      onRefused: (error) => this.#rememberIfBusy(error),
       onDenied: (error) => this.#denied(error),
       onMoved: (from, to) => this.#moved(from, to),
     });
@@ -281,27 +284,32 @@ export class Calls {
   }
 
   /**
-   * What has held up this client during the last `waitedMs`, as text to append to a timeout's message. It is empty if
-   * the client is connected and no limit has refused it.
+   * What has recently held up this client, as text to append to a timeout's message. It is empty if the client is
+   * connected and no limit has refused it.
    */
-  explainDelay(waitedMs: number): string {
-    if (this.#connector.current === null) return ` Not connected: ${this.#connector.lastFailure}.`;
+  explainDelay(): string {
+    const failure = this.#connector.current === null ? ` Not connected: ${this.#connector.lastFailure}.` : "";
     const { message, atMs } = this.#lastBusy;
-    return this.clock.nowMs() - atMs <= waitedMs ? ` Last refusal: ${message}` : "";
+    const isRelevant = this.clock.nowMs() - atMs <= RECENT_REFUSAL_MS && !failure.includes(message);
+    return isRelevant ? `${failure} Last refusal: ${message}` : failure;
+  }
+
+  #rememberIfBusy({ code, message }: SynodError): void {
+    if (code === "SYNOD_ERR_BUSY") this.#lastBusy = { message, atMs: this.clock.nowMs() };
   }
 
   /** Reacts to an error from a member, whether it ended a call, a watch or the opening of a session. */
-  #memberFailed(connection: ClientConnection, { code, message }: SynodError): void {
-    if (code === "SYNOD_ERR_BUSY") this.#lastBusy = { message, atMs: this.clock.nowMs() };
-    if (MEMBER_ERRORS.has(code)) this.#connector.abandon(connection);
+  #memberFailed(connection: ClientConnection, error: SynodError): void {
+    this.#rememberIfBusy(error);
+    if (MEMBER_ERRORS.has(error.code)) this.#connector.abandon(connection);
   }
 
   #timedOut(operation: Operation, timeoutMs: number): void {
     if (timeoutMs >= UNANSWERED_MS) this.#troubled();
     const connection = this.#connector.current;
+    const failure = connection === null || operation.failures === 0 ? this.explainDelay() : "";
     if (connection !== null && operation.isUntried && !this.#openingSession)
-      operation.attemptFailed(new SynodError("SYNOD_ERR_BUSY", QUEUED + this.explainDelay(timeoutMs)));
-    const failure = connection === null ? this.explainDelay(timeoutMs) : "";
+      operation.attemptFailed(new SynodError("SYNOD_ERR_BUSY", QUEUED));
     operation.settle(operation.abandonError(`No response within ${timeoutMs} ms.${failure}`));
     this.#pumpLater();
   }

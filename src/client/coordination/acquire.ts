@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { ErrorCode } from "../../base/errors/table.ts";
+import { ERRORS, type ErrorCode } from "../../base/errors/table.ts";
 import { badRequest, boolean } from "../../base/input/checks.ts";
 import { atMost, pause } from "../../base/time/clock.ts";
 import { Contender } from "./lock-waiter.ts";
@@ -158,12 +158,13 @@ class Wait {
   /** An error is created only when it is needed: capturing its stack trace takes longer than acquiring a free lock. */
   #failure: SynodError | ErrorCode = "SYNOD_ERR_TIMEOUT";
 
-  constructor({ clock, closed, onRetry }: LeaseContext, { waitMs, signal }: AcquireOptions) {
+  constructor({ client, clock, closed, onRetry }: LeaseContext, { waitMs, signal }: AcquireOptions) {
     this.isNone = waitMs === 0;
     this.#over = new EitherSignal(closed, signal);
     const onTimeout = (): void => {
       const failure = this.#failure;
-      this.#over.abort(typeof failure === "string" ? new SynodError(failure) : failure);
+      if (typeof failure !== "string") return this.#over.abort(failure);
+      this.#over.abort(new SynodError(failure, ERRORS[failure].meaning + client.explainDelay()));
     };
     const cancel = waitMs === undefined ? () => {} : clock.schedule(waitMs === 0 ? ANSWER_MS : waitMs, onTimeout);
     this.#cancelTimeout = cancel;

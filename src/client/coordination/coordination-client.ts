@@ -12,6 +12,8 @@ export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "or
 export interface CoordinationClient {
   /** Aborted when the client leaves the cluster that it uses now. */
   readonly clusterLeft: AbortSignal;
+  /** Text for a timeout's message: the limit or the outage that has held up the client, if any. */
+  explainDelay(): string;
   grantLease(lease: { readonly id: LeaseId; readonly ttlMs: number }, options?: CallOptions): Promise<unknown>;
   renewLease(id: LeaseId, options?: CallOptions): Promise<unknown>;
   revokeLease(id: LeaseId, options: CallOptions & { readonly isIdempotent: true }): Promise<unknown>;

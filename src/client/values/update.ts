@@ -29,7 +29,7 @@ export async function update<V>(
   let conflicts = 0;
   const cancelTimeout = clock.schedule(left().timeoutMs, () => {
     const message = `The update ran out of time, after ${conflicts} conflicts with other writers. Nothing was changed.`;
-    late.abort(new SynodError("SYNOD_ERR_TIMEOUT", message));
+    late.abort(new SynodError("SYNOD_ERR_TIMEOUT", message + raw.calls.explainDelay()));
   });
   const attempts = async (): Promise<{ value: V; revision: number }> => {
     for (;;) {

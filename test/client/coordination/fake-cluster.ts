@@ -129,6 +129,7 @@ export class FakeCluster {
 
 /** One client of a fake cluster, with the network between them. */
 export class FakeClient implements CoordinationClient {
+  readonly explainDelay = (): string => "";
   readonly clusterLeft = new AbortController().signal;
   readonly calls: Method[] = [];
   /**

@@ -30,8 +30,9 @@ describe("a member's port at its limit of connections", () => {
     expect(limits).toBeGreaterThan(LIMIT);
   });
 
-  it("closes idle connections before it refuses anybody", async () => {
-    const { port, url } = await startApi({ maxConnections: LIMIT });
+  it("closes idle connections before it refuses anybody, and counts no reached limit", async () => {
+    let limits = 0;
+    const { port, url } = await startApi({ maxConnections: LIMIT, onLimit: () => limits++ });
     const idle = await Promise.all(Array.from({ length: LIMIT }, () => rawSocket(port)));
     for (const socket of idle) {
       socket.write("GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -39,6 +40,7 @@ describe("a member's port at its limit of connections", () => {
     }
     expect((await fetch(`${url}/readyz`)).status).toBe(200);
     await eventually(() => idle[0]?.closed === true, "the one that was idle for longest is closed");
+    expect(limits).toBe(0);
   });
 
   it("reserves slots for probes and peers when clients use all of theirs, and tells the others why", async () => {
