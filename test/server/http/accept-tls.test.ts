@@ -87,6 +87,15 @@ describe("a member's port", () => {
     await eventually(() => connectionsTo(port).length === 0, "the connection is closed");
   });
 
+  it("frees the room of a client that hangs up during its handshake", async () => {
+    const ledger = new Ledger(64 * 1024 * 1024);
+    const socket = await rawSocket((await startTlsApi({ ledger })).port);
+    socket.resume().write(HALF_HELLO);
+    await eventually(() => ledger.used >= 64 * 1024, "the handshake begins");
+    socket.end();
+    await eventually(() => ledger.used === 0, "its memory is free");
+  });
+
   it("closes the oldest of too many unfinished handshakes, so that peers get through", async () => {
     let limits = 0;
     const { port, url } = await startTlsApi({ ledger: new Ledger(64 * 1024 * 1024, () => limits++) });
