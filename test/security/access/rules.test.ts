@@ -126,7 +126,7 @@ it("a token is verified once, also during a flood from another address, and stil
   const flood = Promise.allSettled(
     Array.from({ length: 820 }, (_, n) => authenticator.authenticate(`a.b.${n}`, "foe")),
   );
-  expect(() => authenticator.authenticate("a.b.c", "foe")).toThrow("too many tokens");
+  expect(() => authenticator.authenticate("a.b.c", "foe")).toThrow("Tokens that wait for their check");
   const principal = await authenticator.authenticate(token, "friend");
   expect(authenticator.authenticate(token, "friend")).toBe(principal);
   nowMs += 3_600_000;
