@@ -1,14 +1,15 @@
+import { busyError } from "../base/busy-errors.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import type { Result } from "../store/results.ts";
+import type { Refusal } from "../engine/state-machine.ts";
 
 /** The error for a command that the state machine refused. */
-export function refusalError({ code, revision }: Result & { readonly type: "refused" }): SynodError {
+export function refusalError({ code, revision, limit }: Refusal & { readonly revision?: number }): SynodError {
   switch (code) {
     case "SYNOD_ERR_PRECONDITION":
       return new SynodError(code, undefined, { revision });
     case "SYNOD_ERR_COMPACTED":
       return new SynodError(code, undefined, { compactRevision: revision });
     default:
-      return new SynodError(code);
+      return limit === undefined ? new SynodError(code) : busyError(limit, code);
   }
 }

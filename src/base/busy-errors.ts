@@ -1,8 +1,9 @@
 import { SynodError } from "./errors/synod-error.ts";
+import type { ErrorCode } from "./errors/table.ts";
 import { atLimit, type LimitName } from "./limit-reached.ts";
 import { LIMITS } from "./limits.ts";
 
-/** What a caller can do about each limit at which a member answers `SYNOD_ERR_BUSY`. */
+/** What a caller can do about each limit whose error code, such as `SYNOD_ERR_BUSY`, has several causes. */
 const ADVICE = {
   connections: "Reuse one client, and close those that you no longer need. Or raise the member's limit of open files.",
   memory:
@@ -20,24 +21,42 @@ const ADVICE = {
   tokenChecks: "Reuse tokens, and retry with a delay.",
   replicaCalls: "Await some calls before you make more.",
   replicaCallBytes: "Await some calls before you make more, or send smaller commands.",
+  sessionWindow: "Wait for the oldest write of the session before you send more.",
+  sessionResults:
+    "Send fewer writes at once, and close clients before they exit. Results of lost clients go after two minutes.",
+  idempotencyKeys: "Each key stays for ten minutes. Use fewer: the client library needs none for its own retries.",
+  keptBytes: "Use fewer idempotency keys, send fewer writes at once, or raise maxBytes.",
+  ruleBytes: "Delete keys, or raise maxBytes.",
+  ruleLeases: "Hold fewer locks and leases at once, or raise maxLeases.",
+  leaseBytes: "Let keys share a lease instead of a TTL each, or raise maxBytes.",
+  scannedKeys: "Narrow the ranges, or read them outside a transaction.",
+  copiedBytes: "Split the transaction.",
 } satisfies Partial<Record<LimitName, string>>;
 
-type BusyLimit = keyof typeof ADVICE;
+export type RefusingLimit = keyof typeof ADVICE;
+
+/** Checks the name of a limit in a decoded result. A later release may know further ones. */
+export function isRefusingLimit(name: string): name is RefusingLimit {
+  return Object.hasOwn(ADVICE, name);
+}
 
 /** Each limit has the name of its row in docs/reference/limits.md, so that a search for the message finds it. */
 const ROWS = {
   ...LIMITS,
   connections: { what: "Connections to one member" },
   memory: { what: "Memory for clients" },
+  ruleBytes: { what: "maxBytes of an access rule" },
+  ruleLeases: { what: "maxLeases of an access rule" },
+  leaseBytes: { what: "Leases and TTLs of a client with maxBytes" },
 };
 
 /** The error that names a limit and says what to do. Use it if the refusal is counted elsewhere, or not at all. */
-export function busyError(limit: BusyLimit): SynodError {
+export function busyError(limit: RefusingLimit, code: ErrorCode = "SYNOD_ERR_BUSY"): SynodError {
   const message = `The limit "${ROWS[limit].what}" is reached, so the request was not executed. ${ADVICE[limit]}`;
-  return new SynodError("SYNOD_ERR_BUSY", message);
+  return new SynodError(code, message);
 }
 
 /** Like `busyError`, and counts the refusal in `synod_limits_reached_total`. */
-export function busyAtLimit(limit: BusyLimit): SynodError {
+export function busyAtLimit(limit: RefusingLimit): SynodError {
   return atLimit(limit, busyError(limit));
 }

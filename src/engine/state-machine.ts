@@ -1,6 +1,7 @@
 // The seam between the engine and what it replicates. README.md explains how to write a machine.
 import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
+import type { RefusingLimit } from "../base/busy-errors.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 
 /** The first byte of an encoded command or result is its code. A machine may use the codes below this one. */
@@ -65,11 +66,13 @@ export interface Result {
 export interface Refusal extends Result {
   readonly type: "refused";
   readonly code: ErrorCode;
+  /** The limit that caused it. It only selects the error's message, so it is no part of the checksum. */
+  readonly limit?: RefusingLimit;
 }
 
 /** How the engine sends, remembers and compares a machine's results. */
 export interface ResultRules<R extends Result = Result> {
-  refusal(code: ErrorCode): R & Refusal;
+  refusal(code: ErrorCode, limit?: RefusingLimit): R & Refusal;
   /** Appends the result's code, and then its fields. */
   write(writer: ByteWriter, result: R): ByteWriter;
   /** Reads the fields after `code`. The result must keep no view of a snapshot's bytes. Throws `DecodeError`. */

@@ -1,3 +1,4 @@
+import { refusalError } from "../api/refusal.ts";
 import type { LeaseId } from "../store/records.ts";
 import { chargedWatch } from "../server/http/charged-watch.ts";
 import type { Consistency, Query, QueryResult, Service, WriteOutcome } from "../api/service.ts";
@@ -90,7 +91,7 @@ export class CallContext {
         onOutcome?.(outcome);
         if (outcome instanceof SynodError && outcome.kind.status >= 500) this.member.metrics.failedWrites.inc();
         if (outcome instanceof SynodError) reject(outcome);
-        else if (outcome.type === "refused") reject(new SynodError(outcome.code));
+        else if (outcome.type === "refused") reject(refusalError(outcome));
         else if (outcome.type === "denied") reject(new AuthError(outcome.reason));
         else resolve(outcome as ResultOf<C>);
       });

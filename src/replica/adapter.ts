@@ -2,6 +2,7 @@ import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { crc32 } from "../base/codec/crc32.ts";
 import { Digest, mix } from "../base/codec/digest.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
+import { readLimit } from "../engine/state/results.ts";
 import type { Refusal, ResultRules, StateMachine, Steps } from "../engine/state-machine.ts";
 import { encodeEngineCommand, readSessionToken } from "../engine/state/commands.ts";
 import { type Execution, ReplicatedState, type StateMemory } from "../engine/state/replicated-state.ts";
@@ -27,11 +28,18 @@ const COMPARE_MS = 1_000;
 
 /** The words of an error differ between releases, also of Node. So they affect neither checksum nor sessions. */
 const RESULTS: ResultRules<UserResult> = {
-  refusal: (code) => ({ type: "refused", code }),
+  refusal: (code, limit) => ({ type: "refused", code, ...(limit && { limit }) }),
   write: (writer, result) =>
-    result.type === "refused" ? writer.u8(0).text(result.code) : writer.u8(1).bytes(result.outcome),
+    result.type === "refused"
+      ? writer
+          .u8(0)
+          .text(result.code)
+          .text(result.limit ?? "")
+      : writer.u8(1).bytes(result.outcome),
   read: (reader, code) =>
-    code === 0 ? RESULTS.refusal(reader.text() as ErrorCode) : { type: "applied", outcome: reader.bytes().slice() },
+    code === 0
+      ? RESULTS.refusal(reader.text() as ErrorCode, readLimit(reader).limit)
+      : { type: "applied", outcome: reader.bytes().slice() },
   mix: (sum, result) =>
     mix(sum, result.type === "refused" ? 0 : result.outcome[0] === ACCEPTED ? crc32(result.outcome) : 1),
   parts: (result) =>

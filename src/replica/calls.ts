@@ -1,3 +1,4 @@
+import { busyError } from "../base/busy-errors.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Clock } from "../base/time/clock.ts";
@@ -185,7 +186,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
 }
 
 function errorOf(outcome: Outcome): SynodError {
-  return outcome instanceof SynodError
-    ? outcome
-    : new SynodError("code" in outcome ? outcome.code : "SYNOD_ERR_INTERNAL");
+  if (outcome instanceof SynodError) return outcome;
+  if (!("code" in outcome)) return new SynodError("SYNOD_ERR_INTERNAL");
+  return outcome.limit === undefined ? new SynodError(outcome.code) : busyError(outcome.limit, outcome.code);
 }

@@ -1,9 +1,11 @@
+import type { RefusingLimit } from "../base/busy-errors.ts";
+import { atLimit } from "../base/limit-reached.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { ERRORS, type ErrorCode } from "../base/errors/table.ts";
 import { mix, mixInteger } from "../base/codec/digest.ts";
 import type { Refusal, ResultRules } from "../engine/state-machine.ts";
-import { type EngineResult, readAnyResult, writeAnyResult } from "../engine/state/results.ts";
+import { type EngineResult, readAnyResult, readLimit, writeAnyResult } from "../engine/state/results.ts";
 import type { LeaseStatus } from "./queries.ts";
 import type { LeaseId } from "./records.ts";
 import {
@@ -48,7 +50,7 @@ export type StoreResult =
    * `revision`: with `SYNOD_ERR_PRECONDITION` the key's mod revision, or 0 if there is no such key. With
    * `SYNOD_ERR_COMPACTED` the oldest revision that can be read.
    */
-  | { readonly type: "refused"; readonly code: ErrorCode; readonly revision: number };
+  | (Refusal & { readonly revision: number });
 
 const WRITTEN = 1;
 const DELETED = 2;
@@ -66,7 +68,7 @@ const ROSTER_OFFERED = 16;
 const ARCHIVE_MARKED = 31;
 
 export const STORE_RESULTS: ResultRules<StoreResult> = {
-  refusal: refused,
+  refusal: (code, limit) => ({ ...refused(code), ...(limit && { limit }) }),
   write: writeStoreResult,
   read: readStoreResult,
   mix: mixResult,
@@ -96,6 +98,11 @@ export function remembered(result: StoreResult): StoreResult {
 
 export function refused(code: ErrorCode, revision = 0): StoreResult & Refusal {
   return { type: "refused", code, revision };
+}
+
+/** A refusal that names its limit, and counts in `synod_limits_reached_total`. */
+export function refusedAtLimit(code: ErrorCode, limit: RefusingLimit): StoreResult & Refusal {
+  return atLimit(limit, { ...refused(code), limit });
 }
 
 /** Mixes a result into `state`, for the running checksum. */
@@ -174,7 +181,11 @@ function writeStoreResult(writer: ByteWriter, result: StoreResult): ByteWriter {
     case "denied":
       return writer.u8(DENIED).u8(DENIALS.indexOf(result.reason));
     case "refused":
-      return writer.u8(REFUSED).u53(result.revision).text(result.code);
+      return writer
+        .u8(REFUSED)
+        .u53(result.revision)
+        .text(result.code)
+        .text(result.limit ?? "");
   }
 }
 
@@ -218,7 +229,7 @@ function readStoreResult(reader: ByteReader, type: number): StoreResult {
       return { type: "denied", reason: readDenial(reader) };
     case REFUSED: {
       const revision = reader.u53();
-      return { type: "refused", code: readCode(reader), revision };
+      return { type: "refused", code: readCode(reader), revision, ...readLimit(reader) };
     }
     default:
       throw new DecodeError(`unknown result type ${type}`);

@@ -25,7 +25,7 @@ import { continueAfter } from "../engine/state/new-cluster-numbers.ts";
 import { NOBODY, type Owner, OWNER_CODE, ownerEnd, ownerOf } from "./owners/owner.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
-import { refused, remembered, type Result, STORE_RESULTS, type StoreResult } from "./results.ts";
+import { refused, refusedAtLimit, remembered, type Result, STORE_RESULTS, type StoreResult } from "./results.ts";
 import { type RosterContents, rosterOf } from "./roster-table.ts";
 import {
   countEntries,
@@ -324,7 +324,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     const recorded = this.#tables.idempotencyKeys.find(this.#retryOwner.name, this.#idempotencyKey, this.logTimeMs);
     if (recorded !== null) return answerRepetition(STORE_RESULTS, recorded, this.#body);
     const limit = this.#tables.idempotencyKeys.reachedLimit(this.#retryOwner);
-    return limit === null ? null : atLimit(limit, refused("SYNOD_ERR_BUSY"));
+    return limit === null ? null : refusedAtLimit("SYNOD_ERR_BUSY", limit);
   }
 
   /** A command from the etcd port uses the member's own session. */
@@ -376,7 +376,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     const { keyStart, keyEnd } = this.#fields;
     const put = { key: command.subarray(keyStart, keyEnd), valueBytes: command.length - keyEnd };
     const exceeds = yield* this.#keys.prefixSizes.exceeds(this.#owner.quotas, [put]);
-    return exceeds ? atLimit("ruleBytes", refused("SYNOD_ERR_QUOTA")) : this.#write(command);
+    return exceeds ? refusedAtLimit("SYNOD_ERR_QUOTA", "ruleBytes") : this.#write(command);
   }
 
   #put(key: Uint8Array, value: Uint8Array): StoreResult {
@@ -396,14 +396,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
     }
     const cost = costOf(this.#store, transaction, "exact");
     const exceeded = exceededLimit(cost);
-    if (exceeded !== null) return atLimit(exceeded, refused("SYNOD_ERR_TOO_EXPENSIVE"));
+    if (exceeded !== null) return refusedAtLimit("SYNOD_ERR_TOO_EXPENSIVE", exceeded);
     this.workSinceSnapshot += cost.copiedBytes + cost.scannedKeys * LOG_BYTES_PER_SCANNED_KEY;
     if (cost.copiedBytes > 0) yield;
-    const outcome = yield* runTransaction(this.#keys, transaction, this.#owner, this.logTimeMs);
-    if (typeof outcome === "string")
-      return refused(outcome, outcome === "SYNOD_ERR_COMPACTED" ? this.#store.compactRevision : 0);
-    const { revision, succeeded, results } = outcome;
-    return { type: "transaction", repeated: false, revision, succeeded, results };
+    return yield* runTransaction(this.#keys, transaction, this.#owner, this.logTimeMs);
   }
 
   /** Ends the leases that have expired. */
@@ -430,7 +426,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     const { leases } = this.#tables;
     if (leases.has(id)) return refused("SYNOD_ERR_LEASE_EXISTS");
     const limit = leases.exceededLimit(this.#owner, 1, "explicit");
-    if (limit !== null) return atLimit(limit, refused("SYNOD_ERR_QUOTA"));
+    if (limit !== null) return refusedAtLimit("SYNOD_ERR_QUOTA", limit);
     const lease = leases.grant({ id, ttlMs, nonce, owner: this.#owner.name }, this.logTimeMs);
     return { type: "leaseGranted", ...leaseStatus(lease, this.logTimeMs) };
   }

@@ -52,7 +52,7 @@ export const CI_SUITES: readonly Suite[] = [
     "etcd/command/beginnings",
   ),
   long("floods", "stress/small-units"),
-  long("workloads", "workloads/{clients,limit-errors}"),
+  long("workloads", "workloads/{clients,limit-errors,state}"),
   long("node", "package/{oldest-node,job-queue}"),
   long("age", "age/restart"),
   long("archive", "backup/{lifetime,archive/random-histories,revert/revert}"),

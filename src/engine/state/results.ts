@@ -1,3 +1,4 @@
+import { isRefusingLimit } from "../../base/busy-errors.ts";
 import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { mix, mixInteger } from "../../base/codec/digest.ts";
@@ -57,6 +58,12 @@ export function mixAnyResult(own: ResultRules, checksum: number, result: Result)
   if (result.type === "sessionOpened") return mixInteger(sum, result.session);
   if (result.type === "stateVersionUpgraded") return mix(sum, result.version);
   return result.type === "forkAlarmSet" ? mix(sum, result.changed ? 1 : 0) : sum;
+}
+
+/** Reads the limit of a refusal, which was written as text. Empty text means none. */
+export function readLimit(reader: ByteReader): Pick<Refusal, "limit"> {
+  const limit = reader.text();
+  return isRefusingLimit(limit) ? { limit } : {};
 }
 
 export function dataBytesOf(own: ResultRules, result: Result): number {

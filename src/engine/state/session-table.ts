@@ -114,9 +114,8 @@ export class SessionTable<R extends Result> implements StateTable {
     if (recorded !== undefined) return answerRepetition(rules, recorded, body);
     this.#session = session;
     this.#sequence = sequence;
-    if (this.#isBeyondWindow(session, sequence)) return atLimit("sessionWindow", rules.refusal("SYNOD_ERR_BUSY"));
-    const limit = this.#makeRoom(session, sender);
-    return limit === null ? null : atLimit(limit, rules.refusal("SYNOD_ERR_BUSY"));
+    const limit = this.#isBeyondWindow(session, sequence) ? "sessionWindow" : this.#makeRoom(session, sender);
+    return limit === null ? null : atLimit(limit, rules.refusal("SYNOD_ERR_BUSY", limit));
   }
 
   /**

@@ -11,9 +11,10 @@ import type { Owner } from "../owners/owner.ts";
 import type { SizeChange } from "../owners/prefix-sizes.ts";
 import { cut, MAX_ANSWER_BYTES, readRange, sizeOf } from "../read-range.ts";
 import { type LeaseId, NO_LEASE, type RangeItem, type RangeQuery } from "../records.ts";
+import { refused, refusedAtLimit, type StoreResult } from "../results.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import { allHold } from "./compare.ts";
-import type { Operation, OperationResult, Transaction, TransactionResult } from "./transaction.ts";
+import type { Operation, OperationResult, Transaction } from "./transaction.ts";
 
 /** The selected branch of a transaction, including the selected branches of its nested transactions. */
 interface Branch {
@@ -24,7 +25,7 @@ interface Branch {
 const NO_VALUE = new Uint8Array(0);
 
 /**
- * Runs a transaction and commits it, or returns an error code without changing anything.
+ * Runs a transaction and commits it, or returns a refusal without changing anything.
  *
  * Every compare, including those of nested transactions, is evaluated before the first step runs. So is everything that
  * could fail, because a transaction that stopped halfway would have to be undone.
@@ -34,23 +35,23 @@ export function* runTransaction(
   transaction: Transaction,
   owner: Owner,
   logTimeMs: number,
-): Steps<TransactionResult | ErrorCode> {
+): Steps<StoreResult> {
   const branch = yield* choose(keys, transaction);
   const error = findError(keys, branch, owner);
-  if (error !== null) return error;
+  if (error !== null) return refused(error, error === "SYNOD_ERR_COMPACTED" ? keys.store.compactRevision : 0);
   if (previousBytes(keys, branch) > LIMITS.previousBytes.value)
-    return atLimit("previousBytes", "SYNOD_ERR_ANSWER_TOO_LARGE");
+    return atLimit("previousBytes", refused("SYNOD_ERR_ANSWER_TOO_LARGE"));
   if (owner.quotas.length > 0 && (yield* keys.prefixSizes.exceeds(owner.quotas, changesOf(branch))))
-    return atLimit("ruleBytes", "SYNOD_ERR_QUOTA");
+    return refusedAtLimit("SYNOD_ERR_QUOTA", "ruleBytes");
   const grants = grantsOf(branch);
-  const grantError = grants.length === 0 ? null : grantErrorOf(keys, grants, owner);
-  if (grantError !== null) return grantError;
+  const refusal = grants.length === 0 ? null : refusalOfGrants(keys, grants, owner);
+  if (refusal !== null) return refusal;
   // The leases with chosen ids come first, so that no implicit lease takes one of those ids.
   for (const { id, ttlMs } of grants)
     if (id !== NO_LEASE) keys.leases.grant({ id, ttlMs, owner: owner.name }, logTimeMs);
   const run = new TransactionRun(keys, owner.name, logTimeMs);
   const results = yield* run.branch(branch);
-  return { revision: keys.store.commit(), succeeded: branch.succeeded, results };
+  return { type: "transaction", repeated: false, revision: keys.store.commit(), succeeded: branch.succeeded, results };
 }
 
 function* choose(keys: Keyspace, transaction: Transaction): Steps<Branch> {
@@ -90,13 +91,13 @@ function grantsOf({ steps }: Branch, grants: Grant[] = []): Grant[] {
   return grants;
 }
 
-function grantErrorOf({ leases }: Keyspace, grants: readonly Grant[], owner: Owner): ErrorCode | null {
+function refusalOfGrants({ leases }: Keyspace, grants: readonly Grant[], owner: Owner): StoreResult | null {
   const ids = grants.map(({ id }) => id).filter((id) => id !== NO_LEASE);
-  if (new Set(ids).size < ids.length || ids.some((id) => leases.has(id))) return "SYNOD_ERR_LEASE_EXISTS";
+  if (new Set(ids).size < ids.length || ids.some((id) => leases.has(id))) return refused("SYNOD_ERR_LEASE_EXISTS");
   const limit =
     leases.exceededLimit(owner, ids.length, "explicit") ??
     leases.exceededLimit(owner, grants.length - ids.length, "implicit");
-  return limit === null ? null : atLimit(limit, "SYNOD_ERR_QUOTA");
+  return limit === null ? null : refusedAtLimit("SYNOD_ERR_QUOTA", limit);
 }
 
 /** The puts that bring a value, and the deletes of single keys. The delete of a range makes no room for its puts. */

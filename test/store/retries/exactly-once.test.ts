@@ -132,7 +132,10 @@ describe("a session", () => {
     const machine = new Machine();
     const session = machine.openSession();
     expect(machine.apply(put("a", "1", inSession(session, 1024))).type).toBe("written");
-    expect(machine.apply(put("a", "2", inSession(session, 1025)))).toEqual(refusedAs("SYNOD_ERR_BUSY"));
+    expect(machine.apply(put("a", "2", inSession(session, 1025)))).toEqual({
+      ...refusedAs("SYNOD_ERR_BUSY"),
+      limit: "sessionWindow",
+    });
     expect(machine.apply(put("a", "2", inSession(session, 1025, 1)))).toEqual({ type: "written", revision: 3 });
   });
 
