@@ -31,7 +31,7 @@ export function watchCommand(): Command {
   return withEndpoint(new Command("watch"))
     .description("print each change of the keys with a prefix, until Ctrl-C")
     .argument("[prefix]", "print only changes of keys with this prefix", "")
-    .option("--current", "first print the existing keys")
+    .option("--current", "first print the existing keys, as puts")
     .option("--from <revision>", "first print the changes since this revision", parseCount)
     .option("--json", "print one JSON document for each revision")
     .action(watch);
@@ -93,7 +93,7 @@ function entryDocument(entry: Entry<Uint8Array>): object {
 function textLines({ changes }: WatchedRevision<Uint8Array>): string {
   return changes
     .map(({ type, revision, key, value }) => {
-      const fields = [String(revision), type.padEnd("current".length), printable(showBytes(keyBytes(key, "key")))];
+      const fields = [String(revision), type.padEnd("delete".length), printable(showBytes(keyBytes(key, "key")))];
       if (value !== null) fields.push(quoted(value));
       return `${fields.join("  ")}\n`;
     })

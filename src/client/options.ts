@@ -115,7 +115,7 @@ export interface RangeOptions extends ReadOptions, Selection, OwnKeysOption {
 /** When the signal is aborted, the loop over the watch finishes without an error. */
 export interface WatchOptions extends SignalOption, OwnKeysOption {
   /**
-   * Begin with all keys that exist, as changes of the type `current`. If the watch falls behind a compaction, it yields
+   * Begin with a put for each key that exists, in key order. If the watch falls behind a compaction, it yields
    * all keys again, and a delete for each that has gone. Cannot be combined with `from`.
    */
   readonly current?: boolean;

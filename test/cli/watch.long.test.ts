@@ -18,14 +18,14 @@ describe("synod watch", () => {
     const { url, service } = await startApi();
     service.change(["config/a"], "1");
     const { child, next } = startWatch("config/", "--current", "--endpoint", url);
-    expect(await next()).toBe('2  current  config/a  "1"');
+    expect(await next()).toBe('2  put     config/a  "1"');
     service.change(["config/a", "config/b"], "two\nlines");
     service.change(["other"]);
     service.change(["config/b"], "");
     expect([await next(), await next(), await next()]).toEqual([
-      '3  put      config/a  "two\\nlines"',
-      '3  put      config/b  "two\\nlines"',
-      "5  delete   config/b",
+      '3  put     config/a  "two\\nlines"',
+      '3  put     config/b  "two\\nlines"',
+      "5  delete  config/b",
     ]);
     child.kill("SIGINT");
     expect(await once(child, "exit")).toEqual([0, null]);

@@ -93,7 +93,7 @@ it("a watch reads the current keys again if the client moves while the loop is b
   const { service } = await member(NEW, old.port);
   for (const key of ["c/first", "c/second"]) service.change([key], "1");
   await client.status();
-  expect([moves, (await changes.next()).value]).toMatchObject([[NEW], { type: "current", key: "c/first" }]);
+  expect([moves, (await changes.next()).value]).toMatchObject([[NEW], { type: "put", key: "c/first" }]);
 });
 
 it("an idle client hears of a cluster that an empty member founds later", async () => {

@@ -82,8 +82,8 @@ describe("a watch", () => {
     expect((await current).value).toMatchObject({
       revision: 4,
       changes: [
-        { type: "current", revision: 3, previous: null },
-        { type: "current", revision: 2 },
+        { type: "put", revision: 3, previous: null },
+        { type: "put", revision: 2 },
       ],
     });
     expect((await revisions.next()).value).toMatchObject({ revision: 5, changes: [{ type: "put" }] });

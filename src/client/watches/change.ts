@@ -2,15 +2,15 @@ import type { Change as RawChange } from "../../store/records.ts";
 import { type Entry, entryOf, type View } from "../values/entry.ts";
 
 /**
- * One change of one key. Do not modify it: other watches may share it. The type `current` is for a key that existed
- * when the watch read all keys.
+ * One change of one key. Do not modify it: other watches may share it. With the option `current`, a key that already
+ * exists arrives as a put, with the `revision` of its last write and without `previous`.
  */
 export type Change<Value = string> = {
   readonly revision: number;
   /** The entry before the change. Null if there was none, if it was compacted, or if it does not fit the format. */
   readonly previous: Entry<Value> | null;
 } & (
-  | ({ readonly type: "put" | "current" } & Entry<Value>)
+  | ({ readonly type: "put" } & Entry<Value>)
   | { readonly type: "delete"; readonly key: string; readonly value: null }
 );
 

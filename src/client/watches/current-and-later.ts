@@ -54,7 +54,7 @@ async function* readAndFollow<V>(
     ({ revision } = page);
     const changes = entriesOf(scope, page.items).map((entry): Change<V> => {
       gone.delete(entry.key);
-      return { type: "current", ...entry, revision: entry.modRevision, previous: null };
+      return { type: "put", ...entry, revision: entry.modRevision, previous: null };
     });
     if (!page.more)
       for (const key of gone) changes.push({ type: "delete", key, value: null, revision, previous: null });
