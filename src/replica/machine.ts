@@ -9,7 +9,7 @@ import {
   wrong,
 } from "../base/input/checks.ts";
 import { encode } from "./state/encoding.ts";
-import { isContainer, kindOf } from "./state/plain-data.ts";
+import { copy, isContainer, kindOf } from "./state/plain-data.ts";
 import { Tree } from "./state/tree.ts";
 
 /** What `apply` may know besides the state and the command. It comes from the log, so all members get the same. */
@@ -90,4 +90,22 @@ export function defineMachine<State extends object, Command, Result, Q extends Q
 ): Machine<State, Command, Result, Q> {
   checkMachine(machine, "machine");
   return machine;
+}
+
+/**
+ * Returns a deep copy of plain data, which shares no object with the original. Use it to store a part of the state in a
+ * second place. A spread copies only one level, and `structuredClone` refuses the proxies of a draft.
+ *
+ * @example
+ *   ```ts
+ *   defineMachine({
+ *     initial: { cart: { items: ["tea"] }, orders: [] as { items: string[] }[] },
+ *     apply: (state) => state.orders.push(clone(state.cart)),
+ *   });
+ *   ```
+ *
+ * @throws `SYNOD_ERR_BAD_DATA` if the value is not plain data, or contains itself.
+ */
+export function clone<T>(value: T): T {
+  return copy(value, ["value"]);
 }

@@ -11,7 +11,7 @@ const EXPORTS = {
     SynodError Tick TickOptions TokenCredentials TransactionRequest TransactionResult UpdateOptions Watch WatchOptions
     WatchedRevision WriteOptions`,
   "./replica": `ApplyContext ErrorCode ExecuteOptions Machine MemberOptions QueryCalls QueryOptions Replica ReplicaEvents
-    Snapshots SynodError WaitOptions defineMachine startReplica`,
+    Snapshots SynodError WaitOptions clone defineMachine startReplica`,
   "./simulate": "Routine SimulateOptions SimulateReport SimulatedClient simulate",
   "./embedded": "Member MemberOptions startMember",
   "./testing": "Cluster ClusterOptions startCluster",

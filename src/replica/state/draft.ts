@@ -23,7 +23,7 @@ function isSmallRecord(node: Record<string, unknown>): boolean {
   return isFlat && size <= MAX_RECORD_FIELDS;
 }
 
-function refuse(what: string, advice = "Use a copy"): never {
+function refuse(what: string, advice = "Use a copy from synod's clone(value)"): never {
   throw new TypeError(`${what} cannot work on proxy objects, such as those of the state. ${advice}.`);
 }
 

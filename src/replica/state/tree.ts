@@ -50,7 +50,7 @@ function checkDepth(place: Place): void {
 
 function checkUnshared(first: Place | undefined, second: Place): void {
   if (first === undefined) return;
-  const advice = "The state is a tree, so store a copy or an id in one of these places";
+  const advice = "The state is a tree, so store an id in one of these places, or a copy from synod's clone(value)";
   throw badData(pathOf(first), `and ${nameOfPath(pathOf(second))} are the same object. ${advice}`);
 }
 

@@ -4,6 +4,7 @@ import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
+import { clone } from "../../../src/replica/machine.ts";
 import { decode, Decoder, encode } from "../../../src/replica/state/encoding.ts";
 import { copy, weigh } from "../../../src/replica/state/plain-data.ts";
 import { State } from "../../../src/replica/state/state.ts";
@@ -258,7 +259,7 @@ describe("a state", () => {
   const script =
     (text: string) =>
     (s: unknown): unknown =>
-      runInNewContext(text, { s });
+      runInNewContext(text, { s, clone });
 
   it.each([
     ["s.list.push(s.map.get(1))", "list.3", "map.1"],
@@ -274,6 +275,29 @@ describe("a state", () => {
     ["s.b = s.a; s.c = s.a.in; delete s.a", "b.in", "c"],
   ])("names both places of a shared object: %s", (text, first, second) => {
     expect(() => change(sample(), script(text))).toThrow(`state.${first} and state.${second} are the same object`);
+  });
+
+  it.each([
+    "s",
+    "s.a",
+    "{ ...s.a }",
+    "s.list",
+    "s.map",
+    "s.date",
+    "s.bytes",
+    "s.c = new Date(0)",
+    "s.c = new Set([1])",
+  ])("accepts the clone that its error advises, for %s", (part) => {
+    const state = sample();
+    expect(() => change(state, script(`void (s.b = ${part})`))).toThrow("clone(value)");
+    const original = change(sample(), script(`(${part})`));
+    change(state, script(`s.b = clone(${part})`));
+    expect(state.read(script("s.b"))).toEqual(original);
+  });
+
+  it("gives a clone the command's earlier changes, and none of its later ones", () => {
+    const text = "s.a.in.n = 1; s.b = Object.freeze(clone(s.a)); s.a.in.n = 2; [s.a, s.b]";
+    expect(change(sample(), script(text))).toEqual([{ in: { n: 2 } }, { in: { n: 1 } }]);
   });
 
   it("lets a result share an object, and a command until it returns", () => {
@@ -320,10 +344,10 @@ describe("a state", () => {
 
   it("gives a query the same record, whatever size it once had", () => {
     const state = new State([{ ...Array(17).fill(0) }]);
-    const clone = (draft: unknown): unknown => structuredClone((draft as unknown[])[0]);
-    expect(() => state.read(clone)).toThrow("cloned");
+    const cloneFirst = (draft: unknown): unknown => structuredClone((draft as unknown[])[0]);
+    expect(() => state.read(cloneFirst)).toThrow("cloned");
     change(state, script("delete s[0][0]"));
-    expect(state.read(clone)).toEqual(new State(whole(state)).read(clone));
+    expect(state.read(cloneFirst)).toEqual(new State(whole(state)).read(cloneFirst));
   });
 
   it("keeps an assignment to an heir out of the state", () => {
