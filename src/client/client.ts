@@ -10,7 +10,7 @@ import { RawClient } from "./raw-client.ts";
 import { closeScope, rootScope, type Scope } from "./scope.ts";
 import { Client } from "./scoped-client.ts";
 import { onAbort } from "../base/time/abort-signals.ts";
-import { traceCall } from "./error-context.ts";
+import { inSpan, traceCall } from "./error-context.ts";
 import { keyText } from "./values/key-text.ts";
 
 export type { ClientOptions } from "./options.ts";
@@ -35,7 +35,8 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
 
   constructor(options: ClientOptions = {}) {
     refuseSurplus(arguments, 1);
-    const scope = rootScope(new RawClient(check.client(options, "options")));
+    const checked = check.client(options, "options");
+    const scope = rootScope(new RawClient(checked), checked.tracer);
     super(scope);
     this.#scope = scope;
   }
@@ -49,7 +50,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
 
   /** Grants a lease, and renews it until it is closed. */
   keepLease(options: LeaseOptions = {}): Promise<Lease> {
-    return traceCall(this.#scope, arguments, 1, async ({ coordination, ended }) => {
+    return traceCall(this.#scope, "keepLease", arguments, 1, async ({ coordination, ended, tracer }) => {
       const checked = check.kept(options, "options");
       ended.throwIfAborted();
       const lease = await coordination.keepLease(checked);
@@ -58,7 +59,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
           lease.closing,
           onAbort(checked.signal, () => void lease.close()),
         );
-      return leaseHandle(lease);
+      return leaseHandle(lease, tracer);
     });
   }
 
@@ -72,14 +73,14 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
    * sooner than `ttlMs` after the last renewal. `ttlMs` must be from 1 second to 30 days.
    */
   grantLease(lease: { readonly ttlMs: number; readonly id?: string }, options: CallOptions = {}): Promise<LeaseStatus> {
-    return traceCall(this.#scope, arguments, 2, async ({ raw }) =>
+    return traceCall(this.#scope, "grantLease", arguments, 2, async ({ raw }) =>
       statusOf(await raw.grantLease(check.grant(lease, "lease"), check.call(options, "options"))),
     );
   }
 
   /** Resets a lease to its full TTL. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has ended. */
   renewLease(id: string, options: CallOptions = {}): Promise<{ readonly id: string; readonly ttlMs: number }> {
-    return traceCall(this.#scope, arguments, 2, async ({ raw }) => {
+    return traceCall(this.#scope, "renewLease", arguments, 2, async ({ raw }) => {
       const { ttlMs } = await raw.renewLease(check.leaseId(id, "id"), check.call(options, "options"));
       return { id, ttlMs };
     });
@@ -87,7 +88,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
 
   /** Ends a lease and deletes its keys. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has already ended. */
   revokeLease(id: string, options: CallOptions = {}): Promise<{ readonly revision: number; readonly deleted: number }> {
-    return traceCall(this.#scope, arguments, 2, async ({ raw }) => {
+    return traceCall(this.#scope, "revokeLease", arguments, 2, async ({ raw }) => {
       const { revision, deleted } = await raw.revokeLease(check.leaseId(id, "id"), check.call(options, "options"));
       return { revision, deleted };
     });
@@ -101,7 +102,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
     id: string,
     options: Omit<ReadOptions, "revision"> & OwnKeysOption & { readonly keys?: boolean } = {},
   ): Promise<{ readonly lease: LeaseStatus | null; readonly keys: readonly string[]; readonly more: boolean }> {
-    return traceCall(this.#scope, arguments, 2, async ({ raw }) => {
+    return traceCall(this.#scope, "lease", arguments, 2, async ({ raw }) => {
       const { keys = false, ...checked } = check.lease(options, "options");
       const answer = await raw.read({ type: "lease", id: check.leaseId(id, "id"), keys }, checked);
       const shown = answer.keys.filter((key) => checked.ownKeys === true || !isOwnKey(key));
@@ -113,7 +114,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   leases(
     options: Omit<ReadOptions, "revision"> = {},
   ): Promise<{ readonly leases: readonly LeaseStatus[]; readonly more: boolean }> {
-    return traceCall(this.#scope, arguments, 1, async ({ raw }) => {
+    return traceCall(this.#scope, "leases", arguments, 1, async ({ raw }) => {
       const { leases, more } = await raw.read({ type: "leases" }, check.leases(options, "options"));
       return { leases: leases.map(statusOf), more };
     });
@@ -121,7 +122,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
 
   /** Deletes the history before `revision`, to free memory. That revision itself can still be read. */
   compact(revision: number, options: CallOptions = {}): Promise<void> {
-    return traceCall(this.#scope, arguments, 2, async ({ raw }) => {
+    return traceCall(this.#scope, "compact", arguments, 2, async ({ raw }) => {
       const write = { type: "compact", revision: integer(revision, "revision") } as const;
       await raw.write(write, "compacted", check.call(options, "options"));
     });
@@ -131,6 +132,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   status(options: CallOptions = {}): Promise<Status> {
     return traceCall(
       this.#scope,
+      "status",
       arguments,
       1,
       ({ raw }) => raw.calls.run({ op: "status" }, check.call(options, "options")) as Promise<Status>,
@@ -148,7 +150,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
     refuseSurplus(arguments, 1);
     const { timeoutMs } = check.close(options, "options");
     if (timeoutMs !== undefined) this.#scope.coordination.holdings.limitDrain(timeoutMs);
-    await (this.#closed ??= closeScope(this.#scope));
+    await (this.#closed ??= inSpan(this.#scope, "close", undefined, () => closeScope(this.#scope)));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

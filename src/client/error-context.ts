@@ -2,6 +2,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { refuseSurplus } from "../base/input/checks.ts";
 import { MAX_KEY_BYTES } from "../store/limits.ts";
 import type { Scope } from "./scope.ts";
+import { inCallSpan } from "./tracing.ts";
 import { keyText } from "./values/key-text.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 
@@ -42,9 +43,21 @@ function keyIn(subject: unknown): string | undefined {
   return typeof name === "string" ? name.slice(0, MAX_KEY_BYTES) : undefined;
 }
 
+/** Runs `call` in a span, if the client has a tracer. `subject` is the unchecked argument that names the call's key. */
+export function inSpan<V, T>(
+  { tracer, namespace }: Scope<V>,
+  method: string,
+  subject: unknown,
+  call: () => Promise<T>,
+): Promise<T> {
+  const key = tracer && keyIn(subject);
+  return inCallSpan(tracer, method, key === undefined ? undefined : namespace.prefix + key, call);
+}
+
 /** Runs a method that takes `count` arguments, of which the first names its key. */
 export async function traceCall<V, T>(
   scope: Scope<V>,
+  method: string,
   given: IArguments,
   count: number,
   call: (scope: Scope<V>) => Promise<T>,
@@ -52,7 +65,7 @@ export async function traceCall<V, T>(
   const from = mayCapture() ? origin() : null;
   try {
     refuseSurplus(given, count);
-    return await call(scope);
+    return await inSpan(scope, method, given[0], () => call(scope));
   } catch (error) {
     throw trace(error, given[0], from);
   }

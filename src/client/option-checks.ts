@@ -45,6 +45,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
+import type { Tracer } from "./tracing.ts";
 import type { Schema } from "./values/format.ts";
 import { keyBytes } from "./values/key-text.ts";
 
@@ -85,12 +86,20 @@ const credentials: Check<Credentials | false> = (value, path) => {
   return Object.hasOwn(Object(value), "key") ? keyCredentials(value, path) : tokenCredentials(value, path);
 };
 
+export const tracer = optional(
+  matching<Tracer>(
+    'an OpenTelemetry tracer, as from trace.getTracer("synod")',
+    (value) => typeof (value as Tracer | null)?.startActiveSpan === "function",
+  ),
+);
+
 export const client = object<ClientOptions>({
   // Not optional: with `undefined`, the client would reach whichever cluster the environment names.
   endpoints: listOf(text),
   credentials: optional(credentials),
   timeoutMs: milliseconds,
   maxOutstanding: optional(integerFrom(1, MOST_OUTSTANDING)),
+  tracer,
   clock: optional(matching<Clock>("a clock", (value) => typeof (value as Clock | null)?.schedule === "function")),
 });
 

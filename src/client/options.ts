@@ -3,6 +3,7 @@ import type { Selection } from "../api/selection.ts";
 import type { Consistency } from "../api/types.ts";
 import type { Clock } from "../base/time/clock.ts";
 import type { Credentials } from "../security/credentials/credentials.ts";
+import type { Tracer } from "./tracing.ts";
 
 /** The options of `new SynodClient`. */
 export interface ClientOptions {
@@ -21,6 +22,8 @@ export interface ClientOptions {
    * their turn, within their timeouts. With 100,000 open calls, the next one fails with `SYNOD_ERR_BUSY`.
    */
   readonly maxOutstanding?: number;
+  /** Records calls and held locks as OpenTelemetry spans. Pass `trace.getTracer("synod")`. Default: no spans. */
+  readonly tracer?: Tracer | undefined;
   /** @internal */
   readonly clock?: Clock;
 }
@@ -115,8 +118,8 @@ export interface RangeOptions extends ReadOptions, Selection, OwnKeysOption {
 /** When the signal is aborted, the loop over the watch finishes without an error. */
 export interface WatchOptions extends SignalOption, OwnKeysOption {
   /**
-   * Begin with a put for each key that exists, in key order. If the watch falls behind a compaction, it yields
-   * all keys again, and a delete for each that has gone. Cannot be combined with `from`.
+   * Begin with a put for each key that exists, in key order. If the watch falls behind a compaction, it yields all keys
+   * again, and a delete for each that has gone. Cannot be combined with `from`.
    */
   readonly current?: boolean;
   /** Begin with the changes of this revision, not with the next change. */

@@ -2,15 +2,17 @@ import type { LockGuard } from "../api/conditional-write.ts";
 import { Coordination } from "./coordination/coordination.ts";
 import type { Holder } from "./coordination/holdings.ts";
 import type { RawClient } from "./raw-client.ts";
+import type { Tracer } from "./tracing.ts";
 import { Turns } from "./turns.ts";
 import { type Format, TEXT } from "./values/format.ts";
 import { Namespace } from "./values/namespace.ts";
 
-/** The parts of a `Client`. Clients that come from the same `SynodClient` share the first three. */
+/** The parts of a `Client`. Clients that come from the same `SynodClient` share the first four. */
 export interface Scope<Value> {
   readonly raw: RawClient;
   readonly coordination: Coordination;
   readonly turns: Turns;
+  readonly tracer: Tracer | undefined;
   readonly namespace: Namespace;
   readonly format: Format<Value>;
   /** Each write happens only while all these locks are held. */
@@ -24,11 +26,11 @@ export interface Scope<Value> {
 }
 
 /** The scope of a whole client. */
-export function rootScope(raw: RawClient): Scope<string> {
+export function rootScope(raw: RawClient, tracer?: Tracer): Scope<string> {
   const coordination = new Coordination(raw, raw.calls.clock, raw.calls.events.warn);
   const { closing: ended, closed: over } = coordination.holdings;
   const [turns, namespace] = [new Turns(), new Namespace("")];
-  return { raw, coordination, turns, namespace, format: TEXT, guards: [], holders: [], ended, over };
+  return { raw, coordination, turns, tracer, namespace, format: TEXT, guards: [], holders: [], ended, over };
 }
 
 /** Ends a client's watches, registrations and waits for locks. A function keeps them while it drains. */

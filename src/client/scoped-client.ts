@@ -34,7 +34,7 @@ import type {
 } from "./options.ts";
 import { writable } from "./own-keys.ts";
 import { endOfWork, type Scope } from "./scope.ts";
-import { trace, traceCall } from "./error-context.ts";
+import { inSpan, trace, traceCall } from "./error-context.ts";
 import { type Entry, entryOf, type Page, pageOf } from "./values/entry.ts";
 import { ANY_JSON, BYTES, type Format, jsonFormat, type Schema, TEXT } from "./values/format.ts";
 import { keyBytes } from "./values/key-text.ts";
@@ -129,7 +129,7 @@ export class Client<Value = string> {
 
   /** Reads a key. Resolves with null if it does not exist. */
   get(key: Bytes, options: ReadOptions = {}): Promise<Entry<Value> | null> {
-    return traceCall(this.#scope, arguments, 2, async (scope) => {
+    return traceCall(this.#scope, "get", arguments, 2, async (scope) => {
       const checked = check.read(options, "options");
       const [item] = (await scope.raw.read(getQuery(scope.namespace.key(key), checked.revision), checked)).items;
       return item === undefined ? null : entryOf(scope, item.key, item);
@@ -138,7 +138,7 @@ export class Client<Value = string> {
 
   /** Writes a key of up to 8 KiB with a value of up to 1.5 MiB. Resolves with its new revision. */
   put(key: Bytes, value: Value, options: PutOptions = {}): Promise<{ readonly revision: number }> {
-    return traceCall(this.#scope, arguments, 3, (scope) => {
+    return traceCall(this.#scope, "put", arguments, 3, (scope) => {
       const { raw, namespace, format, guards } = scope;
       const checked = namespace.writeOptions(check.put(options, "options"));
       const { ttlMs, lease = NO_LEASE } = checked;
@@ -162,7 +162,7 @@ export class Client<Value = string> {
     change: (value: Value | undefined) => Value | Promise<Value>,
     options: UpdateOptions = {},
   ): Promise<{ readonly value: Value; readonly revision: number }> {
-    return traceCall(this.#scope, arguments, 3, (scope) =>
+    return traceCall(this.#scope, "update", arguments, 3, (scope) =>
       update(scope, writable(scope.namespace.key(key)), aFunction(change, "change"), check.update(options, "options")),
     );
   }
@@ -176,7 +176,7 @@ export class Client<Value = string> {
     keys: Bytes | RangeName | { readonly allKeys: true },
     options: WriteOptions = {},
   ): Promise<{ readonly revision: number; readonly deleted: number }> {
-    return traceCall(this.#scope, arguments, 2, async (scope) => {
+    return traceCall(this.#scope, "delete", arguments, 2, async (scope) => {
       const { raw, namespace, guards } = scope;
       const [range, checked] = [deletedRange(keys, "keys"), namespace.writeOptions(check.write(options, "options"))];
       if (!isOneKey(range) && checked.prevRevision !== undefined)
@@ -199,7 +199,8 @@ export class Client<Value = string> {
       refuseSurplus(arguments, 2);
       const checked = check.list(options, "options");
       const range = { revision: 0, ...checked, ...namespace.range(prefix, checked) };
-      for await (const page of pagesOf(raw, range, (query) => raw.read(query, checked))) {
+      const pages = pagesOf(raw, range, (query) => inSpan(this.#scope, "list", prefix, () => raw.read(query, checked)));
+      for await (const page of pages) {
         for (const entry of pageOf(this.#scope, page, checked.only).items) {
           checked.signal?.throwIfAborted();
           yield entry;
@@ -212,7 +213,7 @@ export class Client<Value = string> {
 
   /** Reads one page of a prefix or a range. Use it to count, sort or filter keys, and `list` to get all of them. */
   range(prefix: Bytes | RangeName, options: RangeOptions = {}): Promise<Page<Value>> {
-    return traceCall(this.#scope, arguments, 2, async (scope) => {
+    return traceCall(this.#scope, "range", arguments, 2, async (scope) => {
       const { raw, namespace } = scope;
       const { after, ...checked } = check.range(options, "options");
       const keys = namespace.range(prefix, checked);
@@ -232,7 +233,7 @@ export class Client<Value = string> {
     request: TransactionRequest<Value>,
     options: Omit<WriteOptions, "prevRevision"> = {},
   ): Promise<TransactionResult<Value>> {
-    return traceCall(this.#scope, arguments, 2, (scope) =>
+    return traceCall(this.#scope, "transaction", arguments, 2, (scope) =>
       transact(scope, request, scope.namespace.writeOptions(check.transaction(options, "options"))),
     );
   }
@@ -248,18 +249,18 @@ export class Client<Value = string> {
 
   /** Copies a prefix or a range into a local map, and keeps that up to date. The timeout is for the first answer. */
   mirror(prefix: Bytes | RangeName, options: CallOptions & OwnKeysOption = {}): Promise<Mirror<Value>> {
-    return traceCall(this.#scope, arguments, 2, (scope) =>
+    return traceCall(this.#scope, "mirror", arguments, 2, (scope) =>
       startMirror({ ...scope, ended: scope.over }, prefix, check.mirror(options, "options")),
     );
   }
 
   /** Writes a key that exists while this process lives. Waits out any outage. */
   register(key: Bytes, value: Value, options: LeaseOptions = {}): Promise<Registration<Value>> {
-    return traceCall(this.#scope, arguments, 3, async ({ coordination, namespace, format, guards }) => {
+    return traceCall(this.#scope, "register", arguments, 3, async ({ coordination, namespace, format, guards }) => {
       const ended = endOfWork(this.#scope);
       const [stored, checked] = [writable(namespace.key(key)), check.kept(options, "options")];
       const kept = await coordination.register(stored, format.encode(value, "value"), { ...checked, guards, ended });
-      return registrationHandle(kept, namespace.name(stored), format);
+      return registrationHandle(kept, namespace.name(stored), this.#scope);
     });
   }
 
@@ -268,7 +269,7 @@ export class Client<Value = string> {
    * `work` to return, and then rejects with `SYNOD_ERR_LOCK_LOST`. Waiters get the lock in order. It is not reentrant.
    */
   withLock<T>(name: string, work: (lock: HeldLock<Value>) => T | Promise<T>, options: LockOptions = {}): Promise<T> {
-    return traceCall(this.#scope, arguments, 3, (scope) =>
+    return traceCall(this.#scope, "withLock", arguments, 3, (scope) =>
       withLock(scope, nonEmptyText(name, "name"), workOf(work), check.lock(options, "options")),
     );
   }
@@ -282,7 +283,7 @@ export class Client<Value = string> {
     work: (locks: HeldLocks<Value, Name>) => T | Promise<T>,
     options: LockOptions = {},
   ): Promise<T> {
-    return traceCall(this.#scope, arguments, 3, (scope) => {
+    return traceCall(this.#scope, "withLocks", arguments, 3, (scope) => {
       aFunction(work, "work");
       const run = (locks: LocksHandle, fenced: Scope<Value>): T | Promise<T> =>
         work(Object.assign(locks, { client: new Client(fenced) }));
@@ -301,7 +302,7 @@ export class Client<Value = string> {
     work: (lock: HeldLock<Value>) => T | Promise<T>,
     options: SemaphoreOptions,
   ): Promise<T> {
-    return traceCall(this.#scope, arguments, 3, (scope) =>
+    return traceCall(this.#scope, "withSemaphore", arguments, 3, (scope) =>
       withLock(scope, nonEmptyText(name, "name"), workOf(work), check.semaphore(options ?? {}, "options")),
     );
   }
@@ -322,7 +323,7 @@ export class Client<Value = string> {
     work: (partition: HeldPartition<Value>) => unknown,
     options: ElectionOptions = {},
   ): Promise<void> {
-    return traceCall(this.#scope, arguments, 4, (scope) => {
+    return traceCall(this.#scope, "sharePartitions", arguments, 4, (scope) => {
       aFunction(work, "work");
       const workOn = (partition: string): Work<Value, unknown> =>
         workOf((lock) => work(Object.assign(lock, { partition })));
@@ -343,7 +344,7 @@ export class Client<Value = string> {
     work: (lock: HeldLock<Value>) => T | Promise<T>,
     options: ElectionOptions = {},
   ): Promise<T | undefined> {
-    return traceCall(this.#scope, arguments, 3, (scope) =>
+    return traceCall(this.#scope, "whileLeading", arguments, 3, (scope) =>
       whileLeading(scope, nonEmptyText(name, "name"), workOf(work), check.election(options, "options")),
     );
   }
@@ -358,7 +359,7 @@ export class Client<Value = string> {
    * call rejects and the tick is over.
    */
   oncePerTick(name: string, work: (tick: Tick<Value>) => unknown, options: TickOptions): Promise<boolean> {
-    return traceCall(this.#scope, arguments, 3, (scope) => {
+    return traceCall(this.#scope, "oncePerTick", arguments, 3, (scope) => {
       aFunction(work, "work");
       const job: Job<Value> = (lock, fenced, { at, attempt }) =>
         work(Object.assign(held(lock, fenced), { at: new Date(at), attempt }));
@@ -383,7 +384,7 @@ export class Client<Value = string> {
 
   /** The leader of an election or the holder of a lock. Null if there is none. */
   leader(name: string, options: CallOptions = {}): Promise<Leader | null> {
-    return traceCall(this.#scope, arguments, 2, ({ coordination, namespace }) =>
+    return traceCall(this.#scope, "leader", arguments, 2, ({ coordination, namespace }) =>
       coordination.leader(namespace.prefix + nonEmptyText(name, "name"), check.call(options, "options")),
     );
   }

@@ -20,6 +20,7 @@ import { screened } from "./state/built-ins.ts";
 import { encode } from "./state/encoding.ts";
 import { copy } from "./state/plain-data.ts";
 import { Session } from "../client/session.ts";
+import { inCallSpan, type Tracer } from "../client/tracing.ts";
 
 type Outcome = ResultOf<UserState> | SynodError;
 
@@ -41,6 +42,7 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
   readonly #machine: Machine;
   readonly #own: () => OwnMember;
   readonly #clock: Clock;
+  readonly #tracer: Tracer | undefined;
   readonly #startCommand: Uint8Array;
   readonly #writer = new ByteWriter(16 * 1024);
   /** The commands that wait for a session or for room in its window, and the functions that send them. */
@@ -52,11 +54,12 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
   #isOpening = false;
   #isSending = false;
 
-  constructor(machine: Machine<unknown, Command, Result, Q>, own: () => OwnMember, clock: Clock) {
+  constructor(machine: Machine<unknown, Command, Result, Q>, own: () => OwnMember, clock: Clock, tracer?: Tracer) {
     super(clock);
     this.#machine = machine;
     this.#own = own;
     this.#clock = clock;
+    this.#tracer = tracer;
     this.#startCommand = encode(machine.initial, "initial", (head) => head.u8(COMMAND.start).u32(machine.version ?? 1));
     this.query = this.queryWith({});
   }
@@ -72,7 +75,8 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
       name,
       async (...given: never[]) => {
         const parameters = copy(given, ["parameters"]);
-        return await this.#read(checked, (state) => query.call(queries, state, ...screened(parameters)));
+        const look = (state: unknown): unknown => query.call(queries, state, ...screened(parameters));
+        return await inCallSpan(this.#tracer, `query.${name}`, undefined, () => this.#read(checked, look));
       },
     ]);
     return Object.fromEntries(calls) as QueryCalls<Q>;
@@ -102,7 +106,11 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
     }
   }
 
-  async execute(command: Command, given?: ExecuteOptions): Promise<Result> {
+  execute(command: Command, options?: ExecuteOptions): Promise<Result> {
+    return inCallSpan(this.#tracer, "execute", undefined, () => this.#execute(command, options));
+  }
+
+  async #execute(command: Command, given?: ExecuteOptions): Promise<Result> {
     const options = given === undefined ? {} : checkExecute(given, "options");
     const [timeMs, seed] = [Math.floor(this.#clock.wallMs()), Math.floor(this.#clock.random() * 2 ** 53)];
     const body = encode(command, "command", (writer) => writer.u53(timeMs).u53(seed));

@@ -53,7 +53,7 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
   constructor(machine: Machine<unknown, Command, Result, Q>, options: MemberOptions) {
     this.#machine = machine;
     this.#options = readOptions(options);
-    this.#calls = new Calls(machine, () => this.#running.service, systemClock);
+    this.#calls = new Calls(machine, () => this.#running.service, systemClock, options.tracer);
     this.query = this.#calls.query;
     void this.failed.then((error) => this.#warn(error));
   }

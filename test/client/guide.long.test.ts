@@ -26,7 +26,7 @@ beforeAll(async () => {
   await run("npm", ["install", "--prefer-offline", "--ignore-scripts", "--no-audit", ...NEST], { cwd: folder });
   mkdirSync(join(folder, "node_modules/@types"), { recursive: true });
   symlinkSync(REPOSITORY, join(folder, "node_modules/synod-client"));
-  for (const name of ["@types/node", "node-cron", "zod"])
+  for (const name of ["@opentelemetry", "@types/node", "node-cron", "zod"])
     symlinkSync(join(REPOSITORY, "node_modules", name), join(folder, "node_modules", name));
   compile();
 });
@@ -36,7 +36,7 @@ afterAll(async () => {
 });
 
 function programOf(snippet: string): string {
-  return (snippet.startsWith(CONNECT) ? snippet : CONNECT + snippet).replace(
+  return (snippet.startsWith(CONNECT) ? snippet : CONNECT + snippet).replaceAll(
     "127.0.0.1:7400",
     cluster.endpoints.join(),
   );

@@ -1,5 +1,6 @@
 import { expect, expectTypeOf, it } from "vitest";
 import { defineMachine } from "../../src/replica/index.ts";
+import { recordSpans } from "../support/spans.ts";
 import { counter } from "./one-log.ts";
 import { plan } from "./replicas.ts";
 
@@ -61,4 +62,11 @@ it("lets the event loop turn between slow commands and between slow queries, and
     expect.soft(await Promise.all(ids.map((id) => call(Object.assign(reused, { id }))))).toEqual(ids);
     expect.soft(most).toBeLessThan(6);
   }
+});
+
+it("records commands and queries as spans", async () => {
+  const { tracer, under, paths } = recordSpans();
+  const replica = await (await plan("a")).start(counter, "a", { tracer });
+  await under("request", () => replica.execute(1).then(() => replica.query.count()));
+  expect(paths()).toEqual(["request > synod.execute", "request > synod.query.count", "request"]);
 });

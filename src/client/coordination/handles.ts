@@ -4,7 +4,8 @@ import * as check from "../option-checks.ts";
 import type { CallOptions, SignalOption } from "../options.ts";
 import { orAborted } from "../../base/time/abort-signals.ts";
 import { trace } from "../error-context.ts";
-import type { Format } from "../values/format.ts";
+import type { Scope } from "../scope.ts";
+import { inCallSpan, type Tracer } from "../tracing.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";
 import type { HoldState } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
@@ -36,7 +37,7 @@ export interface LockHandle {
 }
 
 /** Add fields with `Object.assign`. A spread would freeze `state`. */
-export function lockHandle<V>(lock: Lock, { ended, term }: HeldScope<V>): LockHandle {
+export function lockHandle<V>(lock: Lock, { ended, term, tracer }: HeldScope<V>): LockHandle {
   return {
     signal: ended,
     get state() {
@@ -44,10 +45,12 @@ export function lockHandle<V>(lock: Lock, { ended, term }: HeldScope<V>): LockHa
     },
     token: lock.token,
     guard: { key: lock.key, token: lock.token },
-    confirm: () => lock.check().then(() => lock.confirm()),
+    confirm: () => inCallSpan(tracer, "lock.confirm", lock.name, () => lock.check().then(() => lock.confirm())),
     async proclaim(value, options = {}) {
       refuseSurplus(arguments, 2);
-      await lock.proclaim(text(value, "value"), check.call(options, "options"));
+      await inCallSpan(tracer, "lock.proclaim", lock.name, () =>
+        lock.proclaim(text(value, "value"), check.call(options, "options")),
+      );
     },
   };
 }
@@ -68,9 +71,10 @@ export interface Lease extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-export function leaseHandle(lease: KeptLease): Lease {
-  const close = (): Promise<void> => lease.close();
-  return { id: leaseToText(lease.id), ttlMs: lease.ttlMs, signal: lease.closing, close, [Symbol.asyncDispose]: close };
+export function leaseHandle(lease: KeptLease, tracer: Tracer | undefined): Lease {
+  const id = leaseToText(lease.id);
+  const close = (): Promise<void> => inCallSpan(tracer, "lease.close", id, () => lease.close());
+  return { id, ttlMs: lease.ttlMs, signal: lease.closing, close, [Symbol.asyncDispose]: close };
 }
 
 /**
@@ -91,8 +95,8 @@ export interface Registration<Value = string> extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-export function registrationHandle<V>(kept: RegisteredKey, key: string, format: Format<V>): Registration<V> {
-  const close = (): Promise<void> => kept.close();
+export function registrationHandle<V>(kept: RegisteredKey, key: string, { format, tracer }: Scope<V>): Registration<V> {
+  const close = (): Promise<void> => inCallSpan(tracer, "registration.close", kept.name, () => kept.close());
   return {
     key,
     get state() {
@@ -106,7 +110,9 @@ export function registrationHandle<V>(kept: RegisteredKey, key: string, format: 
         refuseSurplus(arguments, 2);
         const { signal } = check.signalOnly(options, "options");
         signal?.throwIfAborted();
-        await orAborted(kept.update(format.encode(value, "value")), signal);
+        await inCallSpan(tracer, "registration.update", kept.name, () =>
+          orAborted(kept.update(format.encode(value, "value")), signal),
+        );
       } catch (error) {
         throw trace(error, key);
       }

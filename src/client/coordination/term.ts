@@ -8,6 +8,7 @@ import { type HoldState, LifeCycle } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
 import { queueName } from "./semaphore-limit.ts";
 import { readQueue } from "./queue.ts";
+import { inHeldLockSpan } from "../tracing.ts";
 
 /** The scope of a function under a lock. It is fenced by that lock, and ends when the function must stop. */
 export type HeldScope<V> = Scope<V> & { readonly term: Term };
@@ -79,8 +80,8 @@ export class Term<V = unknown> extends LifeCycle implements Holder {
   /** Settles as `work` does. Rejects with `SYNOD_ERR_LOCK_LOST` if the lock did not last until `work` returned. */
   async run<T>(work: Work<V, T>): Promise<T> {
     try {
-      this.#lock = await this.#wait();
-      return await this.#hold(this.#lock, work);
+      const lock = (this.#lock = await this.#wait());
+      return await inHeldLockSpan(this.#scope.tracer, lock, this, () => this.#hold(lock, work));
     } finally {
       await this.#lock?.release();
       this.#canceled.end();

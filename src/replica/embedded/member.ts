@@ -24,7 +24,8 @@ export class Member implements AsyncDisposable {
       const own = (await thread.started()).replace(/\/\/(\[::\]|0\.0\.0\.0):/, "//127.0.0.1:");
       const others = peers.filter(({ name }) => name !== given.name).map(({ address }) => address);
       void thread.failed.then((error) => process.emitWarning(error));
-      return new Member(thread, new SynodClient({ endpoints: [own, ...others], credentials: { key: options.key } }));
+      const { key, tracer } = options;
+      return new Member(thread, new SynodClient({ endpoints: [own, ...others], credentials: { key }, tracer }));
     } catch (error) {
       await thread.stop();
       throw error;

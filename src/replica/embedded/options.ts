@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
 import { DEFAULT_EMBEDDED_MEMORY_MIB } from "../../base/defaults.ts";
 import { boolean, integer, nonEmptyText, object, oneOf, optional } from "../../base/input/checks.ts";
-import { clusterKey } from "../../client/option-checks.ts";
+import { clusterKey, tracer } from "../../client/option-checks.ts";
+import type { Tracer } from "../../client/tracing.ts";
 import { parseKeys } from "../../security/cluster-key/key.ts";
 
 /** The options of `startMember` and `startReplica`. */
@@ -22,6 +23,8 @@ export interface MemberOptions {
   readonly memoryMib?: number;
   /** The least important lines that the member writes to standard error. Default: `warn`. */
   readonly logLevel?: "error" | "warn" | "info" | "debug" | "silent";
+  /** Records the calls of the replica, or of the member's client, as OpenTelemetry spans. Default: no spans. */
+  readonly tracer?: Tracer | undefined;
 }
 
 const checkOptions = object<MemberOptions>(
@@ -34,6 +37,7 @@ const checkOptions = object<MemberOptions>(
     existing: optional(boolean),
     memoryMib: optional(integer),
     logLevel: optional(oneOf("error", "warn", "info", "debug", "silent")),
+    tracer,
   },
   ["name", "data", "peers", "key"],
 );
@@ -42,6 +46,8 @@ const checkOptions = object<MemberOptions>(
 export function readOptions(options: MemberOptions) {
   const {
     key,
+    // The result goes to a worker thread, and a tracer cannot be cloned.
+    tracer: _,
     memoryMib = DEFAULT_EMBEDDED_MEMORY_MIB,
     logLevel = "warn",
     ...given

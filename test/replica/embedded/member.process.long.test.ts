@@ -14,6 +14,7 @@ import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
 import { LOCK_FILE } from "../../../src/engine/storage/folder/folder-layout.ts";
 import { Program, Scratch } from "../../../tools/harness/program.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";
+import { recordSpans } from "../../support/spans.ts";
 
 const PATIENT = { timeoutMs: 120_000 };
 const newKey = (): string => randomBytes(32).toString("hex");
@@ -181,4 +182,11 @@ it("a member that is closed inside a lock serves that function to its end, and t
     });`,
   );
   expect([await program.ended, program.output]).toEqual([0, "written\n"]);
+});
+
+it("a member's client records spans", async () => {
+  const { tracer, paths } = recordSpans();
+  await using member = await startMember({ ...(await plan("a")).optionsOf("a"), tracer });
+  await member.client.get("a", PATIENT);
+  expect(paths()).toEqual(["synod.get"]);
 });
