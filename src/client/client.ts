@@ -33,6 +33,14 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   readonly #scope: Scope<string>;
   #closed: Promise<void> | null = null;
 
+  /**
+   * Does not wait for a connection. If the cluster is unreachable, the calls report that.
+   *
+   * @example
+   *   await using client = new SynodClient({ endpoints: ["10.0.0.1:7400", "10.0.0.2:7400", "10.0.0.3:7400"] });
+   *
+   * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong, or neither the options nor the environment name an endpoint.
+   */
   constructor(options: ClientOptions = {}) {
     refuseSurplus(arguments, 1);
     const checked = check.client(options, "options");
@@ -48,7 +56,18 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
     return this.#scope.raw.calls.events.on(event, aFunction(listener, "listener"));
   }
 
-  /** Grants a lease, and renews it until it is closed. */
+  /**
+   * Grants a lease, and renews it until it is closed. Its `signal` is aborted before the lease can expire. A lost lease
+   * does not come back.
+   *
+   * @example
+   *   await using lease = await client.keepLease({ ttlMs: 10_000 });
+   *   await client.put("workers/a", "busy", { lease: lease.id });
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the grant was sent, but no response came. Such a lease expires with its TTL.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   * @throws `SYNOD_ERR_CLOSED` once `close` was called.
+   */
   keepLease(options: LeaseOptions = {}): Promise<Lease> {
     return traceCall(this.#scope, "keepLease", arguments, 1, async ({ coordination, ended, tracer }) => {
       const checked = check.kept(options, "options");
@@ -71,6 +90,10 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   /**
    * Grants a lease that nobody renews for you. Keys that are put with its id are deleted when it ends, which is no
    * sooner than `ttlMs` after the last renewal. `ttlMs` must be from 1 second to 30 days.
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the grant was sent, but no response came. Such a lease expires with its TTL.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   * @throws `SYNOD_ERR_LEASE_EXISTS` if another lease has the given `id`.
    */
   grantLease(lease: { readonly ttlMs: number; readonly id?: string }, options: CallOptions = {}): Promise<LeaseStatus> {
     return traceCall(this.#scope, "grantLease", arguments, 2, async ({ raw }) =>
@@ -78,7 +101,15 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
     );
   }
 
-  /** Resets a lease to its full TTL. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has ended. */
+  /**
+   * Resets a lease to its full TTL. Count that TTL from the start of the call. A renewal is always safe to repeat.
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
+   *   still.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   * @throws `SYNOD_ERR_NO_SUCH_LEASE` if the lease has ended.
+   * @throws `SYNOD_ERR_LEASE_INHERITED` if the lease is from before a restore. Grant a new one.
+   */
   renewLease(id: string, options: CallOptions = {}): Promise<{ readonly id: string; readonly ttlMs: number }> {
     return traceCall(this.#scope, "renewLease", arguments, 2, async ({ raw }) => {
       const { ttlMs } = await raw.renewLease(check.leaseId(id, "id"), check.call(options, "options"));
@@ -86,7 +117,14 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
     });
   }
 
-  /** Ends a lease and deletes its keys. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has already ended. */
+  /**
+   * Ends a lease, and deletes all its keys in one revision.
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
+   *   still.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   * @throws `SYNOD_ERR_NO_SUCH_LEASE` if the lease has already ended.
+   */
   revokeLease(id: string, options: CallOptions = {}): Promise<{ readonly revision: number; readonly deleted: number }> {
     return traceCall(this.#scope, "revokeLease", arguments, 2, async ({ raw }) => {
       const { revision, deleted } = await raw.revokeLease(check.leaseId(id, "id"), check.call(options, "options"));
@@ -97,6 +135,8 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   /**
    * Returns a lease and its remaining time; `lease` is null if it has ended. With `keys`, also returns up to 10,000 of
    * its keys, and at most 1 MiB. `more` says that it has more.
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
    */
   lease(
     id: string,
@@ -110,7 +150,11 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
     });
   }
 
-  /** Up to 10,000 leases that have not ended. `more` says that there are more. */
+  /**
+   * Up to 10,000 leases that have not ended. `more` says that there are more.
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
+   */
   leases(
     options: Omit<ReadOptions, "revision"> = {},
   ): Promise<{ readonly leases: readonly LeaseStatus[]; readonly more: boolean }> {
@@ -120,7 +164,15 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
     });
   }
 
-  /** Deletes the history before `revision`, to free memory. That revision itself can still be read. */
+  /**
+   * Deletes the history before `revision`, to free memory. That revision itself can still be read.
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
+   *   still.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   * @throws `SYNOD_ERR_COMPACTED` if the history is already compacted up to `revision`.
+   * @throws `SYNOD_ERR_FUTURE_REVISION` if the store has not reached `revision`.
+   */
   compact(revision: number, options: CallOptions = {}): Promise<void> {
     return traceCall(this.#scope, "compact", arguments, 2, async ({ raw }) => {
       const write = { type: "compact", revision: integer(revision, "revision") } as const;
@@ -128,7 +180,11 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
     });
   }
 
-  /** The status of the member that this client is connected to. */
+  /**
+   * The status of the member that this client is connected to. It needs no quorum, so it can be stale.
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
+   */
   status(options: CallOptions = {}): Promise<Status> {
     return traceCall(
       this.#scope,
@@ -145,6 +201,11 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
    * `timeoutMs`. Their locks and fenced clients work until then. Closing then takes at most 3 s, and fails open calls.
    *
    * Inside such a function, write `void close()`. With `await`, the function would wait for itself.
+   *
+   * An outage never rejects the call: the locks then expire with their TTL.
+   *
+   * @example
+   *   process.once("SIGTERM", () => void client.close({ timeoutMs: 25_000 }));
    */
   async close(options: CloseOptions = {}): Promise<void> {
     refuseSurplus(arguments, 1);

@@ -83,6 +83,11 @@ const deletedRange = deletedCheck(keyBytes);
  *
  * Every method refuses unknown fields, wrong types and surplus arguments with `SYNOD_ERR_BAD_REQUEST`, before it sends
  * anything. A value that does not fit the client's format is a `SYNOD_ERR_BAD_VALUE`.
+ *
+ * A call that is retried until its timeout rejects with a `retryable` error if it did nothing, and with an
+ * `outcomeUnknown` error if a write may have happened. Besides the errors that each method lists, a secure cluster can
+ * answer `SYNOD_ERR_UNAUTHENTICATED`, `SYNOD_ERR_FORBIDDEN` or `SYNOD_ERR_QUOTA`, and a closed client
+ * `SYNOD_ERR_CLOSED`.
  */
 export class Client<Value = string> {
   readonly #scope: Scope<Value>;
@@ -92,7 +97,13 @@ export class Client<Value = string> {
     this.#scope = scope;
   }
 
-  /** A client whose values are JSON. A synchronous Standard Schema gives their type, and checks reads and writes. */
+  /**
+   * A client whose values are JSON. A synchronous Standard Schema gives their type, and checks reads and writes.
+   *
+   * @example
+   *   const colors = client.json<string[]>();
+   *   await colors.put("colors", ["red", "green"]);
+   */
   json<T = unknown>(schema?: Schema<T>): Client<T> {
     refuseSurplus(arguments, 1);
     const format = arguments.length === 0 ? ANY_JSON : jsonFormat(check.schema(schema, "schema"));
@@ -121,13 +132,27 @@ export class Client<Value = string> {
     return new Client({ ...this.#scope, namespace });
   }
 
-  /** A client that writes only while a lock is held, which may be that of another process. */
+  /**
+   * A client that writes only while a lock is held, which may be that of another process. The cluster checks the lock
+   * atomically with each write, and refuses the write with `SYNOD_ERR_LOCK_LOST`. Reads are not fenced.
+   */
   fenced(guard: Guard): Client<Value> {
     refuseSurplus(arguments, 1);
     return new Client({ ...this.#scope, guards: [...this.#scope.guards, check.guard(guard, "guard")] });
   }
 
-  /** Reads a key. Resolves with null if it does not exist. */
+  /**
+   * Reads a key. Resolves with null if it does not exist. By default the read is linearizable: it sees every write that
+   * completed before the call, in any process.
+   *
+   * @example
+   *   const entry = await client.get("config/color");
+   *   console.log(entry?.value ?? "not set");
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
+   * @throws `SYNOD_ERR_BAD_VALUE` if a stored value does not fit the client's format.
+   * @throws `SYNOD_ERR_COMPACTED` if `revision` is no longer in the history.
+   */
   get(key: Bytes, options: ReadOptions = {}): Promise<Entry<Value> | null> {
     return traceCall(this.#scope, "get", arguments, 2, async (scope) => {
       const checked = check.read(options, "options");
@@ -136,7 +161,34 @@ export class Client<Value = string> {
     });
   }
 
-  /** Writes a key of up to 8 KiB with a value of up to 1.5 MiB. Resolves with its new revision. */
+  /**
+   * Writes a key of up to 8 KiB with a value of up to 1.5 MiB. Resolves with its new revision, once a quorum has the
+   * write on disk. The client retries until the timeout, and the cluster executes the write at most once. With `ttlMs`,
+   * the key and its TTL are one atomic write.
+   *
+   * **A put that rejects may still have happened.** `error.outcomeUnknown` tells you so. To repeat such a put safely,
+   * give it an `idempotencyKey` from the start.
+   *
+   * @example
+   *   await client.put("sessions/anna", "active", { ttlMs: 60_000 });
+   *
+   *   try {
+   *     await client.put("seats/12", "anna", { prevRevision: 0 });
+   *   } catch (error) {
+   *     if (!(error instanceof SynodError)) throw error;
+   *     if (error.code === "SYNOD_ERR_PRECONDITION") console.log("The seat is taken.");
+   *     else if (error.outcomeUnknown) console.log("Anna may have the seat.");
+   *     else throw error;
+   *   }
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
+   *   still.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   * @throws `SYNOD_ERR_PRECONDITION` if the key's revision is not `prevRevision`.
+   * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
+   * @throws `SYNOD_ERR_NO_SUCH_LEASE` if `lease` has ended.
+   * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.
+   */
   put(key: Bytes, value: Value, options: PutOptions = {}): Promise<{ readonly revision: number }> {
     return traceCall(this.#scope, "put", arguments, 3, (scope) => {
       const { raw, namespace, format, guards } = scope;
@@ -154,8 +206,21 @@ export class Client<Value = string> {
   }
 
   /**
-   * Replaces a value with what `change` makes of it. `change` gets undefined if the key does not exist. It runs again
-   * if another write comes in between, so it should have no other effects. If it throws, nothing is written.
+   * Replaces a value with the result of `change`, by compare-and-swap, so no concurrent write is lost. `change` gets
+   * undefined if the key does not exist. It runs again if another write comes in between, so it should have no other
+   * effects. If it throws, nothing is written, and the call rejects with that error.
+   *
+   * @example
+   *   const { value } = await client.json<number>().update("visits", (count = 0) => count + 1);
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. Another `update` could apply the
+   *   change twice.
+   * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, if conflicts or an outage last until the timeout. Nothing
+   *   was changed.
+   * @throws `SYNOD_ERR_BAD_VALUE` if the stored value does not fit the client's format, or the new one does not fit its
+   *   schema.
+   * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
+   * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.
    */
   update(
     key: Bytes,
@@ -168,9 +233,18 @@ export class Client<Value = string> {
   }
 
   /**
-   * Deletes a key, or a range such as `{ prefix: "jobs/" }` at once. Resolves with the number of deleted keys. An empty
-   * prefix is refused: `{ allKeys: true }` deletes all data in the client's namespace. Locks and the records of
-   * scheduled jobs stay.
+   * Deletes a key, or a range such as `{ prefix: "jobs/" }`, atomically and at most once. Resolves with the number of
+   * deleted keys, which is 0 for a missing key. An empty prefix is refused: `{ allKeys: true }` deletes all data in the
+   * client's namespace. Locks and the records of scheduled jobs stay.
+   *
+   * @example
+   *   const { deleted } = await client.delete({ prefix: "jobs/" });
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
+   *   still.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   * @throws `SYNOD_ERR_PRECONDITION` if the key's revision is not `prevRevision`.
+   * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
    */
   delete(
     keys: Bytes | RangeName | { readonly allKeys: true },
@@ -190,8 +264,14 @@ export class Client<Value = string> {
   }
 
   /**
-   * Yields all keys of a prefix or a range in byte order, as they were at one moment. It holds one page in memory.
-   * Throws `SYNOD_ERR_COMPACTED` if the loop is so slow that this moment is compacted first.
+   * Yields all keys of a prefix or a range in byte order, as they were at one revision. It holds one page in memory.
+   *
+   * @example
+   *   for await (const { key, value } of client.list("users/")) console.log(key, value);
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
+   * @throws `SYNOD_ERR_BAD_VALUE` if a stored value does not fit the client's format.
+   * @throws `SYNOD_ERR_COMPACTED` if that revision is compacted before the loop has read its last page.
    */
   async *list(prefix: Bytes | RangeName, options: ListOptions = {}): AsyncGenerator<Entry<Value>, void> {
     const { raw, namespace } = this.#scope;
@@ -211,7 +291,17 @@ export class Client<Value = string> {
     }
   }
 
-  /** Reads one page of a prefix or a range. Use it to count, sort or filter keys, and `list` to get all of them. */
+  /**
+   * Reads one page of a prefix or a range, at one revision and by default linearizably. Use it to count, sort or filter
+   * keys, and `list` to get all of them.
+   *
+   * @example
+   *   const { count } = await client.range("users/", { only: "count" });
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
+   * @throws `SYNOD_ERR_BAD_VALUE` if a stored value does not fit the client's format.
+   * @throws `SYNOD_ERR_COMPACTED` if `revision` is no longer in the history.
+   */
   range(prefix: Bytes | RangeName, options: RangeOptions = {}): Promise<Page<Value>> {
     return traceCall(this.#scope, "range", arguments, 2, async (scope) => {
       const { raw, namespace } = scope;
@@ -226,8 +316,24 @@ export class Client<Value = string> {
   }
 
   /**
-   * Changes and reads several keys at once: the steps in `then` if all conditions in `if` hold, those in `else`
-   * otherwise. `succeeded` says which branch ran. A JSON client cannot have conditions on values.
+   * Changes and reads several keys atomically, and at most once: the steps in `then` if all conditions in `if` hold,
+   * those in `else` otherwise. A false condition is no error: `succeeded` says which branch ran. All changes share one
+   * revision. A JSON client cannot have conditions on values.
+   *
+   * @example
+   *   const { succeeded } = await client.transaction({
+   *     if: [{ key: "seats/13", exists: false }],
+   *     then: [{ put: "seats/13", value: "ben" }, { delete: "waiting/ben" }],
+   *   });
+   *
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
+   *   still.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   * @throws `SYNOD_ERR_RESULT_LOST` if the transaction was executed, but what it read cannot be returned. Do not repeat
+   *   it.
+   * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
+   * @throws `SYNOD_ERR_NO_SUCH_LEASE` if the `lease` of a put has ended. No step is executed.
+   * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.
    */
   transaction(
     request: TransactionRequest<Value>,
@@ -241,20 +347,50 @@ export class Client<Value = string> {
   /**
    * Watches a prefix or a range, from now on. It waits out any outage, without a missed, repeated or reordered change.
    * A connection can have 10,000 watches. Each mirror, lock and registration uses one.
+   *
+   * @example
+   *   for await (const change of client.watch("config/", { current: true })) {
+   *     if (change.type === "put") console.log(change.key, change.value);
+   *   }
+   *
+   * @throws `SYNOD_ERR_COMPACTED` in the loop, if changes that it needs are no longer in the history. Not with
+   *   `current`.
+   * @throws `SYNOD_ERR_OTHER_CLUSTER` in the loop, if the cluster was replaced, as by a restore. Not with `current`.
+   * @throws `SYNOD_ERR_BAD_VALUE` in the loop, if a new value does not fit the client's format.
    */
   watch(prefix: Bytes | RangeName, options: WatchOptions = {}): Watch<Value> {
     refuseSurplus(arguments, 2);
     return new Watch({ ...this.#scope, ended: endOfWork(this.#scope) }, prefix, check.watch(options, "options"));
   }
 
-  /** Copies a prefix or a range into a local map, and keeps that up to date. The timeout is for the first answer. */
+  /**
+   * Copies a prefix or a range into a local map, and keeps that up to date. Resolves once the map has all keys. The map
+   * can lag, but never shows half of a transaction. The timeout is for the first answer.
+   *
+   * @example
+   *   using config = await client.mirror("config/");
+   *   console.log(config.get("config/color"));
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
+   * @throws `SYNOD_ERR_BAD_VALUE` if an existing value does not fit the client's format. A later one sets the mirror's
+   *   `error`.
+   */
   mirror(prefix: Bytes | RangeName, options: CallOptions & OwnKeysOption = {}): Promise<Mirror<Value>> {
     return traceCall(this.#scope, "mirror", arguments, 2, (scope) =>
       startMirror({ ...scope, ended: scope.over }, prefix, check.mirror(options, "options")),
     );
   }
 
-  /** Writes a key that exists while this process lives. Waits out any outage. */
+  /**
+   * Writes a key that exists while this process lives, and writes it again whenever it is lost. Resolves once the key
+   * is stored. Waits out any outage.
+   *
+   * @example
+   *   await using registration = await client.register("replicas/a", "10.0.0.1:8080");
+   *
+   * @throws `SYNOD_ERR_CLOSED` if the client closes before the key is stored.
+   * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
+   */
   register(key: Bytes, value: Value, options: LeaseOptions = {}): Promise<Registration<Value>> {
     return traceCall(this.#scope, "register", arguments, 3, async ({ coordination, namespace, format, guards }) => {
       const ended = endOfWork(this.#scope);
@@ -265,8 +401,21 @@ export class Client<Value = string> {
   }
 
   /**
-   * Waits for a lock, runs `work`, and releases the lock. Settles as `work` does. If the lock is lost, it waits for
-   * `work` to return, and then rejects with `SYNOD_ERR_LOCK_LOST`. Waiters get the lock in order. It is not reentrant.
+   * Waits for a lock, runs `work` once, and releases the lock. Settles as `work` does. Waiters get the lock in order.
+   * It is not reentrant.
+   *
+   * The lock has one holder at a time, but `work` can outlive it, for example after a long pause of the process. So
+   * write with the `client` that `work` gets, give other systems its fencing `token`, and stop when its `signal` is
+   * aborted.
+   *
+   * @example
+   *   await client.withLock("migration", (lock) => lock.client.put("schema", "7"), { waitMs: 30_000 });
+   *
+   * @throws `SYNOD_ERR_LOCK_HELD` if `waitMs` ends behind other holders. `work` has not run.
+   * @throws `SYNOD_ERR_TIMEOUT` or the outage's last error, if `waitMs` ends during an outage. `work` has not run.
+   * @throws `SYNOD_ERR_LOCK_LOST` after `work` has ended, if its lock was lost meanwhile. Its earlier writes stay.
+   * @throws `SYNOD_ERR_CLOSED` if the client closes before `work` starts.
+   * @throws `SYNOD_ERR_OTHER_LIMIT` while others use the name as a semaphore.
    */
   withLock<T>(name: string, work: (lock: HeldLock<Value>) => T | Promise<T>, options: LockOptions = {}): Promise<T> {
     return traceCall(this.#scope, "withLock", arguments, 3, (scope) =>
@@ -275,8 +424,17 @@ export class Client<Value = string> {
   }
 
   /**
-   * Like `withLock`, for 1 to 64 locks on one lease. Such calls never deadlock, whatever the order of the names.
-   * `waitMs` is for all locks together. If one is lost, the call rejects with `SYNOD_ERR_LOCK_LOST`.
+   * Like `withLock`, for 1 to 64 locks on one lease. `work` starts once all are held. Such calls never deadlock,
+   * whatever the order of the names. `waitMs` is for all locks together.
+   *
+   * @example
+   *   await client.withLocks(["accounts/anna", "accounts/ben"], (locks) => locks.client.put("transfers/1", "done"));
+   *
+   * @throws `SYNOD_ERR_LOCK_HELD` if `waitMs` ends behind other holders. `work` has not run.
+   * @throws `SYNOD_ERR_TIMEOUT` or the outage's last error, if `waitMs` ends during an outage. `work` has not run.
+   * @throws `SYNOD_ERR_LOCK_LOST` after `work` has ended, if its lock was lost meanwhile. Its earlier writes stay.
+   * @throws `SYNOD_ERR_CLOSED` if the client closes before `work` starts.
+   * @throws `SYNOD_ERR_OTHER_LIMIT` while others use the name as a semaphore.
    */
   withLocks<T, Name extends string = string>(
     names: readonly Name[],
@@ -292,10 +450,18 @@ export class Client<Value = string> {
   }
 
   /**
-   * Like `withLock`, but up to `limit` callers hold the name at once, in order of arrival. Rejects with
-   * `SYNOD_ERR_OTHER_LIMIT` while others use the name with another limit, or as a plain lock.
+   * Like `withLock`, but up to `limit` callers hold the name at once, in order of arrival.
    *
    * The token tells the order of arrival. A holder with a lower token may still be valid.
+   *
+   * @example
+   *   await client.withSemaphore("exports", ({ signal }) => fetch("http://reports/export", { signal }), { limit: 3 });
+   *
+   * @throws `SYNOD_ERR_LOCK_HELD` if `waitMs` ends behind other holders. `work` has not run.
+   * @throws `SYNOD_ERR_TIMEOUT` or the outage's last error, if `waitMs` ends during an outage. `work` has not run.
+   * @throws `SYNOD_ERR_LOCK_LOST` after `work` has ended, if its lock was lost meanwhile. Its earlier writes stay.
+   * @throws `SYNOD_ERR_CLOSED` if the client closes before `work` starts.
+   * @throws `SYNOD_ERR_OTHER_LIMIT` while others use the name with another limit, or as a plain lock.
    */
   withSemaphore<T>(
     name: string,
@@ -315,7 +481,13 @@ export class Client<Value = string> {
    * `work` should run until its signal is aborted. If it ends earlier, the client warns with
    * `SYNOD_ERR_PARTITION_STOPPED`, and runs it again after a pause that grows to 30 s.
    *
-   * The call waits out any outage. After the signal or `close`, it resolves once all its functions have returned.
+   * The call waits out any outage. After the signal or `close`, it resolves once all its functions have returned. An
+   * error of `work` never rejects the call.
+   *
+   * @example
+   *   await client.sharePartitions("mail", ["eu", "us"], async ({ partition, client, signal }) => {
+   *     for await (const { key } of client.watch(`mail/${partition}/`, { signal })) console.log(key);
+   *   });
    */
   sharePartitions(
     name: string,
@@ -338,6 +510,15 @@ export class Client<Value = string> {
    *
    * If `work` ends for any other reason, the process resigns, and the call settles as `work` did. The signal and
    * `close` end the campaign without an error.
+   *
+   * An election is a lock, so it has the guarantees of `withLock`.
+   *
+   * @example
+   *   await client.whileLeading("billing", async ({ client, signal }) => {
+   *     for await (const { key } of client.watch("orders/", { signal })) await client.put("billing/last", key);
+   *   });
+   *
+   * @throws `SYNOD_ERR_OTHER_LIMIT` while others use the name as a semaphore.
    */
   whileLeading<T>(
     name: string,
@@ -357,6 +538,13 @@ export class Client<Value = string> {
    * as with `signal.throwIfAborted()`. The tick is tried again only if the job threw after its signal was aborted, or
    * threw a retryable `SynodError` (also as a `cause`), or its end could not be recorded. After any other error, the
    * call rejects and the tick is over.
+   *
+   * @example
+   *   // Your scheduler calls this every minute, in every replica.
+   *   const onTick = () => client.oncePerTick("report", ({ at }) => console.log(at), { everyMs: 60_000 });
+   *
+   * @throws `SYNOD_ERR_BUSY` if 100 ticks of this job already wait in this process, which `catchUp` can cause.
+   * @throws `SYNOD_ERR_OTHER_LIMIT` while others use the name as a semaphore.
    */
   oncePerTick(name: string, work: (tick: Tick<Value>) => unknown, options: TickOptions): Promise<boolean> {
     return traceCall(this.#scope, "oncePerTick", arguments, 3, (scope) => {
@@ -382,7 +570,12 @@ export class Client<Value = string> {
     return coordination.holdings.isLeading(namespace.prefix + nonEmptyText(name, "name"));
   }
 
-  /** The leader of an election or the holder of a lock. Null if there is none. */
+  /**
+   * The leader of an election or the holder of a lock. Null if there is none. The read is linearizable, but the leader
+   * can change right afterward. To act as the leader, use `whileLeading`.
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
+   */
   leader(name: string, options: CallOptions = {}): Promise<Leader | null> {
     return traceCall(this.#scope, "leader", arguments, 2, ({ coordination, namespace }) =>
       coordination.leader(namespace.prefix + nonEmptyText(name, "name"), check.call(options, "options")),
@@ -391,7 +584,7 @@ export class Client<Value = string> {
 
   /**
    * Yields the current leader, and then each change, until the signal is aborted. Waits out any outage. It may skip
-   * changes in quick succession, but never the last one.
+   * changes in quick succession, but never the last one. An outage or a compaction never rejects the loop.
    */
   async *watchLeader(name: string, options: SignalOption = {}): AsyncGenerator<Leader | null, void> {
     const { coordination, namespace } = this.#scope;

@@ -84,7 +84,20 @@ export const checkMachine = object<Machine>(
   ["initial", "apply"],
 );
 
-/** Checks a machine, and infers its types. Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_BAD_DATA`. */
+/**
+ * Checks a machine, infers its types, and returns it unchanged. It cannot check that `apply` is deterministic: use
+ * `simulate` for that.
+ *
+ * @example
+ *   const counter = defineMachine({
+ *     initial: { count: 0 },
+ *     apply: (state, by: number) => (state.count += by),
+ *     queries: { count: (state) => state.count },
+ *   });
+ *
+ * @throws `SYNOD_ERR_BAD_REQUEST` if a field is wrong, such as an `async` function.
+ * @throws `SYNOD_ERR_BAD_DATA` if `initial` is not a tree of plain data, or is too large.
+ */
 export function defineMachine<State extends object, Command, Result, Q extends Queries<State>, Part>(
   machine: Machine<State, Command, Result, Q, Part>,
 ): Machine<State, Command, Result, Q> {
@@ -97,12 +110,10 @@ export function defineMachine<State extends object, Command, Result, Q extends Q
  * second place. A spread copies only one level, and `structuredClone` refuses the proxies of a draft.
  *
  * @example
- *   ```ts
  *   defineMachine({
  *     initial: { cart: { items: ["tea"] }, orders: [] as { items: string[] }[] },
  *     apply: (state) => state.orders.push(clone(state.cart)),
  *   });
- *   ```
  *
  * @throws `SYNOD_ERR_BAD_DATA` if the value is not plain data, or contains itself.
  */

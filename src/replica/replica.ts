@@ -24,7 +24,17 @@ export interface ReplicaEvents {
   warning: SynodError;
 }
 
-/** Runs a member for `machine` in this thread. Resolves once it listens, which can be before its peers have started. */
+/**
+ * Runs a member for `machine` in this thread. Resolves once it listens, which can be before its peers have started.
+ *
+ * @example
+ *   const { NAME = "", PEERS = "", KEY = "" } = process.env;
+ *   await using replica = await startReplica(counter, { name: NAME, data: "data", peers: PEERS, key: KEY });
+ *   await replica.ready();
+ *
+ * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong, the port is taken, or this platform cannot run a member.
+ * @throws `SYNOD_ERR_FOLDER_LOCKED` if another member uses the data directory.
+ */
 export async function startReplica<State, Command, Result, Q>(
   machine: Machine<State, Command, Result, Q>,
   options: MemberOptions,
@@ -36,7 +46,12 @@ export async function startReplica<State, Command, Result, Q>(
 
 /** A member that replicates your machine. It keeps the process alive until it is closed. */
 export class Replica<Command = unknown, Result = unknown, Q = unknown> implements AsyncDisposable {
-  /** The machine's queries. Each is linearizable, and returns a copy. It throws what the query throws. */
+  /**
+   * The machine's queries. Each is linearizable, and returns a copy. It throws what the query throws.
+   *
+   * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, if the cluster does not serve within `timeoutMs`.
+   * @throws `SYNOD_ERR_CLOSED` if the replica is closed.
+   */
   readonly query: QueryCalls<Q>;
   readonly #machine: Machine;
   readonly #options: ReturnType<typeof readOptions>;
@@ -73,20 +88,37 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     return this.#running.service.status().stateVersion;
   }
 
-  /** Resolves once the cluster serves, and this member has caught up and votes. */
+  /**
+   * Resolves once the cluster serves, and this member has caught up and votes. By default it waits without a limit.
+   *
+   * @throws `SYNOD_ERR_FENCED` if the member has stopped serving, for example because a changed `apply` replays its log
+   *   to another state.
+   * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, if the cluster does not serve within `timeoutMs`.
+   * @throws `SYNOD_ERR_CLOSED` if the replica is closed.
+   */
   ready(options?: WaitOptions): Promise<void> {
     return this.#calls.ready(options, () => this.#running.service.status().role !== "learner");
   }
 
   /**
-   * Applies a command exactly once, and returns its result. Throws `SYNOD_ERR_REJECTED` if `apply` throws. After
-   * `SYNOD_ERR_OUTCOME_UNKNOWN`, the command applies once or never. After any other error, it never applies.
+   * Applies a command exactly once, also if the leader changes. Resolves with its result, once a quorum has the command
+   * on disk. After any error but an unknown outcome, the command never applies.
+   *
+   * @example
+   *   const count = await replica.execute(1, { timeoutMs: 5_000 });
+   *
+   * @throws `SYNOD_ERR_REJECTED` if `apply` throws, or leaves a state that is not a tree of plain data. The old state
+   *   stays.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the timeout, the signal or `close` ends the wait. The command applies once
+   *   or never.
+   * @throws `SYNOD_ERR_BAD_DATA` if the command is not plain data, or is too large.
+   * @throws `SYNOD_ERR_NO_SPACE` if memory or disks are full. A command with `shrinks` still passes.
    */
   execute(command: Command, options?: ExecuteOptions): Promise<Result> {
     return this.#calls.execute(command, options);
   }
 
-  /** Like `query`, with options. */
+  /** Like `query`, with options and with the same errors. A `local` query can miss recent commands. */
   queryWith(options: QueryOptions): QueryCalls<Q> {
     return this.#calls.queryWith(options);
   }
@@ -98,7 +130,10 @@ export class Replica<Command = unknown, Result = unknown, Q = unknown> implement
     return () => void listeners.delete(listener);
   }
 
-  /** Refuses new calls, hands leadership over, waits briefly for open calls, saves the state, and stops. */
+  /**
+   * Refuses new calls, hands leadership over, waits briefly for open calls, saves the state, and stops. A failed
+   * snapshot never rejects the call: the next start then replays the log.
+   */
   close(): Promise<void> {
     this.#calls.refuse(closed());
     this.#closing.abort();

@@ -44,6 +44,7 @@ const linkTo = ({ name }: Declaration): string => `[\`${name}\`](#${name.toLower
 const block = (code: string): string => `\`\`\`ts\n${code.replaceAll(/readonly (?=\w+\??:)/g, "")}\n\`\`\``;
 
 function sectionOf({ name, kind, comment, code }: Declaration): string[] {
+  if (kind === "function") return [`### \`${name}\``, block(code), comment];
   if (kind !== "class") return [`### \`${name}\``, comment, block(code)];
   const [head = "", ...lines] = code.split("\n");
   const members = partsOf(lines.map((line) => line.slice(2)).join("\n")).flatMap((member) => {

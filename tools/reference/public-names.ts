@@ -22,9 +22,21 @@ const HEAD = /^(?:export )?(?:declare )?((class|interface|type|function|const) (
 
 export function partsOf(text: string): Part[] {
   return [...text.matchAll(PART)].map(([, comment = "", code = ""]) => ({
-    comment: comment.replaceAll(/^ \* ?/gm, "").trim(),
+    comment: markdownOf(comment.replaceAll(/^ \* ?/gm, "")),
     code,
   }));
+}
+
+/** Turns the `@throws` tags of a doc comment into a list, and puts its `@example` last. */
+function markdownOf(comment: string): string {
+  const [description = "", ...tags] = comment.split(/^(?=@\w)/m);
+  const textsOf = (name: string): string[] =>
+    tags.filter((tag) => tag.startsWith(name)).map((tag) => tag.slice(name.length));
+  const errors = textsOf("@throws").map((text) => `- Throws ${text.trim()}`);
+  const examples = textsOf("@example").map(
+    (text) => `Example:\n\n\`\`\`ts\n${text.replaceAll(/^ {2}/gm, "").trim()}\n\`\`\``,
+  );
+  return [description, errors.join("\n"), ...examples].join("\n\n").trim();
 }
 
 /** The declarations that an entry point exports, in its order. */

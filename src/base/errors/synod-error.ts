@@ -33,6 +33,7 @@ export class SynodError extends Error {
     return typeof value === "object" && value !== null && BRAND in value;
   }
 
+  /** `retryable` and `outcomeUnknown` follow from the code. */
   constructor(code: ErrorCode, message?: string, details?: Readonly<Record<string, unknown>>) {
     super(message ?? ERRORS[code].meaning);
     this.code = code;

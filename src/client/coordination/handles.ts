@@ -28,11 +28,21 @@ export interface LockHandle {
   /** Lets another process write under this lock, with `client.fenced(guard)`. Its key includes any namespace. */
   readonly guard: { readonly key: string; readonly token: number };
   /**
-   * Asks the cluster, and resolves if the lock is still held. Otherwise rejects with `SYNOD_ERR_LOCK_LOST`. Call it
-   * right before an effect that no token can fence, such as sending an e-mail.
+   * Asks the cluster, and resolves if the lock is still held. If the cluster does not answer, it resolves only while
+   * the lock's lease cannot have expired. Call it right before an effect that no token can fence, such as sending an
+   * e-mail.
+   *
+   * @throws `SYNOD_ERR_LOCK_LOST` if the lock is lost or released.
    */
   confirm(): Promise<void>;
-  /** Changes the value that `leader` returns. Rejects with `SYNOD_ERR_LOCK_LOST`. */
+  /**
+   * Changes the value that `leader` returns. The fencing token stays the same.
+   *
+   * @throws `SYNOD_ERR_LOCK_LOST` if the lock is lost or released.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
+   *   still.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   */
   proclaim(value: string, options?: CallOptions): Promise<void>;
 }
 
@@ -89,7 +99,14 @@ export interface Registration<Value = string> extends AsyncDisposable {
   readonly state: HoldState;
   /** Whether the key is known to exist, and to belong to this registration. */
   readonly registered: boolean;
-  /** Changes the value. If the key is lost just now, it comes back with the new value. */
+  /**
+   * Changes the value. If the key is lost just now, it comes back with the new value.
+   *
+   * @throws `SYNOD_ERR_CLOSED` if the registration has ended.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
+   *   still.
+   * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
+   */
   update(value: Value, options?: SignalOption): Promise<void>;
   /** Deletes the key. Never rejects: without a cluster, the key vanishes after its TTL. */
   close(): Promise<void>;

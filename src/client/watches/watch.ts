@@ -98,6 +98,11 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
    * Loops over whole revisions instead of single changes. Also reports progress while the watched keys do not change. A
    * revision is kept in memory until it is complete, so loop over single changes if one transaction can change millions
    * of keys.
+   *
+   * @throws `SYNOD_ERR_COMPACTED` in the loop, if changes that it needs are no longer in the history. Not with
+   *   `current`.
+   * @throws `SYNOD_ERR_OTHER_CLUSTER` in the loop, if the cluster was replaced, as by a restore. Not with `current`.
+   * @throws `SYNOD_ERR_BAD_VALUE` in the loop, if a new value does not fit the client's format.
    */
   async *revisions(): AsyncGenerator<WatchedRevision<Value>, void> {
     let changes: Change<Value>[] = [];

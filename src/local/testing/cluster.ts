@@ -58,44 +58,79 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until the members agree on their leader, and returns its name. Throws `SYNOD_ERR_NO_LEADER` if the faults
-   * have left no majority.
+   * Waits until the members agree on their leader, and returns its name.
+   *
+   * @throws `SYNOD_ERR_NO_LEADER` if the faults have left no majority.
    */
   leader(): Promise<string> {
     return this.#supervisor.call("leader");
   }
 
-  /** Kills a member with SIGKILL. Its data stays. */
+  /**
+   * Kills a member with SIGKILL. Its data stays.
+   *
+   * @throws `SYNOD_ERR_NO_SUCH_MEMBER` if a name is not in `members`.
+   * @throws `SYNOD_ERR_NODE_STATE` if the member does not run.
+   */
   async kill(member: string): Promise<void> {
     await this.#supervisor.call("kill", member);
   }
 
-  /** Starts a member again with its data, and resolves once it listens. Kills it first if it still runs. */
+  /**
+   * Starts a member again with its data, and resolves once it listens. Kills it first if it still runs.
+   *
+   * @throws `SYNOD_ERR_NO_SUCH_MEMBER` if a name is not in `members`.
+   * @throws `SYNOD_ERR_NODE_STATE` if the member does not start.
+   */
   restart(member: string): Promise<void> {
     return this.#supervisor.call("restart", member);
   }
 
-  /** Freezes a member. Its connections stay open, and it answers nothing. */
+  /**
+   * Freezes a member. Its connections stay open, and it answers nothing.
+   *
+   * @throws `SYNOD_ERR_NO_SUCH_MEMBER` if a name is not in `members`.
+   * @throws `SYNOD_ERR_NODE_STATE` if the member does not run, or is already paused.
+   */
   async pause(member: string): Promise<void> {
     await this.#supervisor.call("pause", member);
   }
 
-  /** Lets a paused member continue. */
+  /**
+   * Lets a paused member continue.
+   *
+   * @throws `SYNOD_ERR_NO_SUCH_MEMBER` if a name is not in `members`.
+   * @throws `SYNOD_ERR_NODE_STATE` if the member is not paused.
+   */
   async resume(member: string): Promise<void> {
     await this.#supervisor.call("resume", member);
   }
 
-  /** Cuts these members off from the others, in place of any earlier partition. Clients still reach both sides. */
+  /**
+   * Cuts these members off from the others, in place of any earlier partition. Clients still reach both sides.
+   *
+   * @throws `SYNOD_ERR_NO_SUCH_MEMBER` if a name is not in `members`.
+   * @throws `SYNOD_ERR_BAD_REQUEST` if one side would have no member.
+   */
   partition(...members: string[]): Promise<void> {
     return this.#supervisor.call("partition", ...members);
   }
 
-  /** Ends the partition. */
+  /**
+   * Ends the partition, if there is one. It does not wait until the members have reconnected.
+   *
+   * @throws `SYNOD_ERR_NODE_STATE` if the cluster is closed.
+   */
   heal(): Promise<void> {
     return this.#supervisor.call("heal");
   }
 
-  /** Ends the leases that `client` renews, as if it had hung for too long. It loses its locks and its leadership. */
+  /**
+   * Ends the leases that `client` renews, as if it had hung for too long. It loses its locks and its leadership. It
+   * needs a quorum, and otherwise fails as `revokeLease` does.
+   *
+   * @throws `SYNOD_ERR_BAD_REQUEST` if `client` is a view, such as a namespace, and not the `SynodClient` itself.
+   */
   async endLeases(client: Pick<SynodClient, "keptLeases">): Promise<void> {
     const ids = client?.keptLeases;
     if (!Array.isArray(ids)) throw badRequest("endLeases needs the SynodClient itself, and not a view of it.");
@@ -104,7 +139,10 @@ export class Cluster implements AsyncDisposable {
     await Promise.all(ids.map((id) => other.revokeLease(id).catch(ignoreEndedLease))).finally(() => other.close());
   }
 
-  /** Closes the clients, kills the members and deletes their data. Functions under locks get 2 s to return. */
+  /**
+   * Closes the clients, kills the members and deletes their data. Functions under locks get 2 s to return. Never
+   * rejects.
+   */
   async close(): Promise<void> {
     await Promise.allSettled(this.#clients.splice(0).map((client) => client.close({ timeoutMs: DRAIN_MS })));
     await this.#supervisor.close();

@@ -38,7 +38,10 @@ export class Member implements AsyncDisposable {
     this.#thread = thread;
   }
 
-  /** Drains and closes the client, as its `close` does. Then the member hands over and stops. Its data stays. */
+  /**
+   * Drains and closes the client, as its `close` does. Then the member hands over and stops. Its data stays. An outage
+   * never rejects the call.
+   */
   async close(options: CloseOptions = {}): Promise<void> {
     await this.client.close(options);
     await this.#thread.stop();

@@ -25,8 +25,13 @@ const checkOptions = object<SimulateOptions>(
 
 /**
  * Runs a machine on simulated clusters, under crashes, partitions and snapshots. It needs no sockets, files or timers.
- * Throws `SYNOD_ERR_SIMULATION` if it finds a mistake, or if no command changes the state. The message tells the story,
- * and `details.seed` repeats it. Throws `SYNOD_ERR_BAD_REQUEST` for wrong options.
+ *
+ * @example
+ *   await simulate(counter, { commands: ({ integer }) => integer(1, 9), invariant: ({ count }) => count >= 0 });
+ *
+ * @throws `SYNOD_ERR_SIMULATION` if it finds a mistake, or if no command changes the state. The message tells the
+ *   story, and `details.seed` repeats it.
+ * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong.
  */
 export async function simulate<State, Command, Result, Q>(
   machine: Machine<State, Command, Result, Q>,

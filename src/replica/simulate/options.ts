@@ -12,7 +12,12 @@ export interface SimulatedClient<Command = unknown, Result = unknown, Q = unknow
   readonly nowMs: () => number;
   /** Waits for at least so many simulated milliseconds, up to a year. A long sleep costs no more than a short one. */
   readonly sleep: (ms: number) => Promise<void>;
-  /** As on a replica. A crash can make it throw `SYNOD_ERR_OUTCOME_UNKNOWN`. */
+  /**
+   * Applies a command exactly once, as on a replica.
+   *
+   * @throws `SYNOD_ERR_REJECTED` if `apply` throws.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if a fault, such as a crash, ends the wait.
+   */
   readonly execute: (command: Command) => Promise<Result>;
   /** The machine's queries, as on a replica. */
   readonly query: QueryCalls<Q>;
