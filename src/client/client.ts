@@ -104,8 +104,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   /**
    * Resets a lease to its full TTL. Count that TTL from the start of the call. A renewal is always safe to repeat.
    *
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
-   *   still.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
    * @throws `SYNOD_ERR_NO_SUCH_LEASE` if the lease has ended.
    * @throws `SYNOD_ERR_LEASE_INHERITED` if the lease is from before a restore. Grant a new one.
@@ -120,8 +119,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   /**
    * Ends a lease, and deletes all its keys in one revision.
    *
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
-   *   still.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
    * @throws `SYNOD_ERR_NO_SUCH_LEASE` if the lease has already ended.
    */
@@ -167,8 +165,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   /**
    * Deletes the history before `revision`, to free memory. That revision itself can still be read.
    *
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
-   *   still.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
    * @throws `SYNOD_ERR_COMPACTED` if the history is already compacted up to `revision`.
    * @throws `SYNOD_ERR_FUTURE_REVISION` if the store has not reached `revision`.

@@ -97,13 +97,7 @@ export class Client<Value = string> {
     this.#scope = scope;
   }
 
-  /**
-   * A client whose values are JSON. A synchronous Standard Schema gives their type, and checks reads and writes.
-   *
-   * @example
-   *   const colors = client.json<string[]>();
-   *   await colors.put("colors", ["red", "green"]);
-   */
+  /** A client whose values are JSON. A synchronous Standard Schema gives their type, and checks reads and writes. */
   json<T = unknown>(schema?: Schema<T>): Client<T> {
     refuseSurplus(arguments, 1);
     const format = arguments.length === 0 ? ANY_JSON : jsonFormat(check.schema(schema, "schema"));
@@ -181,8 +175,7 @@ export class Client<Value = string> {
    *     else throw error;
    *   }
    *
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
-   *   still.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
    * @throws `SYNOD_ERR_PRECONDITION` if the key's revision is not `prevRevision`.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
@@ -213,12 +206,10 @@ export class Client<Value = string> {
    * @example
    *   const { value } = await client.json<number>().update("visits", (count = 0) => count + 1);
    *
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. Another `update` could apply the
-   *   change twice.
-   * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, if conflicts or an outage last until the timeout. Nothing
-   *   was changed.
-   * @throws `SYNOD_ERR_BAD_VALUE` if the stored value does not fit the client's format, or the new one does not fit its
-   *   schema.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. Another `update` could apply it twice.
+   * @throws `SYNOD_ERR_TIMEOUT` or another `retryable` error, after lasting conflicts or an outage. Nothing was
+   *   changed.
+   * @throws `SYNOD_ERR_BAD_VALUE` if the stored value does not fit the format, or the new one the schema.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
    * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.
    */
@@ -240,8 +231,7 @@ export class Client<Value = string> {
    * @example
    *   const { deleted } = await client.delete({ prefix: "jobs/" });
    *
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
-   *   still.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
    * @throws `SYNOD_ERR_PRECONDITION` if the key's revision is not `prevRevision`.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
@@ -295,9 +285,6 @@ export class Client<Value = string> {
    * Reads one page of a prefix or a range, at one revision and by default linearizably. Use it to count, sort or filter
    * keys, and `list` to get all of them.
    *
-   * @example
-   *   const { count } = await client.range("users/", { only: "count" });
-   *
    * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
    * @throws `SYNOD_ERR_BAD_VALUE` if a stored value does not fit the client's format.
    * @throws `SYNOD_ERR_COMPACTED` if `revision` is no longer in the history.
@@ -326,11 +313,10 @@ export class Client<Value = string> {
    *     then: [{ put: "seats/13", value: "ben" }, { delete: "waiting/ben" }],
    *   });
    *
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
-   *   still.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
-   * @throws `SYNOD_ERR_RESULT_LOST` if the transaction was executed, but what it read cannot be returned. Do not repeat
-   *   it.
+   * @throws `SYNOD_ERR_RESULT_LOST` if the transaction was executed, but its reads are lost. Do not repeat
+   * it.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.
    * @throws `SYNOD_ERR_NO_SUCH_LEASE` if the `lease` of a put has ended. No step is executed.
    * @throws `SYNOD_ERR_NO_SPACE` if the cluster's memory or disks stay full until the timeout.
@@ -353,8 +339,8 @@ export class Client<Value = string> {
    *     if (change.type === "put") console.log(change.key, change.value);
    *   }
    *
-   * @throws `SYNOD_ERR_COMPACTED` in the loop, if changes that it needs are no longer in the history. Not with
-   *   `current`.
+   * @throws `SYNOD_ERR_COMPACTED` in the loop, if changes that it needs were compacted. Not with
+   * `current`.
    * @throws `SYNOD_ERR_OTHER_CLUSTER` in the loop, if the cluster was replaced, as by a restore. Not with `current`.
    * @throws `SYNOD_ERR_BAD_VALUE` in the loop, if a new value does not fit the client's format.
    */
@@ -372,8 +358,7 @@ export class Client<Value = string> {
    *   console.log(config.get("config/color"));
    *
    * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.
-   * @throws `SYNOD_ERR_BAD_VALUE` if an existing value does not fit the client's format. A later one sets the mirror's
-   *   `error`.
+   * @throws `SYNOD_ERR_BAD_VALUE` if an existing value does not fit the format. A later one sets `mirror.error`.
    */
   mirror(prefix: Bytes | RangeName, options: CallOptions & OwnKeysOption = {}): Promise<Mirror<Value>> {
     return traceCall(this.#scope, "mirror", arguments, 2, (scope) =>

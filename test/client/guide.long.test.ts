@@ -36,7 +36,7 @@ afterAll(async () => {
 });
 
 function programOf(snippet: string): string {
-  return (snippet.startsWith(CONNECT) ? snippet : CONNECT + snippet).replaceAll(
+  return (snippet.includes("new SynodClient") ? snippet : CONNECT + snippet).replace(
     "127.0.0.1:7400",
     cluster.endpoints.join(),
   );

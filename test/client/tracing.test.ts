@@ -86,7 +86,7 @@ it.each(Object.entries(HOLDS))("the function of %s runs under the span of its lo
   const others = spans()
     .slice(2)
     .map(({ kind, status }) => [kind, status.code]);
-  expect(others).toEqual(Array(locks + 3).fill([SpanKind.INTERNAL, SpanStatusCode.UNSET]));
+  expect(others).toEqual(Array.from({ length: locks + 3 }, () => [SpanKind.INTERNAL, SpanStatusCode.UNSET]));
 });
 
 it("a waiter stays in its own trace when another caller hands the lock over", async () => {

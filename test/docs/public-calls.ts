@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../tools/harness/paths.ts";
-import { type Part, partsOf } from "../../tools/reference/public-names.ts";
+import { markdownOf, type Part, partsOf } from "../../tools/reference/public-names.ts";
 
 const [EXPORTED = ""] = readFileSync(join(ROOT, "docs/reference/client-reference.md"), "utf8").split(
   "## Types that are not exported",
@@ -13,7 +13,11 @@ function declarationsIn(section: string): (Part & { name: string })[] {
   const [, name = "", before = "", code = "", after = ""] = /^`(.*?)`(.*?)```ts\n(.*?)```(.*)/s.exec(section) ?? [];
   if (!code.startsWith("interface")) return [{ name, code, comment: (before + after).trim() }];
   const members = partsOf(code.slice(code.indexOf("{\n") + 2).replaceAll(/^ {2}/gm, ""));
-  return members.map((member) => ({ ...member, name: `${name}.${/^\w+/.exec(member.code)?.[0]}` }));
+  return members.map((member) => ({
+    code: member.code,
+    comment: markdownOf(member.comment),
+    name: `${name}.${/^\w+/.exec(member.code)?.[0]}`,
+  }));
 }
 
 /** The functions, constructors and methods of all entry points, with what their doc comments say. */

@@ -56,7 +56,8 @@ export function packClient(destination: string): Promise<string> {
 }
 
 async function writeCode(outDir: string): Promise<void> {
-  const paths = { ws: "./ws.cjs" };
+  // Editors read the doc comments from index.d.ts, so the two bundles need no copies of them.
+  const shared = { paths: { ws: "./ws.cjs" }, comments: { jsdoc: false } };
   await build({
     root: ROOT,
     configFile: false,
@@ -70,8 +71,8 @@ async function writeCode(outDir: string): Promise<void> {
         // The client shares some files with the members, but needs little of what those files import.
         treeshake: { moduleSideEffects: false },
         output: [
-          { format: "es", entryFileNames: "index.mjs", paths },
-          { format: "cjs", entryFileNames: "index.cjs", paths },
+          { format: "es", entryFileNames: "index.mjs", ...shared },
+          { format: "cjs", entryFileNames: "index.cjs", ...shared },
         ],
       },
     },

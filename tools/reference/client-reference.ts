@@ -1,7 +1,7 @@
 import synod from "../../package.json" with { type: "json" };
 import { declarationsOf } from "./declarations.ts";
 import { formatted } from "./format.ts";
-import { type Declaration, exportsOf, mentionedBy, partsOf } from "./public-names.ts";
+import { type Declaration, exportsOf, markdownOf, mentionedBy, partsOf } from "./public-names.ts";
 
 const INTRODUCTION = `# Client reference
 
@@ -44,7 +44,7 @@ const linkTo = ({ name }: Declaration): string => `[\`${name}\`](#${name.toLower
 const block = (code: string): string => `\`\`\`ts\n${code.replaceAll(/readonly (?=\w+\??:)/g, "")}\n\`\`\``;
 
 function sectionOf({ name, kind, comment, code }: Declaration): string[] {
-  if (kind === "function") return [`### \`${name}\``, block(code), comment];
+  if (kind === "function") return [`### \`${name}\``, block(code), markdownOf(comment)];
   if (kind !== "class") return [`### \`${name}\``, comment, block(code)];
   const [head = "", ...lines] = code.split("\n");
   const members = partsOf(lines.map((line) => line.slice(2)).join("\n")).flatMap((member) => {
@@ -52,7 +52,7 @@ function sectionOf({ name, kind, comment, code }: Declaration): string[] {
     const [, memberName] = /^(?:readonly |get |static )*(\w+)[?:(<]/.exec(member.code) ?? [];
     if (memberName === undefined) return [];
     const title = memberName === "constructor" ? `new ${name}` : `${name}.${memberName}`;
-    return [`#### \`${title}\``, block(member.code), member.comment];
+    return [`#### \`${title}\``, block(member.code), markdownOf(member.comment)];
   });
   return [`### \`${name}\``, block(head.replace(/ \{$/, "")), comment, ...members];
 }

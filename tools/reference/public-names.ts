@@ -22,13 +22,13 @@ const HEAD = /^(?:export )?(?:declare )?((class|interface|type|function|const) (
 
 export function partsOf(text: string): Part[] {
   return [...text.matchAll(PART)].map(([, comment = "", code = ""]) => ({
-    comment: markdownOf(comment.replaceAll(/^ \* ?/gm, "")),
+    comment: comment.replaceAll(/^ \* ?/gm, "").trim(),
     code,
   }));
 }
 
 /** Turns the `@throws` tags of a doc comment into a list, and puts its `@example` last. */
-function markdownOf(comment: string): string {
+export function markdownOf(comment: string): string {
   const [description = "", ...tags] = comment.split(/^(?=@\w)/m);
   const textsOf = (name: string): string[] =>
     tags.filter((tag) => tag.startsWith(name)).map((tag) => tag.slice(name.length));

@@ -39,8 +39,7 @@ export interface LockHandle {
    * Changes the value that `leader` returns. The fencing token stays the same.
    *
    * @throws `SYNOD_ERR_LOCK_LOST` if the lock is lost or released.
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
-   *   still.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
    */
   proclaim(value: string, options?: CallOptions): Promise<void>;
@@ -103,8 +102,7 @@ export interface Registration<Value = string> extends AsyncDisposable {
    * Changes the value. If the key is lost just now, it comes back with the new value.
    *
    * @throws `SYNOD_ERR_CLOSED` if the registration has ended.
-   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write was sent, but no response came. It may have happened, or may
-   *   still.
+   * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the write got no response. It may take effect, even later.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.
    */
   update(value: Value, options?: SignalOption): Promise<void>;
