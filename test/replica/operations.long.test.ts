@@ -34,7 +34,7 @@ it("the guide's program runs", async () => {
 
 it("the guide's rolling update changes the behaviour once all members have it", async () => {
   const { folder, start, startThree } = await plan("a", "b", "c");
-  const [old, next] = [await fromGuide(folder, 0), await fromGuide(folder, 2)];
+  const [old, next] = [await fromGuide(folder, 0), await fromGuide(folder, 3)];
   const all = await startThree(old);
   let score = 0;
   const steps = [
@@ -80,7 +80,7 @@ it("a state that differs is mended once, then raises the alarm, and a rollback e
 
 it("a member that lost its disk returns from the user's snapshot, and a broken restore harms no folder", async () => {
   const { folder, start, startThree } = await plan("a", "b", "c");
-  const words = { ...(await fromGuide(folder, 3)), queries: { all: (state: unknown) => state } };
+  const words = { ...(await fromGuide(folder, 4)), queries: { all: (state: unknown) => state } };
   const padded = { ...words, apply: (state, [word], context) => words.apply(state, word, context) } satisfies Machine<
     unknown,
     unknown[]
@@ -168,7 +168,7 @@ it("a close in the middle of an entry saves the whole entry", async () => {
 
 it("synod recover and synod fork export read the last folder with the user's module", async () => {
   const cluster = await plan("a", "b", "c");
-  const board = await fromGuide(cluster.folder, 2);
+  const board = await fromGuide(cluster.folder, 3);
   const old = await cluster.startThree(board);
   await old[0].execute({ player: "ada", points: 3 });
   await Promise.all(old.map((replica) => replica.close()));
@@ -194,4 +194,11 @@ it("a slow apply causes a snapshot although the log is small, so that a restart 
   const replica = await start(slow, "a", { memoryMib: 192 });
   await Promise.all(Array.from({ length: 100 }, () => replica.execute(1, { timeoutMs: 60_000 })));
   await expect.poll(() => globSync("**/*.snap", { cwd: folder })).not.toEqual([]);
+});
+
+it("the guide's shop keeps copies of its cart", async () => {
+  const { folder, start } = await plan("a");
+  const shop = await start({ ...(await fromGuide(folder, 2)), queries: { all: (state: unknown) => state } }, "a");
+  for (const item of ["tea", "milk"]) await shop.execute(item);
+  expect(await shop.query.all()).toMatchObject({ history: [{ items: [] }, { items: ["tea"] }] });
 });
