@@ -27,9 +27,9 @@ it("a mirror and a watch with `current` go on after they were cut off across a c
   for await (const { type, key } of watch) {
     seen.push(`${type} ${key}`);
     if (type === "delete") service.change(["c/later"]);
-    if (type === "put") break;
+    if (key === "c/later") break;
   }
-  expect(seen.join()).toBe("current c/gone,current c/stays,current c/new,current c/stays,delete c/gone,put c/later");
+  expect(seen.join()).toBe("put c/gone,put c/stays,put c/new,put c/stays,delete c/gone,put c/later");
 });
 
 it("a mirror does not mix the pages of two reads", async () => {

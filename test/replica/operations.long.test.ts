@@ -176,7 +176,7 @@ it("synod recover and synod fork export read the last folder with the user's mod
   const data = ["--data", join(cluster.folder, "a")];
   expect(await synod(cluster, "recover", ...data)).toContain("--machine");
   expect(await synod(cluster, "recover", ...data, "--machine", "missing.ts")).toContain("SYNOD_ERR_BAD_REQUEST");
-  data.push("--machine", join(cluster.folder, "2.mts"));
+  data.push("--machine", join(cluster.folder, "3.mts"));
   expect(await synod(cluster, "fork", "export", ...data)).toContain("'ada' => 3");
   expect(await synod(cluster, "recover", ...data, "--peers", cluster.peers, "--yes")).toMatch(/^0\n/);
   const [, , c] = await cluster.startThree(board);
