@@ -41,7 +41,7 @@ scheduleReport(Date.now());
 await synod.sharePartitions("workers", PARTITIONS, async ({ partition, client, signal, token }) => {
   console.log(`${replica} owns partition ${partition}.`);
   for await (const { type, key } of client.watch(`jobs/${partition}/`, { current: true, signal })) {
-    if (type !== "put") continue;
+    if (type === "delete") continue;
     await deliver(partition, key, token);
     // This write works while the replica drains. The cluster refuses it once another replica can own the partition.
     await client.delete(key);
