@@ -15,7 +15,7 @@ export interface ClientOptions {
   readonly endpoints?: readonly string[];
   /** For a secure cluster. Default: the folder in the environment variable SYNOD_CREDENTIALS. `false` means none. */
   readonly credentials?: Credentials | false | undefined;
-  /** Timeout for a call, including retries. Default: 10 s. Granting or revoking a lease takes five minutes at most. */
+  /** Timeout for a call, including retries. Default: 10 s. */
   readonly timeoutMs?: number;
   /**
    * How many calls the client sends before it waits for a response. Default: 1,024, at most 4,000. Further calls wait
