@@ -34,6 +34,8 @@ const BACK_OFF = { firstMs: 10, mostMs: 250 };
 const CLOSE_GRACE_MS = 1000;
 /** A session is replaced after this rest, because the cluster may end it, and could then not recognize a retry. */
 const SESSION_REST_MS = 60_000;
+/** A burst has ended after this pause. It is short, because it keeps a script alive that has nothing else to do. */
+const BURST_PAUSE_MS = 50;
 /** A retry runs again once the cluster has forgotten its idempotency key. The other half is for a slow last attempt. */
 const KEYED_TIMEOUT_MS = LIMITS.idempotencyWindowMs.value / 2;
 
@@ -114,6 +116,7 @@ export class Calls {
   #wasServed = false;
   #openingSession = false;
   #cancelOpening: () => void = () => {};
+  #cancelAcknowledgement: () => void = () => {};
   #closed: Promise<void> | null = null;
 
   constructor(options: ClientOptions) {
@@ -176,6 +179,7 @@ export class Calls {
     this.#cancelOpening();
     const closed = new SynodError("SYNOD_ERR_CLOSED");
     for (const operation of this.#operations.toArray()) operation.abort(closed, "The client was closed.");
+    this.#cancelAcknowledgement();
     this.#closeSession();
     await this.#connector.close(CLOSE_GRACE_MS).then(keepProcessAlive());
   }
@@ -226,7 +230,7 @@ export class Calls {
         place.leave();
         if (operation.failures > 0) this.#pausing.delete(operation);
         stopListening?.();
-        if (operation.session?.hasEndedBurst === true) this.clock.schedule(0, () => this.#acknowledgeBurst());
+        if (operation.session?.hasEndedBurst === true) this.#planAcknowledgement();
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome instanceof Aborted) reject(outcome.reason);
         else resolve(outcome);
@@ -372,10 +376,14 @@ export class Calls {
     });
   }
 
+  #planAcknowledgement(): void {
+    this.#cancelAcknowledgement();
+    this.#cancelAcknowledgement = this.clock.schedule(BURST_PAUSE_MS, () => this.#acknowledgeBurst());
+  }
+
   /**
-   * Lets the cluster drop the results of a burst, unless the caller has gone on writing, which does the same. It does
-   * not wait for further writes, because a script may be about to exit. If this write is lost, the next one takes its
-   * place.
+   * Lets the cluster drop the results of a burst, unless the caller has gone on writing, which does the same. If this
+   * write is lost, the next one takes its place.
    */
   #acknowledgeBurst(): void {
     const [session, connection] = [this.#session, this.#connector.current];

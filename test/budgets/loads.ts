@@ -51,9 +51,9 @@ export const LOADS: readonly Load[] = [
   ...throughBoth("lock and release", 20, (client) => client.withLock("name", () => {}, HOLDER)),
   ...throughBoth("put with a TTL", 100, (client) => client.put(keyOf(0), "v".repeat(256), { ttlMs: 60_000 })),
   {
-    name: "100 puts at once and 50 ms of rest",
+    name: "100 puts at once and 100 ms of rest",
     times: 20,
-    work: (client, cluster) => hundred((index) => put(client, index)).then(() => cluster.sleep(50)),
+    work: (client, cluster) => hundred((index) => put(client, index)).then(() => cluster.sleep(100)),
   },
   { name: "idle minute", work: minute },
   {
