@@ -1,8 +1,16 @@
 import { Agent } from "node:https";
 import { expect, it, onTestFinished } from "vitest";
+import { Program } from "../../tools/harness/program.ts";
+import { ca } from "../security/access/secure-cluster.ts";
 import { atOnce, ChartMember, inParallel, limitsReachedBy, type Workload } from "./chart-member.ts";
 
 const KB = "x".repeat(1_000);
+
+/** One process stands for 300 scripts, because starting Node.js would take most of the time. */
+const SCRIPTS = `
+  import { SynodClient } from ${JSON.stringify(new URL("../../src/index.ts", import.meta.url))};
+  for (let run = 0; run < 300; run++) await new SynodClient(JSON.parse(process.env.OPTIONS)).put("runs", "x");
+`;
 
 /** The larger workloads. Several check a number under "Connections and watches" in docs/reference/limits.md. */
 const WORKLOADS: Record<string, Workload> = {
@@ -10,6 +18,14 @@ const WORKLOADS: Record<string, Workload> = {
 
   "250 addresses connect at the same moment": (member) =>
     atOnce(250, (pod) => member.call(`PUT /v1/kv/${pod}`, KB, new Agent({ localAddress: `127.0.1.${pod + 1}` }))),
+
+  "900 scripts write a key and exit without close()": async ({ url, token }) => {
+    const OPTIONS = JSON.stringify({ endpoints: [url], credentials: { ca: ca.cert, token }, timeoutMs: 60_000 });
+    await inParallel(2, 3, async () => {
+      const scripts = new Program([process.execPath, "--input-type=module", "--eval", SCRIPTS], { OPTIONS });
+      expect(await scripts.ended, scripts.output).toBe(0);
+    });
+  },
 
   "800 watches are open over HTTP": (member) =>
     inParallel(50, 800, async () => {

@@ -1,8 +1,6 @@
 import { Agent } from "node:https";
 import { expect, it, onTestFinished } from "vitest";
 import type { SynodClient } from "../../src/index.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { ca } from "../security/access/secure-cluster.ts";
 import { atOnce, type ChartMember, inParallel, limitsReachedBy, podToken, type Workload } from "./chart-member.ts";
 
 const KB = "x".repeat(1_000);
@@ -14,17 +12,12 @@ async function startPod(member: ChartMember, pod: number): Promise<SynodClient> 
   return client;
 }
 
-/** One process stands for 300 scripts, because starting Node.js would take most of the time. */
-const SCRIPTS = `
-  import { SynodClient } from ${JSON.stringify(new URL("../../src/index.ts", import.meta.url))};
-  for (let run = 0; run < 300; run++) await new SynodClient(JSON.parse(process.env.OPTIONS)).put("runs", "x");
-`;
-
 const WORKLOADS: Record<string, Workload> = {
   "300 HTTPS puts arrive at the same moment": (member) => atOnce(300, (key) => member.call(`PUT /v1/kv/${key}`, KB)),
 
   "a Deployment of 300 pods restarts behind one address": async (member) => {
-    const old = await atOnce(300, (pod) => startPod(member, pod));
+    const old: SynodClient[] = [];
+    await inParallel(20, 300, async (pod) => old.push(await startPod(member, pod)));
     await atOnce(300, (pod) => Promise.all([old[pod]?.close(), startPod(member, 300 + pod)]));
   },
 
@@ -34,14 +27,6 @@ const WORKLOADS: Record<string, Workload> = {
       await client.put(`${key}`, KB);
       await client.close();
     }),
-
-  "900 scripts write a key and exit without close()": async ({ url, token }) => {
-    const OPTIONS = JSON.stringify({ endpoints: [url], credentials: { ca: ca.cert, token }, timeoutMs: 60_000 });
-    await inParallel(2, 3, async () => {
-      const scripts = new Program([process.execPath, "--input-type=module", "--eval", SCRIPTS], { OPTIONS });
-      expect(await scripts.ended, scripts.output).toBe(0);
-    });
-  },
 
   "1,200 HTTP clients each leave an idle connection": (member) =>
     inParallel(50, 1_200, (key) => {
