@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import WebSocket from "ws";
-import { busyError } from "../base/busy-errors.ts";
+import { limitError } from "../base/limit-errors.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
@@ -274,7 +274,7 @@ export class ClientConnection {
     if (this.#stopping !== null) return this.#stopping;
     if (this.#closed || this.#retired) return new SynodError("SYNOD_ERR_UNREACHABLE", `${this.url}: ${this.#reason}.`);
     if (this.#pending.size < MAX_OUTSTANDING) return null;
-    return busyError("linkRequests");
+    return limitError("linkRequests");
   }
 
   #add(pending: Pending): number {

@@ -1,7 +1,7 @@
 // The seam between the engine and what it replicates. README.md explains how to write a machine.
 import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import type { RefusingLimit } from "../base/busy-errors.ts";
+import type { RefusingLimit } from "../base/limit-errors.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 
 /** The first byte of an encoded command or result is its code. A machine may use the codes below this one. */

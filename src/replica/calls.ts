@@ -1,4 +1,4 @@
-import { busyError } from "../base/busy-errors.ts";
+import { limitError } from "../base/limit-errors.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Clock } from "../base/time/clock.ts";
@@ -196,5 +196,5 @@ export class Calls<Command = unknown, Result = unknown, Q = unknown> extends Ret
 function errorOf(outcome: Outcome): SynodError {
   if (outcome instanceof SynodError) return outcome;
   if (!("code" in outcome)) return new SynodError("SYNOD_ERR_INTERNAL");
-  return outcome.limit === undefined ? new SynodError(outcome.code) : busyError(outcome.limit, outcome.code);
+  return outcome.limit === undefined ? new SynodError(outcome.code) : limitError(outcome.limit, outcome.code);
 }

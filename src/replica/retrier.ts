@@ -1,4 +1,4 @@
-import { busyError } from "../base/busy-errors.ts";
+import { limitError } from "../base/limit-errors.ts";
 import { DEFAULT_REPLICA_TIMEOUT_MS } from "../base/defaults.ts";
 import { LIMITS } from "../base/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
@@ -45,8 +45,8 @@ export class Retrier {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (this.#refusal !== null) throw this.#refusal;
-      if (this.#open.size >= LIMITS.replicaCalls.value) throw busyError("replicaCalls");
-      if (this.#bytes + bytes > LIMITS.replicaCallBytes.value) throw busyError("replicaCallBytes");
+      if (this.#open.size >= LIMITS.replicaCalls.value) throw limitError("replicaCalls");
+      if (this.#bytes + bytes > LIMITS.replicaCallBytes.value) throw limitError("replicaCallBytes");
       let [failures, last] = [0, undefined as SynodError | undefined];
       let stopPause: Cancel | undefined;
       const expire = (): void => call.fail(last ?? new SynodError("SYNOD_ERR_TIMEOUT"));

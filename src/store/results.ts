@@ -1,4 +1,4 @@
-import type { RefusingLimit } from "../base/busy-errors.ts";
+import type { RefusingLimit } from "../base/limit-errors.ts";
 import { atLimit } from "../base/limit-reached.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";

@@ -6,7 +6,7 @@ import { LIMITS } from "../../src/base/limits.ts";
 
 const UNREPORTED = {
   "only pages or queues": ["answerBytes", "listedWatches", "listedLeases", "runningReads"],
-  "ends what nobody uses": ["idempotencyWindowMs", "sessionIdleMs"],
+  "ends what nobody uses": ["idempotencyWindowMs", "sessionIdleMs", "sessions"],
   "bounds an option": ["highestRequestBytes", "highestTxnOps", "bcryptCost"],
   "is the syntax of a parameter": ["idempotencyKeyBytes", "rangeLimit"],
   "is reported through a variable, which shares.test.ts checks": [
@@ -15,6 +15,7 @@ const UNREPORTED = {
     "keptBytes",
     "sessionResults",
   ],
+  "is reported through a variable, which refusals.test.ts checks": ["idempotencyKeys", "sessionWindow"],
   "throws in the program that runs the member": [
     "dataBytes",
     "dataDepth",
@@ -30,9 +31,7 @@ it("every limit is reported somewhere in the source, or has a reason why not", (
   )
     .map((file) => readFileSync(file, "utf8"))
     .join("");
-  const reports = source
-    .match(/(atLimit|busyAtLimit|limitReached|limits\.report|exceededLimit|Turns|toBytes)\(\s*.*/g)
-    ?.join();
+  const reports = source.match(/([aA]tLimit|limitReached|limits\.report|exceededLimit|Turns|toBytes)\(\s*.*/g)?.join();
   const silent = Object.keys({ ...LIMITS, ...OTHER_LIMITS }).filter((name) => !reports?.includes(`"${name}"`));
   expect(silent.sort()).toEqual(Object.values(UNREPORTED).flat().sort());
 });

@@ -1,6 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { refusalError } from "../../src/api/refusal.ts";
 import { ByteReader } from "../../src/base/codec/byte-reader.ts";
+import { onLimitReached } from "../../src/base/limit-reached.ts";
 import { encodeCommand, NO_RETRY } from "../../src/store/commands.ts";
 import { encodeOwner, NOBODY, type Owner } from "../../src/store/owners/owner.ts";
 import { encodeResult, readResult } from "../../src/store/results.ts";
@@ -30,11 +31,15 @@ test.each<[RegExp, Partial<Owner>, (number: number, machine: Machine) => Uint8Ar
   ],
 ])("a refusal by the state reaches the caller with its limit and advice: %s", (text, rule, commandOf) => {
   const machine = new Machine({ maxSessionResults: 1_024, maxIdempotencyKeys: 12_000 });
+  const reported: string[] = [];
+  onTestFinished(onLimitReached((limit) => reported.push(limit)));
   const owner = encodeOwner({ ...NOBODY, name: "app", ...rule });
   for (let number = 1; number < 20_000; number++) {
     const sent = encodeResult(machine.apply(Buffer.concat([owner, commandOf(number, machine)])));
     const result = readResult(new ByteReader(sent));
-    if (result.type === "refused") return expect(refusalError(result).message).toMatch(text);
+    if (result.type !== "refused") continue;
+    expect(reported).toEqual([result.limit]);
+    return expect(refusalError(result).message).toMatch(text);
   }
   expect.fail("no command was refused");
 });

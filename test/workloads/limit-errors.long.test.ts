@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
-import { busyError } from "../../src/base/busy-errors.ts";
+import { limitError } from "../../src/base/limit-errors.ts";
 import { type ClientOptions, SynodClient } from "../../src/index.ts";
 import { Ledger } from "../../src/net/ledger/ledger.ts";
 import type { ApiOptions } from "../../src/server/http/server.ts";
@@ -60,9 +60,9 @@ async function fullOfClients(options: Partial<ApiOptions>): Promise<string> {
 
 async function refusingRequests(): Promise<string> {
   const { url, service } = await startApi();
-  service.refuse = () => busyError("pendingWrites");
+  service.refuse = () => limitError("pendingWrites");
   service.watch = () => {
-    throw busyError("pendingWrites");
+    throw limitError("pendingWrites");
   };
   return url;
 }

@@ -1,4 +1,4 @@
-import { isRefusingLimit } from "../../base/busy-errors.ts";
+import { isRefusingLimit } from "../../base/limit-errors.ts";
 import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { mix, mixInteger } from "../../base/codec/digest.ts";

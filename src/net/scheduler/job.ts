@@ -1,4 +1,4 @@
-import { busyError } from "../../base/busy-errors.ts";
+import { limitError } from "../../base/limit-errors.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -12,7 +12,7 @@ export const CHEAP_STEPS = 3;
 /** A read that waits for a seat holds only its request. */
 const READ_SEATS = new Seats(LIMITS.runningReads.value, LIMITS.waitingReads.value);
 const GONE = new SynodError("SYNOD_ERR_BUSY", "The member dropped the read, because its client has gone.");
-const CROWDED = busyError("waitingReads");
+const CROWDED = limitError("waitingReads");
 
 /** Work in steps of well under a millisecond. */
 type Steps<T> = Iterator<void, T, undefined>;

@@ -1,5 +1,5 @@
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey } from "jose";
-import { busyAtLimit } from "../../base/busy-errors.ts";
+import { busyAtLimit } from "../../base/limit-errors.ts";
 import { Shares, strangerAt } from "../../base/shares.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";

@@ -1,4 +1,4 @@
-import { busyError } from "../../base/busy-errors.ts";
+import { limitError } from "../../base/limit-errors.ts";
 import type { ChangeBatch, HistoryPosition, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Account } from "../../net/ledger/ledger.ts";
@@ -20,7 +20,7 @@ export function chargedWatch(
   reader: WatchReader,
 ): Watch {
   const bytes = WATCH_BYTES + COPIES_OF_KEYS * (request.start.length + request.end.length);
-  if (!account.mayKeep(bytes)) throw busyError("memory");
+  if (!account.mayKeep(bytes)) throw limitError("memory");
   // Copy the keys, or the watch would keep the whole network buffer alive.
   const keys = { start: new Uint8Array(request.start), end: new Uint8Array(request.end) };
   return new ChargedWatch(account, bytes, reader, (own) => service.watch({ ...request, ...keys }, own));

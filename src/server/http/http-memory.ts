@@ -1,5 +1,5 @@
 import type { FastifyInstance } from "fastify";
-import { busyError } from "../../base/busy-errors.ts";
+import { limitError } from "../../base/limit-errors.ts";
 import type { Account, Ledger } from "../../net/ledger/ledger.ts";
 
 declare module "fastify" {
@@ -21,13 +21,13 @@ export function refuseWithoutRoom(app: FastifyInstance, ledger: Ledger): void {
   });
   app.addHook("preParsing", (request, _reply, payload, done) => {
     const announced = Number(request.headers["content-length"] ?? 0);
-    if (announced > 0 && !request.account.admits(announced)) return done(busyError("memory"));
+    if (announced > 0 && !request.account.admits(announced)) return done(limitError("memory"));
     done(null, payload);
   });
   app.addHook("onSend", (request, reply, payload, done) => {
     if (typeof payload !== "string" && !(payload instanceof Uint8Array)) return done(null, payload);
     const isRead = request.method === "GET" || request.method === "HEAD";
-    if (isRead && reply.statusCode < 400 && !request.account.admits(payload.length)) return done(busyError("memory"));
+    if (isRead && reply.statusCode < 400 && !request.account.admits(payload.length)) return done(limitError("memory"));
     done(null, payload);
   });
 }

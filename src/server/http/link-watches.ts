@@ -1,4 +1,4 @@
-import { busyAtLimit } from "../../base/busy-errors.ts";
+import { busyAtLimit } from "../../base/limit-errors.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_WATCHES } from "../../api/client-protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";

@@ -1,5 +1,5 @@
 import type { FastifyReply } from "fastify";
-import { busyError } from "../../base/busy-errors.ts";
+import { limitError } from "../../base/limit-errors.ts";
 import type { Consistency, Query, QueryResult } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
@@ -20,7 +20,7 @@ export function sendRead<T extends Query["type"]>(
     if (reply.raw.destroyed) return;
     if (outcome instanceof SynodError) return sendError(reply, outcome);
     // Refuse an oversized result before serializing it to JSON, which costs much more than the read itself.
-    if (!account.admits(answerBytes(outcome))) sendError(reply, busyError("memory"));
+    if (!account.admits(answerBytes(outcome))) sendError(reply, limitError("memory"));
     else answer(reply, outcome as QueryResult & { readonly type: T });
   };
   caller.service.read(query, consistency, respond, new Job(laneOf(socket)));

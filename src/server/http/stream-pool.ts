@@ -1,4 +1,4 @@
-import { busyAtLimit } from "../../base/busy-errors.ts";
+import { busyAtLimit } from "../../base/limit-errors.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { Shares } from "../../base/shares.ts";
 import { type Caller, needsNoShare } from "../gate/access-control.ts";

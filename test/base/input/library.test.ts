@@ -226,7 +226,7 @@ it("refuses options that would be ignored next to each other", async () => {
   for (const order of [{ by: "key", descending: true }, { by: "modRevision" }] as const)
     await expect(client.range("a", { after: "b", order })).rejects.toThrow("ascending order of keys");
   await expect(client.withLock("a", () => {}, { lease: "7", ttlMs: 1_000 })).rejects.toThrow("shared lease");
-  await expect(client.put("a", "v", { lease: "7", ttlMs: 1_000 })).rejects.toThrow("neither lease");
+  await expect(client.put("a", "v", { lease: "7", ttlMs: 1_000 })).rejects.toThrow("does not go with lease");
   await expect(client.delete({ prefix: "a" }, { prevRevision: 2 })).rejects.toThrow("only with one key");
 });
 

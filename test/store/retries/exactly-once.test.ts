@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { bytesOfSnapshot, del, inSession, Machine, put, restore, withKey } from "../helpers.ts";
 
 const MINUTE = 60_000;
-const refusedAs = (code: string, revision = 0): unknown => ({ type: "refused", code, revision });
+const refusedAs = (code: string, revision = 0): object => ({ type: "refused", code, revision });
 const PRECONDITION = "SYNOD_ERR_PRECONDITION";
 const MISMATCH = refusedAs("SYNOD_ERR_IDEMPOTENCY_MISMATCH");
 const EXPIRED = refusedAs("SYNOD_ERR_SESSION_EXPIRED");

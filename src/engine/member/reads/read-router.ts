@@ -1,5 +1,5 @@
 import { LIMITS } from "../../../base/limits.ts";
-import { busyAtLimit } from "../../../base/busy-errors.ts";
+import { busyAtLimit } from "../../../base/limit-errors.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";

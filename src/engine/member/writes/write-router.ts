@@ -1,4 +1,4 @@
-import { busyAtLimit } from "../../../base/busy-errors.ts";
+import { busyAtLimit } from "../../../base/limit-errors.ts";
 import { isWithinShare, Shares } from "../../../base/shares.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";

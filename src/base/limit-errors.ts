@@ -51,12 +51,12 @@ const ROWS = {
 };
 
 /** The error that names a limit and says what to do. Use it if the refusal is counted elsewhere, or not at all. */
-export function busyError(limit: RefusingLimit, code: ErrorCode = "SYNOD_ERR_BUSY"): SynodError {
+export function limitError(limit: RefusingLimit, code: ErrorCode = "SYNOD_ERR_BUSY"): SynodError {
   const message = `The limit "${ROWS[limit].what}" is reached, so the request was not executed. ${ADVICE[limit]}`;
   return new SynodError(code, message);
 }
 
-/** Like `busyError`, and counts the refusal in `synod_limits_reached_total`. */
+/** Like `limitError`, and counts the refusal in `synod_limits_reached_total`. */
 export function busyAtLimit(limit: RefusingLimit): SynodError {
-  return atLimit(limit, busyError(limit));
+  return atLimit(limit, limitError(limit));
 }
