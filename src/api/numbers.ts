@@ -13,7 +13,9 @@ export const leaseId = matching<LeaseId>(
 
 /** Throws `SYNOD_ERR_TTL` for a number that cannot be a TTL. The cluster checks the lower bound. */
 export const ttl = described({ type: "integer", minimum: MIN_TTL_MS, maximum: MAX_TTL_MS }, (value, path) => {
-  if (typeof value === "number" && !(Number.isInteger(value) && value >= 0 && value <= MAX_TTL_MS))
+  if (typeof value === "number" && !Number.isInteger(value))
+    throw new SynodError("SYNOD_ERR_TTL", `The TTL must be a whole number of milliseconds, but is ${value}.`);
+  if (typeof value === "number" && !(value >= 0 && value <= MAX_TTL_MS))
     throw atLimit("ttlMs", new SynodError("SYNOD_ERR_TTL"));
   return integer(value, path);
 });

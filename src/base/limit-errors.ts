@@ -3,7 +3,7 @@ import type { ErrorCode } from "./errors/table.ts";
 import { atLimit, type LimitName } from "./limit-reached.ts";
 import { LIMITS } from "./limits.ts";
 
-/** What a caller can do about each limit whose error code, such as `SYNOD_ERR_BUSY`, has several causes. */
+/** The advice for each limit whose error code, such as `SYNOD_ERR_BUSY`, has several causes. */
 const ADVICE = {
   connections: "Reuse one client, and close those that you no longer need. Or raise the member's limit of open files.",
   memory:

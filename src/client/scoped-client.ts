@@ -305,7 +305,8 @@ export class Client<Value = string> {
   /**
    * Changes and reads several keys atomically, and at most once: the steps in `then` if all conditions in `if` hold,
    * those in `else` otherwise. A false condition is no error: `succeeded` says which branch ran. All changes share one
-   * revision. A JSON client cannot have conditions on values.
+   * revision. A JSON client cannot have conditions on values. All steps together return about 1 MiB. A result that was
+   * cut short has `more` set, even that of a `get`.
    *
    * @example
    *   const { succeeded } = await client.transaction({

@@ -288,7 +288,7 @@ export class Calls {
   }
 
   /**
-   * What has recently held up this client, as text to append to a timeout's message. It is empty if the client is
+   * The cause of this client's recent delays, as text to append to a timeout's message. It is empty if the client is
    * connected and no limit has refused it.
    */
   explainDelay(): string {

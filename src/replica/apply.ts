@@ -9,6 +9,9 @@ import type { State } from "./state/state.ts";
 /** The first byte of an outcome. */
 export const [ACCEPTED, REJECTED] = [0, 1];
 
+const USE_CLONE =
+  "structuredClone cannot copy this value. For a part of the state, use clone(value) from synod-replica.";
+
 /** Applies a command, and returns its encoded outcome. It never throws. */
 export function applyCommand(
   machine: Machine,
@@ -45,7 +48,10 @@ export function describe(thrown: unknown): { message: string; name?: string; cod
   const cut = (text: unknown, length: number): string => String(text).slice(0, length).toWellFormed();
   try {
     const { message, name = "Error", code } = Object(thrown) as Record<string, unknown>;
-    const words = message ?? (kindOf(thrown) === "object" ? JSON.stringify(thrown) : thrown);
+    const words =
+      name === "DataCloneError"
+        ? USE_CLONE
+        : (message ?? (kindOf(thrown) === "object" ? JSON.stringify(thrown) : thrown));
     return { message: cut(words, 500), name: cut(name, 64), ...(code !== undefined && { code: cut(code, 64) }) };
   } catch {
     return { message: "The thrown value cannot be printed." };

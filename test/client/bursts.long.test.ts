@@ -26,7 +26,7 @@ it.each<[number, string, (client: Client<string>, key: string) => Promise<unknow
   [50_000, "updates", (client, key) => client.update(key, () => "1")],
   [50_000, "puts with a short TTL", (client, key) => client.put(key, "1", { ttlMs: 1_000 })],
   [1_500, "updates of one key", (client) => client.update("a", () => "1")],
-  [1_500, "locks", (client, key) => client.withLock(key, () => {})],
+  [5_000, "locks", (client, key) => client.withLock(key, (lock) => lock.client.put(key, "1"))],
   [500, "large puts", (client) => client.put("large", LARGE)],
   [5_000, "large gets", (client) => client.get("large").then(() => {})],
 ])("%i concurrent %s succeed, and cost no lock", async (length, _what, call) => {

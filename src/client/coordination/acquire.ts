@@ -6,6 +6,7 @@ import { Contender } from "./lock-waiter.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
 import { END_TIMEOUT_MS, KeptLease, type LeaseContext } from "./lease-keep-alive.ts";
 import type { LeaseOptions, LockOptions } from "../options.ts";
+import { MAX_CALLS } from "../send-and-retry.ts";
 import { untilSuccess, type RetryOptions } from "../until-success.ts";
 
 /** Pause before a contender that lost its place rejoins the queue, in milliseconds. */
@@ -49,7 +50,7 @@ export async function acquire(
       const contender = new Contender(client, { name, limit, value, lease, shared, onlyIfFree: options.waitMs === 0 });
       const place = { lease, contender, shared };
       try {
-        await untilFirst(place, wait, untilWanted);
+        await untilFirst(context, place, wait, untilWanted);
         return place;
       } catch (error) {
         await giveUp(context, place);
@@ -87,18 +88,27 @@ async function cancelGrant({ client }: LeaseContext, { lease, contender }: Place
   await lease.end();
 }
 
-async function untilFirst({ contender, lease }: Place, wait: Wait, untilWanted: Gate): Promise<void> {
+async function untilFirst(
+  { joins }: LeaseContext,
+  { contender, lease, shared }: Place,
+  wait: Wait,
+  untilWanted: Gate,
+): Promise<void> {
   const either = new EitherSignal(wait.signal, lease.lost);
   const { signal } = either;
   const retries = { ...wait.retries, signal };
   try {
-    const isFirst = await untilSuccess(retries, () => untilWanted(signal).then(() => contender.enter(signal)));
+    const isFirst = await untilSuccess(retries, async () => {
+      await untilWanted(signal);
+      return await joins.take("locks", MAX_CALLS, signal, () => contender.enter(signal));
+    });
     if (!isFirst && wait.isNone) throw new SynodError("SYNOD_ERR_LOCK_HELD");
     wait.entered();
     if (!isFirst) await untilSuccess(retries, () => contender.untilFirst(signal));
   } finally {
     either.end();
   }
+  if (!shared) await lease.untilRenewed();
   await lease.confirm();
 }
 

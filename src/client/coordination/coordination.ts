@@ -3,6 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { atMost, type Clock } from "../../base/time/clock.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { CallOptions, LeaseOptions } from "../options.ts";
+import { Turns } from "../turns.ts";
 import { acquire, type AcquireOptions } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { Holdings } from "./holdings.ts";
@@ -14,6 +15,11 @@ import { RegisteredKey, type RegisterOptions } from "./registration.ts";
 
 /** How long a client that has drained waits for its leases to be revoked. After that, they expire. */
 const RELEASE_MS = 2_000;
+/**
+ * The write that joins a lock's queue overtakes the client's other calls, and its TTL counts while it is under way. In
+ * a burst of thousands of locks, more such writes would only use up their TTLs, and delay the writes of the holders.
+ */
+const CONCURRENT_JOINS = 128;
 
 /** Locks, registrations and the leases behind them, for one client. */
 export class Coordination {
@@ -26,7 +32,15 @@ export class Coordination {
   constructor(client: CoordinationClient, clock: Clock, onRetry: (error: SynodError) => void = () => {}) {
     this.holdings = new Holdings(clock, onRetry);
     const { closed } = this.holdings;
-    this.#context = { client, clock, onRetry, closed, pauses: new PauseDetector(clock), leases: new Map() };
+    this.#context = {
+      client,
+      clock,
+      onRetry,
+      closed,
+      pauses: new PauseDetector(clock),
+      leases: new Map(),
+      joins: new Turns(CONCURRENT_JOINS),
+    };
   }
 
   /** The leases that are being renewed. */

@@ -4,6 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { LeaseOptions } from "../options.ts";
+import type { Turns } from "../turns.ts";
 import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { ContenderKeys } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
@@ -43,6 +44,8 @@ export interface LeaseContext {
   readonly onRetry: (error: SynodError) => void;
   /** The leases that are being renewed. */
   readonly leases: Map<LeaseId, KeptLease>;
+  /** Limits how many contenders join the queues of their locks at once. */
+  readonly joins: Turns;
 }
 
 /** When a request was sent: the monotonic time, and the number of pauses before it. */
@@ -157,13 +160,22 @@ export class KeptLease {
   async confirm(): Promise<void> {
     while (!this.held) {
       if (this.#over) throw this.#lost.signal.reason ?? new SynodError("SYNOD_ERR_LOCK_LOST", "The lease was ended.");
-      await new Promise<void>((resolve) => {
-        const stop = this.listen(() => {
-          stop();
-          resolve();
-        });
-      });
+      await this.#renewedOrOver();
     }
+  }
+
+  /** Waits for the renewal that is due, if any. After a slow grant, work must not begin on a nearly spent lease. */
+  async untilRenewed(): Promise<void> {
+    if (!this.#over && this.#msUntil(RENEW_AFTER) <= 0) await this.#renewedOrOver();
+  }
+
+  #renewedOrOver(): Promise<void> {
+    return new Promise((resolve) => {
+      const stop = this.listen(() => {
+        stop();
+        resolve();
+      });
+    });
   }
 
   /** Calls `listener` after each renewal and when the lease is over, until the returned function is called. */

@@ -28,7 +28,7 @@ export async function update<V>(
   const late = new EitherSignal(options.signal);
   let conflicts = 0;
   const cancelTimeout = clock.schedule(left().timeoutMs, () => {
-    const message = `The update ran out of time, after ${conflicts} conflicts with other writers. Nothing was changed.`;
+    const message = `The update ran out of time, after ${conflicts} conflicts with other writers. Nothing was changed. Updates of one key run one at a time, so spread a high rate over several keys.`;
     late.abort(new SynodError("SYNOD_ERR_TIMEOUT", message + raw.calls.explainDelay()));
   });
   const attempts = async (): Promise<{ value: V; revision: number }> => {

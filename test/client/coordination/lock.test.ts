@@ -152,6 +152,28 @@ describe("a lock", () => {
     expect((await locking).token).toBeGreaterThan(other.token);
   });
 
+  it("counts its TTL from the first sending, and is renewed before use if the response was slow", async () => {
+    const { client, coordination } = startProcess();
+    const execute = client.execute.bind(client);
+    let delayMs = 1_000;
+    client.execute = (write) =>
+      execute(write).then((answer) => new Promise((resolve) => clock.schedule(delayMs, () => resolve(answer))));
+    const remaining: number[] = [];
+    for (delayMs of [1_000, 8_000]) {
+      void coordination.lock(`${delayMs}`, { ttlMs: TTL_MS }).then((lock) => remaining.push(lock.remainingMs));
+      await pass(clock, delayMs);
+    }
+    expect(remaining).toEqual([7_500, 8_500]);
+  });
+
+  it("waits in the client while 128 others are being requested", async () => {
+    const { client, coordination } = startProcess();
+    client.network.execute = "swallow";
+    for (let index = 0; index < 200; index++) void coordination.lock(`${index}`);
+    await pass(clock, 0);
+    expect(client.calls.length).toBe(128);
+  });
+
   it("reports its renewals, but not its loss", async () => {
     const { client, coordination } = startProcess();
     const lock = await coordination.lock("backup", { ttlMs: TTL_MS });

@@ -4,6 +4,7 @@ import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
+import { applyCommand, resultOf } from "../../../src/replica/apply.ts";
 import { clone } from "../../../src/replica/machine.ts";
 import { decode, Decoder, encode } from "../../../src/replica/state/encoding.ts";
 import { copy, weigh } from "../../../src/replica/state/plain-data.ts";
@@ -379,4 +380,9 @@ describe("the encoding", () => {
       `"000300000007010000006202060000000501000000060000008000000000100c0d0f070100000061030100000009010000003204010000000702000000c3a907010000006302020000000b05030000000a0100000000"`,
     );
   });
+});
+
+it("names clone when structuredClone fails on a part of the state", () => {
+  const machine = { initial: {}, apply: (state: unknown) => structuredClone(state) };
+  expect(() => resultOf(applyCommand(machine, new State({}), null, {} as never))).toThrow("use clone(value)");
 });
