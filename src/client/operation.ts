@@ -107,7 +107,7 @@ export class Operation {
     this.#encode(token);
   }
 
-  /** Gives up the sequence number of a write that was certainly not executed, so that it can join another session. */
+  /** Gives up the sequence number of a write that was certainly not executed, so that it can take a new one. */
   leaveSession(): void {
     this.#session?.finish(this.#sequence);
     this.#session = null;

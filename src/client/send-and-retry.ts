@@ -250,9 +250,14 @@ export class Calls {
       const isKeyed = work.op === "write" && work.idempotencyKey !== undefined;
       const limitMs = isKeyed ? Math.min(timeoutMs, KEYED_TIMEOUT_MS) : timeoutMs;
       operation.cancelDeadline = this.clock.schedule(limitMs, () => this.#timedOut(operation, limitMs));
-      operation.waitIn(isReserved(work) ? this.#urgent : operation.isRepeatable ? this.#waiting : this.#unnumbered);
+      this.#enqueue(operation);
       this.#pump();
     });
+  }
+
+  #enqueue(operation: Operation): void {
+    if (isReserved(operation.work)) operation.waitIn(this.#urgent);
+    else operation.waitIn(operation.isRepeatable ? this.#waiting : this.#unnumbered);
   }
 
   #troubled(): void {
@@ -423,11 +428,14 @@ export class Calls {
     if (operation.settled) return;
     if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);
     if (!mayRepeat(operation, error)) return operation.settle(error);
+    // Puts that wait for space must not fill the session's window, because the deletes that make space need it too.
+    if (error.code === "SYNOD_ERR_NO_SPACE" && operation.session !== null && !operation.isInDoubt)
+      operation.leaveSession();
     const delayMs = backOffMs(BACK_OFF, operation.failures, this.clock.random());
     this.#pausing.add(operation);
     operation.cancelRetry = this.clock.schedule(delayMs, () => {
       this.#pausing.delete(operation);
-      operation.waitIn(isReserved(operation.work) ? this.#urgent : this.#waiting);
+      this.#enqueue(operation);
       this.#pump();
     });
   }

@@ -1,4 +1,5 @@
 import { atLimit } from "../base/limit-reached.ts";
+import { LIMITS } from "../base/limits.ts";
 import { assert } from "../base/codec/assert.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import { STORE_IDENTITY } from "../base/codec/formats.ts";
@@ -42,7 +43,7 @@ import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
 import { weightOfCommand } from "./transactions/weight.ts";
 import { CALLER_CODE, callerOf, withoutCaller } from "./etcd-users/caller.ts";
-import { applyUserRules } from "./etcd-users/check-rights.ts";
+import { applyUserRules, isReadOnly } from "./etcd-users/check-rights.ts";
 import type { TokenTable } from "./etcd-users/token-table.ts";
 import type { Users } from "./etcd-users/user-table.ts";
 import { type ArchiveTable, markOf } from "./archive-table.ts";
@@ -50,9 +51,10 @@ import { type ArchiveTable, markOf } from "./archive-table.ts";
 /** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
 const LOG_BYTES_PER_SCANNED_KEY = 4;
 /**
- * One advance of log time ends at most this many leases, and the next one continues. Otherwise a cache whose keys all
+ * Expired leases end at this rate of log time, however often the leader advances it. Otherwise a cache whose keys all
  * expire at midnight would hold up the renewals of locks (rule 26, bounded work).
  */
+const EXPIRED_LEASES_PER_MS = 10;
 const EXPIRED_LEASES_PER_COMMAND = 10_000;
 
 /** The store as a machine on the engine. All members of a cluster need the same limits. */
@@ -257,7 +259,11 @@ export class StoreState extends ReplicatedState<StoreResult> {
     const command = withoutCaller(bytes);
     this.#fields.parse(command);
     const { revision, enabled } = this.users;
-    const result = applyUserRules(this.#tables, callerOf(bytes), command);
+    const caller = callerOf(bytes);
+    // etcd lets every user grant leases. One that may write no key must not be able to fill the quota with them.
+    if (this.#fields.code === COMMANDS.grantLease.code && !this.#owner.confined && isReadOnly(this.users, caller))
+      this.#owner = { ...this.#owner, name: `user:${caller.user}`, maxKeptBytes: LIMITS.keptBytes.value };
+    const result = applyUserRules(this.#tables, caller, command);
     if (this.users.revision !== revision || this.users.enabled !== enabled) this.#tables.archive.usersSlot = this.slot;
     return result ?? this.#applyParsed(command);
   }
@@ -403,12 +409,13 @@ export class StoreState extends ReplicatedState<StoreResult> {
   }
 
   /** Ends the leases that have expired. */
-  protected override timeAdvanced(): Steps<void> | null {
-    return this.#tables.leases.firstExpired(this.logTimeMs) && this.#changeKeys(this.#endExpiredLeases());
+  protected override timeAdvanced(elapsedMs: number): Steps<void> | null {
+    const most = Math.min(EXPIRED_LEASES_PER_MS * Math.max(1, elapsedMs), EXPIRED_LEASES_PER_COMMAND);
+    return this.#tables.leases.firstExpired(this.logTimeMs) && this.#changeKeys(this.#endExpiredLeases(most));
   }
 
-  *#endExpiredLeases(): Steps<void> {
-    for (let count = 0; count < EXPIRED_LEASES_PER_COMMAND && this.revision < this.#lastRevision; count++) {
+  *#endExpiredLeases(most: number): Steps<void> {
+    for (let count = 0; count < most && this.revision < this.#lastRevision; count++) {
       const lease = this.#tables.leases.firstExpired(this.logTimeMs);
       if (lease === null) return;
       yield* this.#keys.end(lease.id);

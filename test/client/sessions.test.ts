@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type SynodClient, SynodError } from "../../src/index.ts";
 import { decodeCommand } from "../../src/store/commands.ts";
+import { growsState } from "../../src/store/growth.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { start } from "./start.ts";
 
@@ -92,6 +93,27 @@ describe.each(["its own lease", "a shared lease"])("a wait for a lock on %s that
     await earlier;
     execute(writes[index] as Uint8Array, () => {});
     expect(service.state.counts).toMatchObject({ keys: 0, leases });
+  });
+});
+
+describe("while the cluster has no space", () => {
+  it("puts that keep retrying do not hold up the revocation that makes space", async () => {
+    const { client, service } = await start();
+    const { id } = await client.grantLease(TTL);
+    const execute = service.write.bind(service);
+    service.write = (command, done) =>
+      growsState(command) && service.state.hasDeadlines
+        ? done(new SynodError("SYNOD_ERR_NO_SPACE"))
+        : execute(command, done);
+    await Promise.all([...Array.from({ length: 1_100 }, () => client.put("a", "")), client.revokeLease(id)]);
+    expect(service.state.revision).toBe(1_101);
+  });
+
+  it("a write that got no session asks for one again when it retries", async () => {
+    const { client, service } = await start();
+    service.refuse = (request) => (request <= 2 ? new SynodError("SYNOD_ERR_NO_SPACE") : null);
+    await client.withLock("a", () => {});
+    expect(service.sessionCount).toBe(1);
   });
 });
 

@@ -13,6 +13,9 @@ import { untilSuccess, type RetryOptions } from "../until-success.ts";
 const AGAIN_MS = 100;
 /** How long to wait for the cluster when the caller does not wait for the lock, in milliseconds. */
 const ANSWER_MS = 10_000;
+/** How long a caller that has given up waits for `cancelGrant`, and how long that goes on without it in an outage. */
+const CANCEL_WAIT_MS = 1_000;
+const CANCEL_RETRY_MS = 30_000;
 
 export interface AcquireOptions extends Omit<LockOptions, "lease"> {
   readonly lease?: KeptLease;
@@ -68,7 +71,7 @@ export async function acquire(
 export async function giveUp(context: LeaseContext, place: Place): Promise<void> {
   const { clock } = context;
   const { lease, contender, shared } = place;
-  if (!shared && contender.revision === 0) return atMost(clock, END_TIMEOUT_MS, cancelGrant(context, place));
+  if (!shared && contender.revision === 0) return atMost(clock, CANCEL_WAIT_MS, cancelGrant(context, place));
   // A lost lease may still live, and keep the others waiting. But the cluster is probably away, so do not wait for it.
   if (!shared && lease.keys.isEmpty) return lease.lost.aborted ? void lease.end() : lease.end();
   // Other locks have borrowed this lock's lease. The last of them ends it.
@@ -80,17 +83,23 @@ export async function giveUp(context: LeaseContext, place: Place): Promise<void>
   await atMost(clock, END_TIMEOUT_MS, left);
 }
 
-/** Ends a lease whose grant may still be on its way. A revocation alone could overtake it, and leave the lock taken. */
+/**
+ * Ends a lease whose grant has an unknown outcome. The first revocation usually does it, but could overtake the grant
+ * and leave the lock taken for its TTL. So a second one follows once the grant can no longer be executed.
+ */
 async function cancelGrant({ client }: LeaseContext, { lease, contender }: Place): Promise<void> {
   lease.lose("The wait for the lock has ended.");
   if (!(await contender.mayHaveJoined)) return;
-  await client.settleWrites({ timeoutMs: END_TIMEOUT_MS }).catch(() => {});
-  await lease.end();
+  void lease.end();
+  await client
+    .settleWrites({ timeoutMs: CANCEL_RETRY_MS })
+    .then(() => client.revokeLease(lease.id, { isIdempotent: true }))
+    .catch(() => {});
 }
 
 async function untilFirst(
   { joins }: LeaseContext,
-  { contender, lease, shared }: Place,
+  { contender, lease }: Place,
   wait: Wait,
   untilWanted: Gate,
 ): Promise<void> {
@@ -103,12 +112,13 @@ async function untilFirst(
       return await joins.take("locks", MAX_CALLS, signal, () => contender.enter(signal));
     });
     if (!isFirst && wait.isNone) throw new SynodError("SYNOD_ERR_LOCK_HELD");
-    wait.entered();
-    if (!isFirst) await untilSuccess(retries, () => contender.untilFirst(signal));
+    if (!isFirst) {
+      wait.entered();
+      await untilSuccess(retries, () => contender.untilFirst(signal));
+    }
   } finally {
     either.end();
   }
-  if (!shared) await lease.untilRenewed();
   await lease.confirm();
 }
 

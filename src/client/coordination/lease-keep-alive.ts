@@ -5,7 +5,7 @@ import type { LeaseId } from "../../store/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { LeaseOptions } from "../options.ts";
 import type { Turns } from "../turns.ts";
-import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
+import { EitherSignal, onAbort, orAborted } from "../../base/time/abort-signals.ts";
 import { ContenderKeys } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";
@@ -80,9 +80,9 @@ export class KeptLease {
   #revoked: Promise<unknown> | null = null;
   #cancelRenewal: () => void = () => {};
   #cancelLoss: () => void = () => {};
-  /** The last grant or renewal that was acknowledged. */
+  /** The last grant or renewal that was acknowledged. Before `#isAcknowledged`, the one that is awaited. */
   #sent = NEVER_SENT;
-  #isGranted = false;
+  #isAcknowledged = false;
   #over = false;
 
   /** Grants a lease and starts to renew it. */
@@ -91,11 +91,16 @@ export class KeptLease {
     lease.requesting();
     try {
       await context.client.grantLease(lease, { signal: options.signal });
+      lease.granted();
+      if (!lease.#isAcknowledged)
+        await orAborted(
+          lease.confirm().catch(() => {}),
+          options.signal,
+        );
     } catch (error) {
       lease.#stop();
       throw error;
     }
-    lease.granted();
     return lease;
   }
 
@@ -115,12 +120,18 @@ export class KeptLease {
     this.#sent = sendingNow(this.#context.pauses);
   }
 
-  /** Starts the renewals, once the grant is known to be executed. An earlier renewal could overtake the grant. */
+  /**
+   * Starts the renewals, once the grant is known to be executed. An earlier renewal could overtake the grant. If the
+   * response was so slow that a renewal is due, the lease is held only after that renewal. Otherwise work would begin
+   * on a nearly spent lease.
+   */
   granted(): void {
-    if (this.#over) return;
-    this.#isGranted = true;
+    if (this.#over || this.#context.leases.has(this.id)) return;
     this.#context.leases.set(this.id, this);
-    this.#renewed(this.#sent);
+    if (this.#msUntil(RENEW_AFTER) > 0) return this.#renewed(this.#sent);
+    this.requesting();
+    this.#planLoss();
+    this.#planRenewal(0);
   }
 
   /** Whether the lease certainly exists. False while it is in doubt after a pause. */
@@ -131,7 +142,7 @@ export class KeptLease {
   /** How long `held` stays true without another renewal, in milliseconds. */
   get remainingMs(): number {
     const leftMs = this.#msUntil(LOST_AFTER);
-    return this.#over || !this.#isGranted || this.#inDoubt ? 0 : Math.max(0, leftMs);
+    return this.#over || !this.#isAcknowledged || this.#inDoubt ? 0 : Math.max(0, leftMs);
   }
 
   /**
@@ -160,22 +171,13 @@ export class KeptLease {
   async confirm(): Promise<void> {
     while (!this.held) {
       if (this.#over) throw this.#lost.signal.reason ?? new SynodError("SYNOD_ERR_LOCK_LOST", "The lease was ended.");
-      await this.#renewedOrOver();
-    }
-  }
-
-  /** Waits for the renewal that is due, if any. After a slow grant, work must not begin on a nearly spent lease. */
-  async untilRenewed(): Promise<void> {
-    if (!this.#over && this.#msUntil(RENEW_AFTER) <= 0) await this.#renewedOrOver();
-  }
-
-  #renewedOrOver(): Promise<void> {
-    return new Promise((resolve) => {
-      const stop = this.listen(() => {
-        stop();
-        resolve();
+      await new Promise<void>((resolve) => {
+        const stop = this.listen(() => {
+          stop();
+          resolve();
+        });
       });
-    });
+    }
   }
 
   /** Calls `listener` after each renewal and when the lease is over, until the returned function is called. */
@@ -224,7 +226,7 @@ export class KeptLease {
   }
 
   #paused(): void {
-    if (!this.#isGranted) return;
+    if (!this.#isAcknowledged) return;
     this.#planLoss();
     this.#planRenewal(0);
   }
@@ -261,6 +263,7 @@ export class KeptLease {
 
   #renewed(sent: Sending): void {
     if (this.#over) return;
+    this.#isAcknowledged = true;
     if (sent.ms >= this.#sent.ms) this.#sent = sent;
     this.#planLoss();
     this.#planRenewal(this.#inDoubt ? 0 : this.#msUntil(RENEW_AFTER));

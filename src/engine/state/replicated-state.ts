@@ -85,8 +85,8 @@ export abstract class ReplicatedState<R extends Result = Result> {
   /** Runs after every command, also after the engine's. */
   protected commandEnded(): void {}
 
-  /** Runs when a leader has set log time. Returns the work that this causes, if there is any. */
-  protected timeAdvanced(): Steps<void> | null {
+  /** Runs when a leader has moved log time on, perhaps by 0 ms. Returns the work that this causes, if there is any. */
+  protected timeAdvanced(_elapsedMs: number): Steps<void> | null {
     return null;
   }
 
@@ -341,8 +341,9 @@ export abstract class ReplicatedState<R extends Result = Result> {
     const order = this.compareTimeBallot(ballot);
     if (order < 0) return TIME_ADVANCED;
     this.#timeBallot = ballot;
+    const beforeMs = this.#logTimeMs;
     this.#logTimeMs = Math.max(this.#logTimeMs, timeMs);
-    const steps = this.timeAdvanced();
+    const steps = this.timeAdvanced(this.#logTimeMs - beforeMs);
     return steps === null ? TIME_ADVANCED : resultAfter(steps, TIME_ADVANCED);
   }
 

@@ -8,7 +8,7 @@ import type { StateTables } from "../all-tables.ts";
 import type { Operation, Transaction } from "../transactions/transaction.ts";
 import type { UserCaller } from "./caller.ts";
 import { changeUsers } from "./change-users.ts";
-import type { UserRights } from "./user-table.ts";
+import type { UserRights, Users } from "./user-table.ts";
 
 /**
  * Applies a change to users, or checks the caller's rights for any other command. Returns null if the state machine
@@ -23,6 +23,12 @@ export function applyUserRules(tables: StateTables, caller: UserCaller, command:
   if (typeof rights === "string") return { type: "denied", reason: rights };
   if (rights.root || mayRun(rights, decodeCommand(command), tables.leasedKeys)) return null;
   return { type: "denied", reason: "permissionDenied" };
+}
+
+/** Whether the caller is a user that may write no key. */
+export function isReadOnly(users: Users, caller: UserCaller): boolean {
+  const permissions = users.rightsOf(caller);
+  return typeof permissions !== "string" && !permissions.root && permissions.write.isEmpty;
 }
 
 /** Whether a user without the root role may run this command. */

@@ -34,6 +34,10 @@ export class KeySpans {
     }
   }
 
+  get isEmpty(): boolean {
+    return this.#starts.length === 0;
+  }
+
   /** Whether every possible key of the range is covered. */
   covers(range: KeyRange): boolean {
     const start = byteStringOf(range.start);

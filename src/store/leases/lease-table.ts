@@ -40,6 +40,14 @@ function byExpiry(left: Lease, right: Lease): number {
   return left.endsAtMs - right.endsAtMs || (left.id < right.id ? -1 : left.id > right.id ? 1 : 0);
 }
 
+/** The leases of one kind, and how many of them each owner has. */
+interface LeaseIndex {
+  readonly byExpiry: OrderedMap<Lease, undefined>;
+  readonly counts: Shares;
+}
+
+const newIndex = (): LeaseIndex => ({ byExpiry: orderedMap(byExpiry), counts: new Shares() });
+
 /**
  * The leases that have not ended (rule 25, leases). Log time alone decides when one ends, so all members agree. Log
  * time is rounded down to milliseconds, so a lease ends only when log time is _later_ than its expiry time.
@@ -47,10 +55,8 @@ function byExpiry(left: Lease, right: Lease): number {
 export class LeaseTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
-  readonly #byExpiry: OrderedMap<Lease, undefined> = orderedMap(byExpiry);
-  /** The number of leases of each owner. The two kinds count separately, so that a cache cannot cost a lock. */
-  readonly #explicitOf = new Shares();
-  readonly #implicitOf = new Shares();
+  /** The two kinds are counted and ended separately, so that a cache of keys with TTLs cannot cost or delay a lock. */
+  readonly #kinds = { explicit: newIndex(), implicit: newIndex() };
   #issuedIds = 0;
 
   get size(): number {
@@ -68,7 +74,7 @@ export class LeaseTable implements StateTable {
    */
   exceededLimit(owner: Owner, count: number, kind: "explicit" | "implicit"): "ruleLeases" | "leaseBytes" | null {
     if (count === 0) return null;
-    const total = count + (kind === "implicit" ? this.#implicitOf : this.#explicitOf).of(owner.name);
+    const total = count + this.#kinds[kind].counts.of(owner.name);
     if (kind === "explicit" && total > (owner.maxLeases ?? Infinity)) return "ruleLeases";
     return total * LEASE_BYTES > (owner.maxKeptBytes ?? Infinity) ? "leaseBytes" : null;
   }
@@ -116,8 +122,8 @@ export class LeaseTable implements StateTable {
 
   /** Resets the lease to its full TTL. */
   renew(lease: Lease, logTimeMs: number): void {
-    this.#byExpiry.delete(lease);
-    this.#index({ ...lease, endsAtMs: logTimeMs + lease.ttlMs });
+    this.#indexOf(lease).byExpiry.delete(lease);
+    this.#store({ ...lease, endsAtMs: logTimeMs + lease.ttlMs });
   }
 
   /**
@@ -133,19 +139,23 @@ export class LeaseTable implements StateTable {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
     this.#leases.delete(id);
-    this.#byExpiry.delete(lease);
-    this.#count(lease, -1);
+    this.#indexOf(lease).byExpiry.delete(lease);
+    this.#indexOf(lease).counts.add(lease.owner, -1);
   }
 
   /** The earliest expiry time; Infinity if there is no lease. */
   nextEndMs(): number {
-    return this.#byExpiry.minKey()?.endsAtMs ?? Infinity;
+    const { explicit, implicit } = this.#kinds;
+    return Math.min(explicit.byExpiry.minKey()?.endsAtMs ?? Infinity, implicit.byExpiry.minKey()?.endsAtMs ?? Infinity);
   }
 
-  /** The lease that expired first, or null if none has expired by `logTimeMs`. It stays in the table. */
+  /** The next lease to end, or null if none has expired by `logTimeMs`. It stays in the table. */
   firstExpired(logTimeMs: number): Lease | null {
-    const first = this.#byExpiry.minKey();
-    return first !== undefined && first.endsAtMs < logTimeMs ? first : null;
+    for (const index of [this.#kinds.explicit, this.#kinds.implicit]) {
+      const first = index.byExpiry.minKey();
+      if (first !== undefined && first.endsAtMs < logTimeMs) return first;
+    }
+    return null;
   }
 
   freeze(): FrozenTable {
@@ -182,17 +192,17 @@ export class LeaseTable implements StateTable {
   }
 
   #add(lease: Lease): void {
-    this.#index(lease);
-    this.#count(lease, 1);
+    this.#store(lease);
+    this.#indexOf(lease).counts.add(lease.owner, 1);
   }
 
-  #index(lease: Lease): void {
+  #store(lease: Lease): void {
     this.#leases.set(lease.id, lease);
-    this.#byExpiry.set(lease, undefined);
+    this.#indexOf(lease).byExpiry.set(lease, undefined);
   }
 
-  #count({ owner, implicit }: Lease, change: number): void {
-    (implicit ? this.#implicitOf : this.#explicitOf).add(owner, change);
+  #indexOf({ implicit }: Lease): LeaseIndex {
+    return implicit ? this.#kinds.implicit : this.#kinds.explicit;
   }
 }
 

@@ -159,7 +159,7 @@ describe("a lock", () => {
     client.execute = (write) =>
       execute(write).then((answer) => new Promise((resolve) => clock.schedule(delayMs, () => resolve(answer))));
     const remaining: number[] = [];
-    for (delayMs of [1_000, 8_000]) {
+    for (delayMs of [1_000, 9_000]) {
       void coordination.lock(`${delayMs}`, { ttlMs: TTL_MS }).then((lock) => remaining.push(lock.remainingMs));
       await pass(clock, delayMs);
     }

@@ -136,6 +136,16 @@ test.each([
   expect(reported).toHaveBeenCalledTimes(times);
 });
 
+test.each([
+  ["guest", 16_384],
+  ["alice", 17_000],
+])("only a user that may write no key has a limit on leases: %s gets %i of 17,000", (user, granted) => {
+  const state = protectedState();
+  run(state, "root", change({ kind: "addUser", user: "guest", passwordHash: "hash" }));
+  const results = Array.from({ length: 17_000 }, (_, index) => run(state, user, grantLease(BigInt(index + 3))));
+  expect(results.filter((result) => result === "leaseGranted").length).toBe(granted);
+});
+
 test("a snapshot keeps users, roles and tokens as they were, and both copies evict the same token", () => {
   const state = protectedState();
   for (let index = 0; index < MAX_TOKENS; index++) run(state, "alice", logIn(`t${index}`));
