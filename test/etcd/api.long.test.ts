@@ -3,6 +3,9 @@ import { rm } from "node:fs/promises";
 import { request } from "node:http";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { ClientConnection } from "../../src/client/connection.ts";
+import { endpointUrl } from "../../src/client/endpoint.ts";
+import { encodeCommand } from "../../src/store/commands.ts";
 import { SynodClient } from "../../src/index.ts";
 import { TestCluster, until } from "../../tools/harness/process/cluster.ts";
 import { holdLock } from "../../tools/harness/hold-lock.ts";
@@ -325,3 +328,19 @@ test.skipIf(findEtcd() === null).for([["lock"], ["elect", "theirs"]])(
     await synod.withLock(name, () => {});
   },
 );
+
+test("a put succeeds after the cluster has evicted the member's session", async () => {
+  const put = () => client.call("KV/Put", { key: bytes("evicted"), value: bytes("1") });
+  for (let count = 0; count < 2; count++) await put();
+  const connection = await new Promise<ClientConnection>((resolve) => {
+    const made: ClientConnection = new ClientConnection(endpointUrl(cluster.node(follower).url), {
+      onOpen: () => resolve(made),
+    });
+  });
+  onTestFinished(() => connection.cut("the test has ended"));
+  for (let session = 1; session <= 100; session++)
+    await new Promise((resolve) => connection.write(encodeCommand({ type: "closeSession", session }), resolve));
+  await put();
+  const { kvs } = await client.call("KV/Range", { key: bytes("evicted") });
+  expect(String((kvs as { version: unknown }[])[0]?.version)).toBe("3");
+});
