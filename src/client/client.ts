@@ -37,7 +37,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
    * Does not wait for a connection. If the cluster is unreachable, the calls report that.
    *
    * @example
-   *   await using client = new SynodClient({ endpoints: ["10.0.0.1:7400", "10.0.0.2:7400", "10.0.0.3:7400"] });
+   *   const client = new SynodClient({ endpoints: ["10.0.0.1:7400", "10.0.0.2:7400", "10.0.0.3:7400"] });
    *
    * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong, or neither the options nor the environment name an endpoint.
    */
@@ -61,8 +61,9 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
    * does not come back.
    *
    * @example
-   *   await using lease = await client.keepLease({ ttlMs: 10_000 });
+   *   const lease = await client.keepLease({ ttlMs: 10_000 });
    *   await client.put("workers/a", "busy", { lease: lease.id });
+   *   await lease.close();
    *
    * @throws `SYNOD_ERR_OUTCOME_UNKNOWN` if the grant was sent, but no response came. Such a lease expires with its TTL.
    * @throws `SYNOD_ERR_UNREACHABLE` or another `retryable` error, if the call timed out and nothing was changed.

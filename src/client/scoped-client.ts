@@ -372,7 +372,7 @@ export class Client<Value = string> {
    * is stored. Waits out any outage.
    *
    * @example
-   *   await using registration = await client.register("replicas/a", "10.0.0.1:8080");
+   *   const registration = await client.register("replicas/a", "10.0.0.1:8080");
    *
    * @throws `SYNOD_ERR_CLOSED` if the client closes before the key is stored.
    * @throws `SYNOD_ERR_LOCK_LOST` if the client is fenced by a lock that is no longer held.

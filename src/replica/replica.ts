@@ -29,7 +29,7 @@ export interface ReplicaEvents {
  *
  * @example
  *   const { NAME = "", PEERS = "", KEY = "" } = process.env;
- *   await using replica = await startReplica(counter, { name: NAME, data: "data", peers: PEERS, key: KEY });
+ *   const replica = await startReplica(counter, { name: NAME, data: "data", peers: PEERS, key: KEY });
  *   await replica.ready();
  *
  * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong, the port is taken, or this platform cannot run a member.

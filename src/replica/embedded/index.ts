@@ -10,7 +10,7 @@ export type { Member, MemberOptions };
  *
  * @example
  *   const { NAME = "", PEERS = "", KEY = "" } = process.env;
- *   await using member = await startMember({ name: NAME, data: "data", peers: PEERS, key: KEY });
+ *   const member = await startMember({ name: NAME, data: "data", peers: PEERS, key: KEY });
  *   await member.client.put("greeting", "hello");
  *
  * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong, the port is taken, or this platform cannot run a member.

@@ -87,7 +87,9 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   "an overdraft without any check": { load: () => ({ ...bank, apply: move }), says: /apply must reject/ },
 
   "a misspelt field in some commands": crashing(/reading 'size'/, (state) => Reflect.get(state, "acounts").size),
-  "a clone of a draft in some commands": crashing(/not be cloned/, (state) => structuredClone(state.accounts)),
+  "a clone of a draft in some commands": crashing(/DataCloneError.*use clone\(value\)/, (state) =>
+    structuredClone(state.accounts),
+  ),
   "an inherited name": crashing(/built-ins/, (state) => Object.assign(state.constructor, { ada: 1 })),
   "one object in two places": {
     load: () => noting((state) => state.accounts),
