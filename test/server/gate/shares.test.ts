@@ -228,6 +228,15 @@ describe("a flood replaces only its own", () => {
   });
 });
 
+it("the sessions that scripts on many addresses have abandoned are evicted before those of a live application", () => {
+  const machine = new Machine({ maxSessions: 10 });
+  for (let script = 0; script < 10; script++) openSession(writerAt(machine, `10.1.0.${script}`));
+  machine.advanceTo(120_001);
+  const application = writerAt(machine, GREEDY);
+  for (const session of Array.from({ length: 5 }, () => openSession(application)))
+    expect(application(put("a", "", inSession(session, 1))).type).toBe("written");
+});
+
 it("a login does not wait behind all connections of another address", () => {
   const [seats, order] = [new Seats(1, 20), [] as string[]];
   const leaveFirst = seats.take(laneAt(GREEDY));
