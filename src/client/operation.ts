@@ -1,5 +1,7 @@
 import { SynodError } from "../base/errors/synod-error.ts";
+import { COMMANDS } from "../store/command-table.ts";
 import { type Command, decodeCommand, encodeCommand, NO_RETRY, type RetryToken } from "../store/commands.ts";
+import { hasPut } from "../store/growth.ts";
 import type { Result } from "../store/results.ts";
 import { countOperations } from "../store/transactions/check.ts";
 import type { ClientConnection } from "./connection.ts";
@@ -79,6 +81,13 @@ export class Operation {
     return (
       work.op !== "write" || work.isIdempotent === true || work.idempotencyKey !== undefined || this.#session !== null
     );
+  }
+
+  /** Whether a cluster without space refuses this operation. */
+  get growsState(): boolean {
+    if (this.work.op !== "write") return false;
+    const { write } = this.work;
+    return write.type === "transaction" ? hasPut(write.transaction) : COMMANDS[write.type].growsState;
   }
 
   /** Whether this is a write that may have been executed, or may still be. */

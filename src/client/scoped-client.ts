@@ -355,7 +355,7 @@ export class Client<Value = string> {
    * can lag, but never shows half of a transaction. The timeout is for the first answer.
    *
    * @example
-   *   using config = await client.mirror("config/");
+   *   const config = await client.mirror("config/");
    *   console.log(config.get("config/color"));
    *
    * @throws `SYNOD_ERR_TIMEOUT` if the cluster does not answer in time.

@@ -374,9 +374,13 @@ export class Calls {
       }
       const error = errorOf(outcome) as SynodError;
       // A full cluster opens no session, but deletes must work. A denied write gets an error that names its key.
-      if (isDenial(outcome) || error.code === "SYNOD_ERR_NO_SPACE") return this.#sendUnnumbered();
+      const writes = this.#unnumbered.toArray();
+      if (isDenial(outcome)) return this.#sendUnnumbered(writes);
+      const deletes = error.code === "SYNOD_ERR_NO_SPACE" ? writes.filter(({ growsState }) => !growsState) : [];
+      if (deletes.length > 0) this.#sendUnnumbered(deletes);
       if (!error.outcomeUnknown) for (const operation of this.#unnumbered.toArray()) operation.attemptFailed(error);
       this.#memberFailed(connection, error);
+      this.#cancelOpening();
       if (this.#closed === null) this.#cancelOpening = this.clock.schedule(BACK_OFF.mostMs, () => this.#pump());
     });
   }
@@ -399,8 +403,8 @@ export class Calls {
   }
 
   /** Outside a session, a write is not repeated if it may have been executed. */
-  #sendUnnumbered(): void {
-    for (const operation of this.#unnumbered.toArray()) operation.waitIn(this.#waiting);
+  #sendUnnumbered(writes: readonly Operation[]): void {
+    for (const operation of writes) operation.waitIn(this.#waiting);
     this.#pump();
   }
 
@@ -428,9 +432,11 @@ export class Calls {
     if (operation.settled) return;
     if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);
     if (!mayRepeat(operation, error)) return operation.settle(error);
-    // Puts that wait for space must not fill the session's window, because the deletes that make space need it too.
-    if (error.code === "SYNOD_ERR_NO_SPACE" && operation.session !== null && !operation.isInDoubt)
-      operation.leaveSession();
+    if (error.code === "SYNOD_ERR_NO_SPACE") {
+      // Puts that wait for space must leave the connection and the session's window to the calls that make space.
+      operation.goesAhead = false;
+      if (operation.session !== null && !operation.isInDoubt) operation.leaveSession();
+    }
     const delayMs = backOffMs(BACK_OFF, operation.failures, this.clock.random());
     this.#pausing.add(operation);
     operation.cancelRetry = this.clock.schedule(delayMs, () => {

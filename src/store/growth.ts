@@ -26,7 +26,8 @@ export function growsState(bytes: Uint8Array): boolean {
   }
 }
 
-function hasPut({ success, failure }: Transaction): boolean {
+/** Whether any branch of the transaction puts a key. */
+export function hasPut({ success, failure }: Transaction): boolean {
   return [...success, ...failure].some(
     (operation) => operation.type === "put" || (operation.type === "transaction" && hasPut(operation)),
   );

@@ -97,7 +97,7 @@ describe.each(["its own lease", "a shared lease"])("a wait for a lock on %s that
 });
 
 describe("while the cluster has no space", () => {
-  it("puts that keep retrying do not hold up the revocation that makes space", async () => {
+  it("puts that keep retrying do not hold up the read and the revocation that make space", async () => {
     const { client, service } = await start();
     const { id } = await client.grantLease(TTL);
     const execute = service.write.bind(service);
@@ -105,13 +105,19 @@ describe("while the cluster has no space", () => {
       growsState(command) && service.state.hasDeadlines
         ? done(new SynodError("SYNOD_ERR_NO_SPACE"))
         : execute(command, done);
-    await Promise.all([...Array.from({ length: 1_100 }, () => client.put("a", "")), client.revokeLease(id)]);
+    await Promise.all([
+      ...Array.from({ length: 1_100 }, () => client.put("a", "")),
+      client
+        .get("a")
+        .then(() => client.get("a"))
+        .then(() => client.revokeLease(id)),
+    ]);
     expect(service.state.revision).toBe(1_101);
   });
 
-  it("a write that got no session asks for one again when it retries", async () => {
+  it("a lock waits for a session", async () => {
     const { client, service } = await start();
-    service.refuse = (request) => (request <= 2 ? new SynodError("SYNOD_ERR_NO_SPACE") : null);
+    service.refuse = (request) => (request === 1 ? new SynodError("SYNOD_ERR_NO_SPACE") : null);
     await client.withLock("a", () => {});
     expect(service.sessionCount).toBe(1);
   });

@@ -3,7 +3,7 @@ import { ERRORS, type ErrorCode } from "../../base/errors/table.ts";
 import { badRequest, boolean } from "../../base/input/checks.ts";
 import { atMost, pause } from "../../base/time/clock.ts";
 import { Contender } from "./lock-waiter.ts";
-import { EitherSignal } from "../../base/time/abort-signals.ts";
+import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { END_TIMEOUT_MS, KeptLease, type LeaseContext } from "./lease-keep-alive.ts";
 import type { LeaseOptions, LockOptions } from "../options.ts";
 import { MAX_CALLS } from "../send-and-retry.ts";
@@ -119,7 +119,7 @@ async function untilFirst(
   } finally {
     either.end();
   }
-  await lease.confirm();
+  if (!lease.held) await orAborted(lease.confirm(), wait.signal);
 }
 
 /**

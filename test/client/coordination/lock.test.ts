@@ -166,6 +166,17 @@ describe("a lock", () => {
     expect(remaining).toEqual([7_500, 8_500]);
   });
 
+  it("is given up after waitMs, even while the renewal after a slow response is under way", async () => {
+    const { client, coordination } = startProcess();
+    const execute = client.execute.bind(client);
+    client.execute = (write) => new Promise((resolve) => clock.schedule(4_000, () => resolve(execute(write))));
+    client.network.renewLease = "swallow";
+    const code = codeOf(coordination.lock("backup", { ttlMs: TTL_MS, waitMs: 5_000 }));
+    await pass(clock, 5_000);
+    expect(cluster.keys).toEqual([]);
+    expect(await code).toBe("SYNOD_ERR_TIMEOUT");
+  });
+
   it("waits in the client while 128 others are being requested", async () => {
     const { client, coordination } = startProcess();
     client.network.execute = "swallow";
