@@ -1,4 +1,4 @@
-# One image for members, the controller and the chart's jobs.
+# One image for members, the controller and backups.
 #
 #   docker build -t synod:dev .
 #

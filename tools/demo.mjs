@@ -8,6 +8,7 @@ import { createServer } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { setTimeout as pause } from "node:timers/promises";
 
 const USAGE = `npm run demo                    starts synod, Prometheus and Grafana on kind, or else on minikube
 npm run demo minikube           uses minikube, although kind is installed
@@ -30,6 +31,8 @@ const PLATFORMS = {
   kind: {
     async start() {
       const exists = (await read("kind get clusters")).split("\n").includes(NAME);
+      // After a reboot, kind still lists the cluster, but its node is stopped.
+      if (exists) await run(`docker start ${NAME}-control-plane`);
       await run(`kind ${exists ? "export kubeconfig" : "create cluster"} --name ${NAME}`);
     },
     images: () => read(`${KIND_IMAGES} list --quiet`),
@@ -65,15 +68,21 @@ function start(command, stdout) {
   return child;
 }
 
-async function run(command, stdout = "inherit") {
+async function run(command, { stdout = "inherit", advice = "Fix the cause that it printed, and try again." } = {}) {
   const child = start(command, stdout);
   const [chunks = [], [code]] = await Promise.all([child.stdout?.toArray(), once(child, "close")]);
-  if (code !== 0) throw new Error(`This command failed: ${command}\nMend the cause that it printed, and try again.`);
+  if (code !== 0) throw new Error(`This command failed: ${command}\n${advice}`);
   return chunks.join("").trim();
 }
 
-const read = (command) => run(command, "pipe");
+const read = (command) => run(command, { stdout: "pipe" });
 const succeeds = async (command) => (await once(start(command, "ignore"), "close"))[0] === 0;
+
+/** Repeats a command for up to three minutes, until it succeeds. */
+async function retry(command) {
+  for (const endMs = Date.now() + 180_000; Date.now() < endMs; await pause(2_000)) if (await succeeds(command)) return;
+  await run(command);
+}
 
 /** The tag follows the content, so a repeated run replaces the pods only if the code has changed. */
 async function buildImage() {
@@ -97,9 +106,18 @@ async function forward(service, port) {
   return `http://${/^Forwarding from (\S+)/.exec(line)?.[1]}`;
 }
 
+async function waitForPods(advice) {
+  await run("kubectl wait --for=condition=Reconciling=false synod/synod --timeout=5m", { advice });
+  // Right after a node has started, all statuses are still those from before its stop. A read shows that pods run again.
+  await retry("kubectl exec synod-0 -- synod kv list --limit 1");
+  // The first run downloads the images of Prometheus and Grafana.
+  await run("kubectl rollout status deployment -l app.kubernetes.io/instance=synod --timeout=10m", { advice });
+}
+
 async function install(platform, helmOptions) {
   const tag = await buildImage();
   await platform.start();
+  await retry("kubectl get --raw /readyz --request-timeout=10s");
   const image = `${NAME}:${tag}`;
   if (!(await platform.images()).split("\n").includes(inNode(image))) {
     await run(`docker tag ${NAME} ${image}`);
@@ -108,12 +126,14 @@ async function install(platform, helmOptions) {
   // Only the node gets this name. On this machine, it belongs to the user.
   await platform.tag(inNode(image), inNode(EXAMPLES_IMAGE));
   const values = `--reset-then-reuse-values --set demo.enabled=true,image.repository=${NAME},image.tag=${tag}`;
-  // The first run downloads the images of Prometheus and Grafana.
-  const helm = `helm upgrade --install synod ./helm/synod ${values} --timeout 10m --hide-notes`;
-  await run([helm, ...helmOptions.map(quote)].join(" "));
+  // Helm never upgrades a CRD, and the clone may have changed since the last run.
+  await run("kubectl apply --server-side --force-conflicts -f helm/synod/crds");
+  await retry("kubectl get synod");
+  await run([`helm upgrade --install synod ./helm/synod ${values} --hide-notes`, ...helmOptions.map(quote)].join(" "));
+  const kubectl = `kubectl --kubeconfig ${quote(KUBECONFIG)}`;
+  await waitForPods(`To see why, run: ${kubectl} describe synod,pods`);
   const grafana = await forward("synod-demo-grafana", 3000);
   const prometheus = await forward("synod-demo-prometheus", 9090);
-  const kubectl = `kubectl --kubeconfig ${quote(KUBECONFIG)}`;
   console.log(`
 Dashboard: ${grafana}
 Alerts:    ${prometheus}/alerts

@@ -22,7 +22,7 @@ fullnameOverride: ""
 commonLabels: {}
 commonAnnotations: {}
 
-# The image of the members, the controller and the chart's jobs.
+# The image of the members, the controller and the test pod.
 image:
   # A registry, with a path if it needs one: registry.example.com/mirror
   registry: ""
@@ -33,19 +33,11 @@ image:
   # Takes precedence over the tag, for example sha256:0123…
   digest: ""
   pullPolicy: IfNotPresent
-  # How long `helm install` and `helm upgrade` wait for the image before they change the cluster. Null: 60 for an image
-  # without a registry, which cannot be pulled, and 240 for others. Raise Helm's --timeout, too.
-  timeoutSeconds: null
 # Secrets to pull the image with, for members too: [{name: registry}]
 imagePullSecrets: []
 
-crds:
-  # Let a job upgrade the PaxosCluster CRD, which Helm only installs. It never replaces a newer CRD. It needs rbac.create
-  # and rbac.clusterRole.
-  upgrade: true
-
 rbac:
-  # Create the Roles and RoleBindings that the controller and the jobs need.
+  # Create the Roles and RoleBindings that the controller needs.
   create: true
   # Let the controller read nodes, and publish the cluster's CA in the namespaces of cluster.security.access. Set it to
   # false if you may not create a ClusterRole. controller.clusterWide always has these rights.
@@ -93,24 +85,15 @@ controller:
   affinity: {}
   topologySpreadConstraints: []
 
-# The jobs that upgrade the CRD and wait for the cluster, and the pod of `helm test`.
-jobs:
+# The pod of `helm test`. It runs on the same nodes as the controller.
+tests:
   resources:
     requests: { cpu: 50m, memory: 96Mi }
     limits: { memory: 256Mi }
   podLabels: {}
   podAnnotations: {}
-  extraEnv: []
-  extraEnvFrom: []
-  extraVolumes: []
-  extraVolumeMounts: []
-  # These four default to those of the controller.
-  priorityClassName: ""
-  nodeSelector: {}
-  tolerations: []
-  affinity: {}
 
-# Lets the controller, the jobs and the test pod work in a namespace that denies all traffic. The members have
+# Lets the controller and the test pod work in a namespace that denies all traffic. The members have
 # cluster.networkPolicy.
 networkPolicy:
   enabled: true
@@ -120,7 +103,7 @@ networkPolicy:
   # the port of the API server differ between platforms.
   egress: [{}]
 
-# Security contexts of the controller, the jobs and the test pod. They meet the "restricted" Pod Security Standard. The
+# Security contexts of the controller and the test pod. They meet the "restricted" Pod Security Standard. The
 # user id is that of the image, or the one that the platform chooses, as OpenShift does.
 podSecurityContext:
   runAsNonRoot: true
@@ -138,8 +121,6 @@ cluster:
   name: ""
   labels: {}
   annotations: {}
-  # How long a job waits for the cluster after an install or upgrade. Helm's --timeout applies too. 0: no job.
-  waitSeconds: 1800
   # Delete the PaxosCluster on `helm uninstall`. If false, it keeps running without a controller, and a later release of
   # the same name adopts it. Its volumes are kept either way, unless storage.whenDeleted is Delete.
   deleteOnUninstall: false
@@ -191,18 +172,33 @@ cluster:
   # By default, monitoring is every pod with the label app.kubernetes.io/name=prometheus in metrics.namespaces.
   networkPolicy: {}
   # By default, clients need TLS and a token, and the ServiceAccounts of this namespace may read and write all keys.
-  # Other rights: {access: [{serviceAccount: worker, namespace: shop, prefix: locks/, may: write}]}
+  # Rules in `access` replace that default. A rule with `namespace` admits clients from there, and one with `commonName`
+  # a client of etcd.clients.
   # Also serve clients without TLS or a token: {clients: Accept}
   # Use a certificate from cert-manager: {tlsSecret: synod-tls}. Replace the cluster's own CA: {caRotatedAt: "2026-01-31"}
   # Change keyRotatedAt to replace the cluster's key: {keyRotatedAt: "2026-01-31"}
   # Clients that use another host name than that of a Service, such as an Ingress, need: {allowedHosts: [kv.example.com]}
-  security: {}
-  # Serve etcd's API on port 2379. Each client gets a certificate in the Secret NAME-etcd-CLIENT: {clients: [patroni]}
+  security:
+    # access:
+    #   - { serviceAccount: default, prefix: config/, may: read }
+    #   - { serviceAccount: app, prefix: app/, may: write }
+    #   - { commonName: patroni, may: write }
+
+  # Serve etcd's API on port 2379. Each client gets a certificate in the Secret NAME-etcd-CLIENT.
   # Or clients log in as root: {rootPasswordSecret: {name: etcd-root, key: password}}. Add tls: false for a plain port.
-  etcd: {}
-  # Archive each write to a bucket: {s3: {bucket: backups, region: eu-west-1, credentialsSecret: s3}, retention: 7d}
+  etcd:
+    # clients: [patroni]
+
+  # Archive each write to a bucket. Create the Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. For
+  # another store than Amazon S3, add its URL as s3.endpoint.
   # For a PersistentVolumeClaim that you have created, replace s3 here and in restoreFrom: {claimName: backups}
-  backup: {}
+  backup:
+    # s3:
+    #   bucket: backups
+    #   region: us-east-1
+    #   credentialsSecret: s3
+    # retention: 7d
+
   # Start a new cluster from the end of an archive, or from its revision or time. With allowEmpty, the same values serve
   # for the first start and for recovery: {s3: {bucket: backups, region: eu-west-1, credentialsSecret: s3}, allowEmpty: true}
   restoreFrom: {}

@@ -1827,7 +1827,7 @@ spec:
                   - type: Ready
                     status: Unknown
                     reason: NoController
-                    message: No controller has seen this PaxosCluster yet. If this does not change within seconds, none manages this namespace. Install the chart here, or with controller.clusterWide=true.
+                    message: 'No controller has seen this PaxosCluster yet. If that lasts, look at the controller''s pod: "kubectl get pods -l app.kubernetes.io/component=controller". ErrImagePull or ImagePullBackOff means that the node lacks the image: run "kind load docker-image IMAGE" or "minikube image load IMAGE". If there is no such pod, "kubectl get events" says why, or no controller manages this namespace. Then install the chart here, or with controller.clusterWide=true.'
                     lastTransitionTime: '1970-01-01T00:00:00Z'
               properties:
                 observedGeneration:
@@ -1995,7 +1995,7 @@ spec:
                         description: Since when the leader has missed the member. Absent while the member works.
                         type: string
                 conditions:
-                  description: Ready, Quorate, Progressing, Degraded, Secure and Spread. spec.backup adds BackedUp, and spec.restoreFrom adds Restored.
+                  description: Ready, Quorate, Reconciling or Stalled, Degraded, Secure and Spread. spec.backup adds BackedUp, and spec.restoreFrom adds Restored.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -2010,7 +2010,7 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: Ready, Quorate, Progressing, Degraded, Secure, Spread, BackedUp or Restored.
+                        description: Ready, Quorate, Reconciling, Stalled, Degraded, Secure, Spread, BackedUp or Restored.
                         type: string
                       status:
                         description: Whether the condition holds.

@@ -20,7 +20,6 @@ spec:
         operator: In
         values:
           - controller
-          - jobs
           - test
   policyTypes:
     - Ingress

@@ -132,7 +132,7 @@ function findingsOf({ metadata, spec, status }: PaxosCluster, pods: readonly V1P
   const isReady = (pod: V1Pod): boolean =>
     runs(pod) && pod.status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
   const troubles = (status.conditions ?? []).filter(
-    ({ type, status }) => (type === "Degraded" || type === "Progressing") && status === "True",
+    ({ type, status }) => ["Degraded", "Reconciling", "Stalled"].includes(type) && status === "True",
   );
   return [
     ...(pods.length === spec.replicas ? [] : [`There are ${pods.length} pods, not ${spec.replicas}.`]),

@@ -2,7 +2,6 @@ import type { Command } from "commander";
 import { backupCommand } from "./backup-command.ts";
 import { chaosCommand } from "./chaos-command.ts";
 import { checkCommand } from "./check-command.ts";
-import { awaitClusterCommand, foundDataCommand, upgradeCrdCommand } from "./chart-job-commands.ts";
 import { compactCommand } from "./compact-command.ts";
 import { completionCommand } from "./completion-command.ts";
 import { controllerCommand } from "./controller-command.ts";
@@ -23,7 +22,7 @@ import { statusCommand } from "./status-command.ts";
 import { usageCommand } from "./usage-command.ts";
 import { viewCommand } from "./view-command.ts";
 import { watchCommand } from "./watch-command.ts";
-import { type CommandGroups, INTERNAL, rootCommand } from "./root-command.ts";
+import { type CommandGroups, rootCommand } from "./root-command.ts";
 
 /** Builds the whole command line. */
 export function buildProgram(finished?: AbortSignal): Command {
@@ -57,6 +56,5 @@ function allCommands(): CommandGroups {
       forkCommand(),
     ],
     "Run on Kubernetes:": [controllerCommand(), viewCommand()],
-    [INTERNAL]: [awaitClusterCommand(), foundDataCommand(), upgradeCrdCommand()],
   };
 }

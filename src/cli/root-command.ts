@@ -15,9 +15,6 @@ Examples:
   synod status                  show which member leads
 `;
 
-/** The heading of the commands that only the chart runs. The help leaves them out. */
-export const INTERNAL = "Internal:";
-
 /** Commands by their heading in the help. */
 export type CommandGroups = Readonly<Record<string, readonly Command[]>>;
 
@@ -28,7 +25,7 @@ export function rootCommand(groups: CommandGroups, finished?: AbortSignal): Comm
     .version(VERSION, "-V, --version", "print the version")
     .addHelpText("after", EXAMPLES);
   for (const [title, commands] of Object.entries(groups)) {
-    for (const command of commands) program.addCommand(command.helpGroup(title), { hidden: title === INTERNAL });
+    for (const command of commands) program.addCommand(command.helpGroup(title));
   }
   program.commandsGroup("Help:");
   program.hook("preAction", (_program, command) => refuseMisspelledVariables(command));

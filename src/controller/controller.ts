@@ -5,12 +5,12 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import type { ProbeServer } from "../net/listener/probe-server.ts";
 import { serveHealth } from "./health-server.ts";
 import { KubeClient, type SentRequest } from "./kube/client.ts";
-import { type Clock, pause } from "../base/time/clock.ts";
+import type { Clock } from "../base/time/clock.ts";
 import { EventRecorder, type EventText } from "./kube/event-recorder.ts";
 import { LeaseElection } from "./kube/lease-election.ts";
 import { isOutcome } from "./kube/kube-error.ts";
 import { WorkQueue } from "./kube/work-queue.ts";
-import { EventStreams } from "./member-api/event-streams.ts";
+import { EventStreams, type FollowedPod } from "./member-api/event-streams.ts";
 import type { WonElection } from "./member-api/leader-info.ts";
 import { podUrl } from "./member-api/member-calls.ts";
 import { ControllerMetrics, type ErrorSource, type ControllerSample } from "./metrics.ts";
@@ -19,12 +19,13 @@ import type { Observed } from "./plan/observed.ts";
 import { logLevelOf } from "./plan/warnings.ts";
 import { fetchKeyRing } from "./reconcile/key-secret.ts";
 import { LeaderConfigMap } from "./reconcile/leader-config-map.ts";
-import { LeaderPublisher, type WatchedPod } from "./reconcile/leader-publisher.ts";
+import { LeaderPublisher } from "./reconcile/leader-publisher.ts";
 import { OtherControllers } from "./reconcile/other-controllers.ts";
 import type { UrlOf } from "./reconcile/observe-members.ts";
-import { isPassing, keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler.ts";
+import { isTransient } from "./reconcile/carry-out.ts";
+import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
-import { type FinishedHook, Informers } from "./informers.ts";
+import { Informers } from "./informers.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 import type { ElectionReason } from "../paxos/interface.ts";
 import type { Installation } from "./resource/installation.ts";
@@ -59,8 +60,6 @@ export interface ControllerOptions {
 
 /** How many clusters are reconciled at the same time. The slow members of one namespace cannot hold up the others. */
 const WORKERS = { concurrency: 12, perNamespace: 4 };
-/** Helm 3 reads the log of a test only after all tests of the parent chart. */
-const KEEP_HOOK_MS = 600_000;
 
 /**
  * One controller process. All replicas watch the API server and follow the members, but only the holder of the Lease
@@ -80,7 +79,7 @@ export class Controller {
   readonly #leaders: LeaderPublisher;
   #health: ProbeServer | null = null;
   #synced = false;
-  readonly #stop = new AbortController();
+  #stopping = false;
 
   constructor(options: ControllerOptions) {
     const { config, identity, plan, urlOf = podUrl, clock = systemClock, log, namespace, lease } = options;
@@ -132,27 +131,24 @@ export class Controller {
       client,
       clock,
       namespace,
-      onCluster: (key) => this.#changed(key),
+      onCluster: (key) => this.#queue.add(key),
       onPod: (pod, change) => this.#followPod(pod, change),
-      onFinishedHook: (pod) => void this.#deleteHook(client, pod).catch(this.#failed("watch")),
       onError: this.#failed("watch"),
     });
     this.#streams = new EventStreams({
       clock,
       urlOf,
       keysOf: ({ key }) => fetchKeyRing(client, splitKey(key)),
-      onChange: ({ key }) => this.#changed(key),
+      onChange: ({ key }) => this.#queue.add(key),
       onLeader: (pod, info) => void this.#leaders.publish(pod, info),
       onElection: ({ key }, election) => this.#reportElection(key, election),
     });
     this.#leaders = new LeaderPublisher({
-      client,
       configMap: leaderConfigMap,
       wallMs: () => clock.wallMs(),
       mayWrite: (key) => this.#mayWrite(key),
       clusterOf: (key) => this.#informers.cluster(key),
-      podsOf: (key) => this.#informers.pods(key),
-      onChange: (key) => this.#changed(key),
+      onChange: (key) => this.#queue.add(key),
       onError: this.#failed("leader"),
     });
   }
@@ -177,7 +173,7 @@ export class Controller {
 
   /** Ends the passes in progress, releases the Lease for another replica, and closes everything. */
   async stop(): Promise<void> {
-    this.#stop.abort();
+    this.#stopping = true;
     this.#streams.stop();
     await Promise.all([this.#informers.stop(), this.#queue.stop()]);
     await Promise.all([this.#recorder.flush(), this.#lease.stop()]);
@@ -196,7 +192,7 @@ export class Controller {
   #begin(): void {
     this.#log.info("acquired the Lease, managing clusters from now on");
     this.#queue.start();
-    for (const { metadata } of this.#informers.clusters()) this.#changed(keyOf(metadata));
+    for (const { metadata } of this.#informers.clusters()) this.#queue.add(keyOf(metadata));
     for (const { pod, info } of this.#streams.latestLeaders()) void this.#leaders.publish(pod, info);
     for (const { pod, election } of this.#streams.latestElections()) this.#reportElection(pod.key, election);
   }
@@ -204,22 +200,6 @@ export class Controller {
   #end(): void {
     this.#log.warn("lost the Lease, no longer managing clusters");
     void this.#queue.stop();
-  }
-
-  /** Helm leaves the pod of a test, and that of a command that was interrupted. Kubernetes has no TTL for pods. */
-  async #deleteHook(client: KubeClient, { uid, ...place }: FinishedHook): Promise<void> {
-    await pause(this.#clock, KEEP_HOOK_MS, this.#stop.signal);
-    if (!this.#stopping && this.#lease.held && this.#informers.hasPod(uid))
-      await client.delete({ kind: "Pod", ...place }, { uid });
-  }
-
-  get #stopping(): boolean {
-    return this.#stop.signal.aborted;
-  }
-
-  #changed(key: string): void {
-    this.#reconciler.changed(key);
-    this.#queue.add(key);
   }
 
   /** A stop ends each pass at its next read. On a slow API server, a whole pass would outlast the pod's grace period. */
@@ -238,7 +218,7 @@ export class Controller {
     const ended = (outcome: "ok" | "failed"): void =>
       this.#metrics.passEnded((this.#clock.nowMs() - startedAt) / 1_000, outcome);
     try {
-      const againMs = await this.#reconciler.poll(key);
+      const againMs = await this.#reconciler.pass(key);
       ended("ok");
       return againMs;
     } catch (error) {
@@ -248,11 +228,11 @@ export class Controller {
   }
 
   #passFailed(key: string, error: unknown): void {
-    const level = this.#stopping || isOutcome(error, "conflict") ? "debug" : isPassing(error) ? "info" : "warn";
+    const level = this.#stopping || isOutcome(error, "conflict") ? "debug" : isTransient(error) ? "info" : "warn";
     this.#log[level]({ cluster: key, ...describe(error) }, "reconciling failed and will be retried");
   }
 
-  #followPod(pod: WatchedPod, change: "set" | "deleted"): void {
+  #followPod(pod: FollowedPod, change: "set" | "deleted"): void {
     if (change === "deleted" || pod.ip === "") this.#streams.unfollow(pod.uid);
     else this.#streams.follow(pod);
   }

@@ -4,9 +4,9 @@ import type { Clock } from "../base/time/clock.ts";
 import { Informer } from "./kube/informer.ts";
 import type { Kind } from "./kube/resources.ts";
 import { applicationSelectorText } from "./manifests/labels.ts";
-import type { WatchedPod } from "./reconcile/leader-publisher.ts";
+import type { FollowedPod } from "./member-api/event-streams.ts";
 import { keyOf } from "./reconcile/reconciler.ts";
-import { CLUSTER_LABEL, INSTANCE_LABEL, ordinalOf, ROLE_LABEL } from "./resource/names.ts";
+import { CLUSTER_LABEL, INSTANCE_LABEL, ordinalOf } from "./resource/names.ts";
 import { KIND, type PaxosCluster } from "./resource/paxos-cluster.ts";
 
 /**
@@ -24,9 +24,6 @@ const TRIGGERING_KINDS: readonly Kind[] = [
   "Deployment",
 ];
 
-/** A pod that Helm has started for the chart, and that has ended. */
-export type FinishedHook = Readonly<Record<"namespace" | "name" | "uid", string>>;
-
 export interface InformersOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -34,18 +31,17 @@ export interface InformersOptions {
   readonly namespace: string | undefined;
   /** Called when something changes in the cluster with this key. */
   readonly onCluster: (key: string) => void;
-  readonly onPod: (pod: WatchedPod, change: "set" | "deleted") => void;
-  readonly onFinishedHook: (pod: FinishedHook) => void;
+  readonly onPod: (pod: FollowedPod, change: "set" | "deleted") => void;
   readonly onError: (error: unknown) => void;
 }
 
 /** All watches on the API server. They only trigger passes; each pass reads the current state itself. */
 export class Informers {
   readonly #clusters: Informer<PaxosCluster>;
-  readonly #pods: Informer<WatchedPod | FinishedHook | null>;
+  readonly #pods: Informer<FollowedPod | null>;
   readonly #others: readonly Informer<string | null>[];
 
-  constructor({ client, clock, namespace, onCluster, onPod, onFinishedHook, onError }: InformersOptions) {
+  constructor({ client, clock, namespace, onCluster, onPod, onError }: InformersOptions) {
     const shared = { client, clock, onError };
     const query = { labelSelector: applicationSelectorText() };
     this.#clusters = new Informer({
@@ -58,10 +54,9 @@ export class Informers {
       ...shared,
       place: { kind: "Pod", namespace },
       query,
-      keep: (pod) => watchedPod(pod) ?? finishedHook(pod),
+      keep: memberPod,
       onChange: (pod, change) => {
         if (pod === null) return;
-        if (!("key" in pod)) return change === "set" ? onFinishedHook(pod) : undefined;
         onPod(pod, change);
         onCluster(pod.key);
       },
@@ -101,14 +96,6 @@ export class Informers {
     return this.clusters().find(({ metadata }) => keyOf(metadata) === key);
   }
 
-  pods(key: string): readonly WatchedPod[] {
-    return this.#pods.values().filter((pod): pod is WatchedPod => pod !== null && "key" in pod && pod.key === key);
-  }
-
-  hasPod(uid: string): boolean {
-    return this.#pods.values().some((pod) => pod?.uid === uid);
-  }
-
   #all(): readonly Pick<Informer<unknown>, "start" | "stop" | "synced">[] {
     return [this.#clusters, this.#pods, ...this.#others];
   }
@@ -126,23 +113,11 @@ function clusterKey({ metadata }: KubernetesObject): string | null {
     : keyOf({ namespace: metadata.namespace, name });
 }
 
-function finishedHook({ metadata, status }: V1Pod): FinishedHook | null {
-  const { namespace = "", name = "", uid = "", annotations } = metadata ?? {};
-  const hasEnded = status?.phase === "Succeeded" || status?.phase === "Failed";
-  return hasEnded && annotations?.["helm.sh/hook"] !== undefined ? { namespace, name, uid } : null;
-}
-
 /** Null for pods that do not run a member, such as the chart's own. */
-function watchedPod(object: KubernetesObject): WatchedPod | null {
+function memberPod(object: KubernetesObject): FollowedPod | null {
   const key = clusterKey(object);
   const { metadata, status } = object as V1Pod;
   const { name = "", uid = "", labels } = metadata ?? {};
   if (key === null || ordinalOf(labels?.[INSTANCE_LABEL] ?? "", name) === null) return null;
-  return {
-    key,
-    name,
-    uid,
-    ip: status?.podIP ?? "",
-    leaderLabel: labels?.[ROLE_LABEL] === "leader",
-  };
+  return { key, name, uid, ip: status?.podIP ?? "" };
 }

@@ -8,15 +8,13 @@ export interface Case extends Pick<Rendering, "values" | "release" | "namespace"
   readonly gives: Readonly<Partial<Record<Part, object>>>;
 }
 
-/** The PaxosCluster's spec; the pod templates of the controller, or of the jobs and the test; or objects of a kind. */
-type Part = "cluster" | "controller" | "jobs" | "Deployment" | "PodMonitor" | "ServiceMonitor" | "ConfigMap" | "Role";
+/** The PaxosCluster's spec; the pod templates of the controller, or of the test; or objects of a kind. */
+type Part = "cluster" | "controller" | "tests" | "Deployment" | "PodMonitor" | "ServiceMonitor" | "ConfigMap" | "Role";
 
 export function partOf(part: string, objects: readonly Manifest[]): readonly object[] {
   if (part === "cluster") return [clusterOf(objects)["spec"] as object];
   if (part === "controller") return byKind(objects, "Deployment").map(({ spec }) => spec.template as object);
-  if (part !== "jobs") return byKind(objects, part).filter(({ metadata }) => !metadata.annotations?.["helm.sh/hook"]);
-  // The job that tries the image uses nothing that the release may create.
-  return byKind(objects, "Pod").filter(({ spec }) => ["await-cluster", "check"].includes(spec.containers[0].args[0]));
+  return byKind(objects, part === "tests" ? "Pod" : part);
 }
 
 const image = (name: string): object => ({ spec: { containers: [{ image: name }] } });
@@ -38,10 +36,10 @@ export const CASES: readonly Case[] = [
   },
   {
     name: "no pod on a Windows node",
-    values: { jobs: { nodeSelector: { role: "batch" } } },
+    values: { controller: { nodeSelector: { role: "batch" } } },
     gives: {
       controller: { spec: { nodeSelector: { "kubernetes.io/os": "linux" } } },
-      jobs: { spec: { nodeSelector: { "kubernetes.io/os": "linux", role: "batch" } } },
+      tests: { spec: { nodeSelector: { "kubernetes.io/os": "linux", role: "batch" } } },
     },
   },
   {
@@ -67,7 +65,7 @@ export const CASES: readonly Case[] = [
     values: { global: { imageRegistry: "mirror.example.com/hub" } },
     gives: {
       controller: image(`mirror.example.com/hub/synod:${VERSION}`),
-      jobs: image(`mirror.example.com/hub/synod:${VERSION}`),
+      tests: image(`mirror.example.com/hub/synod:${VERSION}`),
       cluster: { image: `mirror.example.com/hub/synod:${VERSION}` },
     },
   },
@@ -84,7 +82,7 @@ export const CASES: readonly Case[] = [
   {
     name: "an image that cannot change, by its digest",
     values: { image: { registry: "registry.example.com", digest: DIGEST } },
-    gives: { jobs: image(`registry.example.com/synod@${DIGEST}`) },
+    gives: { tests: image(`registry.example.com/synod@${DIGEST}`) },
   },
   {
     name: "Secrets for a private registry, as names or as objects",
@@ -94,7 +92,7 @@ export const CASES: readonly Case[] = [
     },
     gives: {
       controller: { spec: { imagePullSecrets: [{ name: "shared" }, { name: "own" }, { name: "synod-pull" }] } },
-      jobs: { spec: { imagePullSecrets: [{ name: "shared" }, { name: "own" }, { name: "synod-pull" }] } },
+      tests: { spec: { imagePullSecrets: [{ name: "shared" }, { name: "own" }, { name: "synod-pull" }] } },
       cluster: { imagePullSecrets: [{ name: "shared" }, { name: "own" }, { name: "synod-pull" }] },
     },
   },
@@ -120,7 +118,7 @@ export const CASES: readonly Case[] = [
       Deployment: { metadata: { labels: { "example.com/cost-center": "4711", "app.kubernetes.io/part-of": "shop" } } },
       Role: { metadata: { labels: { "example.com/cost-center": "4711" } } },
       controller: { metadata: { labels: { "example.com/cost-center": "4711" } } },
-      jobs: { metadata: { labels: { "example.com/cost-center": "4711" } } },
+      tests: { metadata: { labels: { "example.com/cost-center": "4711" } } },
       cluster: { commonLabels: { "example.com/cost-center": "4711" } },
     },
   },
@@ -129,7 +127,7 @@ export const CASES: readonly Case[] = [
     values: { commonAnnotations: { owner: "shop@example.com" } },
     gives: {
       ConfigMap: { metadata: { annotations: { owner: "shop@example.com" } } },
-      jobs: { metadata: { annotations: { owner: "shop@example.com" } } },
+      tests: { metadata: { annotations: { owner: "shop@example.com" } } },
       cluster: { commonAnnotations: { owner: "shop@example.com" } },
     },
   },
@@ -139,8 +137,8 @@ export const CASES: readonly Case[] = [
     gives: { Deployment: { metadata: { annotations: { "reloader.stakater.com/auto": "true" } } } },
   },
   {
-    name: "a company's certificate authority for the controller, the jobs and the members",
-    values: { controller: CA, jobs: CA, cluster: CA },
+    name: "a company's certificate authority for the controller and the members",
+    values: { controller: CA, cluster: CA },
     gives: {
       controller: {
         spec: {
@@ -190,7 +188,7 @@ export const CASES: readonly Case[] = [
     },
     gives: {
       controller: { spec: { securityContext: { runAsNonRoot: true, runAsUser: 1000 } } },
-      jobs: { spec: { securityContext: { runAsNonRoot: true, runAsUser: 1000 } } },
+      tests: { spec: { securityContext: { runAsNonRoot: true, runAsUser: 1000 } } },
       cluster: { podSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 } },
     },
   },
@@ -200,10 +198,10 @@ export const CASES: readonly Case[] = [
     gives: { cluster: { securityContext: { appArmorProfile: { type: "RuntimeDefault" } } } },
   },
   {
-    name: "jobs that end in a namespace with a service mesh",
+    name: "a test that ends in a namespace with a service mesh",
     values: {},
     gives: {
-      jobs: {
+      tests: {
         metadata: {
           labels: { "sidecar.istio.io/inject": "false", "istio.io/dataplane-mode": "none" },
           annotations: { "linkerd.io/inject": "disabled" },
@@ -219,7 +217,7 @@ export const CASES: readonly Case[] = [
     },
     gives: {
       controller: { metadata: { labels: { "sidecar.istio.io/inject": "true" } } },
-      jobs: { metadata: { labels: { "sidecar.istio.io/inject": "false" } } },
+      tests: { metadata: { labels: { "sidecar.istio.io/inject": "false" } } },
       cluster: { podLabels: { "sidecar.istio.io/inject": "true" }, networkPolicy: { enabled: false } },
     },
   },
@@ -231,29 +229,8 @@ export const CASES: readonly Case[] = [
     },
     gives: {
       controller: { spec: { nodeSelector: { role: "infra" }, tolerations: [{ key: "infra" }] } },
-      jobs: { spec: { nodeSelector: { role: "infra" }, tolerations: [{ key: "infra" }] } },
+      tests: { spec: { nodeSelector: { role: "infra" }, tolerations: [{ key: "infra" }] } },
       cluster: { nodeSelector: { role: "infra" }, tolerations: [{ key: "infra" }] },
-    },
-  },
-  {
-    name: "jobs on other nodes than the controller",
-    values: {
-      controller: { nodeSelector: { role: "infra" } },
-      jobs: {
-        nodeSelector: { role: "batch" },
-        priorityClassName: "system-cluster-critical",
-        resources: { limits: { memory: "300Mi" } },
-      },
-    },
-    gives: {
-      controller: { spec: { nodeSelector: { role: "infra" } } },
-      jobs: {
-        spec: {
-          nodeSelector: { role: "batch" },
-          priorityClassName: "system-cluster-critical",
-          containers: [{ resources: { limits: { memory: "300Mi" } } }],
-        },
-      },
     },
   },
   {
@@ -333,12 +310,12 @@ export const CASES: readonly Case[] = [
     name: "a CPU limit for every pod, as a ResourceQuota can demand",
     values: {
       controller: { resources: { limits: { cpu: "1" } } },
-      jobs: { resources: { limits: { cpu: "1" } } },
+      tests: { resources: { limits: { cpu: "1" } } },
       cluster: { resources: { limits: { cpu: "2" } } },
     },
     gives: {
       controller: { spec: { containers: [{ resources: { limits: { cpu: "1", memory: "384Mi" } } }] } },
-      jobs: { spec: { containers: [{ resources: { limits: { cpu: "1", memory: "256Mi" } } }] } },
+      tests: { spec: { containers: [{ resources: { limits: { cpu: "1", memory: "256Mi" } } }] } },
       cluster: { resources: { limits: { cpu: "2", memory: "512Mi" } } },
     },
   },
@@ -423,7 +400,7 @@ export const CASES: readonly Case[] = [
   {
     name: "an upgrade with --reuse-values from a release that lacked these values",
     values: {
-      ...{ enabled: null, commonLabels: null, commonAnnotations: null, jobs: null },
+      ...{ enabled: null, commonLabels: null, commonAnnotations: null, tests: null },
       global: { imageRegistry: null, imagePullSecrets: null },
       image: { registry: null },
       controller: {
@@ -436,7 +413,7 @@ export const CASES: readonly Case[] = [
     },
     gives: {
       controller: image(`synod:${VERSION}`),
-      jobs: image(`synod:${VERSION}`),
+      tests: image(`synod:${VERSION}`),
       cluster: { image: `synod:${VERSION}` },
     },
   },

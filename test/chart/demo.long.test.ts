@@ -17,10 +17,9 @@ const podsOf = (values?: object) =>
 
 describe.skipIf(!HAS_HELM)("the demo (needs helm)", () => {
   it.each([{}, { cluster: { security: { access: [] }, networkPolicy: { clients: [], monitoring: [] } } }])(
-    "changes only the job that waits, and the members admit its pods, with %j",
+    "changes no other object, and the members admit its pods, with %j",
     (values) => {
       const without = render({ values });
-      only(without, "Pod", "synod-await-cluster")["spec"].containers[0].args.push("--demo", "synod");
       expect(withDemo(values).filter((object) => !isDemo(object))).toEqual(without);
       expect(podsOf(values)).toMatchObject(
         Array.from({ length: 3 }, () => ({ metadata: { labels: chartLabels("demo") } })),

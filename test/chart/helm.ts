@@ -45,32 +45,17 @@ export interface Rendering {
   readonly values?: object;
   readonly release?: string;
   readonly namespace?: string;
-  readonly hooks?: boolean;
-  readonly upgrade?: boolean;
   readonly chart?: string;
-  /** Whether to render as `helm install` does. If false, as `helm template` does for kubectl. */
-  readonly installed?: boolean;
 }
 
 /** Many tests look at the same rendering, and each run of Helm takes a tenth of a second. */
 const answers = new Map<string, Answer>();
 
-/** Runs `helm template`. It reports an API resource to the chart, as a real installation would. */
-export function template({
-  values = {},
-  release = "synod",
-  namespace = "demo",
-  hooks = true,
-  upgrade = false,
-  chart = CHART,
-  installed = true,
-}: Rendering): Answer {
+/** Runs `helm template`. */
+export function template({ values = {}, release = "synod", namespace = "demo", chart = CHART }: Rendering): Answer {
   const args = [
     ...["template", release, chart, "--namespace", namespace, "--kube-version", KUBE_VERSION, "--values", "-"],
     "--include-crds",
-    ...(installed ? ["--api-versions", "apps/v1/Deployment"] : []),
-    ...(upgrade ? ["--is-upgrade", "--api-versions", "synod.dev/v1alpha1"] : []),
-    ...(hooks ? [] : ["--no-hooks"]),
   ];
   const key = JSON.stringify([args, values]);
   const answer = answers.get(key) ?? run("helm", args, JSON.stringify(values));
@@ -78,20 +63,15 @@ export function template({
   return answer;
 }
 
-/** All objects of a release, including hooks. Throws if rendering fails. */
+/** All objects of a release, including the pod of its test. Throws if rendering fails. */
 export function render(rendering: Rendering = {}): Manifest[] {
   const { ok, output, errors } = template(rendering);
   if (!ok) throw new Error(errors);
-  return (loadAll(output) as (Manifest | null)[]).flatMap((object) => object?.["items"] ?? object ?? []);
+  return (loadAll(output) as (Manifest | null)[]).flatMap((object) => object ?? []);
 }
 
 export function byKind(objects: readonly Manifest[], kind: string): Manifest[] {
   return objects.filter((object) => object.kind === kind);
-}
-
-/** The pods that Helm runs before and after an installation. */
-export function jobsOf(objects: readonly Manifest[]): Manifest[] {
-  return byKind(objects, "Pod").filter(({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] === "jobs");
 }
 
 /** The only object of a kind, or of a kind and name. Throws if there is none or more than one. */

@@ -1,6 +1,5 @@
 import { load } from "js-yaml";
 import { describe, expect, it } from "vitest";
-import { deleteCommand } from "../../src/controller/plan/volume-advice.ts";
 import { clientRules } from "../../src/controller/resource/access.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
 import { CHART, clusterOf, HAS_HELM, render, run } from "./helm.ts";
@@ -16,12 +15,8 @@ function notes(cluster: object): string {
 describe.skipIf(!HAS_HELM || !run("helm4", ["version"]).ok)("the chart's notes (needs helm and helm4)", () => {
   const WITH_ETCD = { etcd: { clients: ["patroni"] } };
 
-  it.each([{ replicas: 0 }, { enabled: false }])("are printed with %j", (cluster) => {
+  it.each([{ replicas: 0 }, { paused: true }, { enabled: false }])("are printed with %j", (cluster) => {
     expect(notes(cluster)).toMatch(/^NOTES:\n./);
-  });
-
-  it("delete the data with the command that the controller prints", () => {
-    expect(notes({})).toContain(deleteCommand({ metadata: { name: "synod", namespace: "demo" } } as PaxosCluster));
   });
 
   it.each([{}, WITH_ETCD])("let in another namespace, and lock nobody out, with %j", (cluster) => {

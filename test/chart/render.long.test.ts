@@ -3,19 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { checkValues } from "../../src/cli/strict-values.ts";
 import { controllerCommand } from "../../src/cli/controller-command.ts";
-import {
-  byKind,
-  CHART,
-  clusterOf,
-  HAS_HELM,
-  jobsOf,
-  type Manifest,
-  only,
-  render,
-  ROOT,
-  run,
-  template,
-} from "./helm.ts";
+import { byKind, CHART, clusterOf, HAS_HELM, type Manifest, only, render, ROOT, run, template } from "./helm.ts";
 
 /** Values of the cluster that become fields of its spec unchanged. */
 const COPIED = {
@@ -42,8 +30,7 @@ const MODES: Readonly<Record<string, object>> = {
   "the defaults": {},
   "a controller for all namespaces": { controller: { clusterWide: true, replicas: 2 } },
   "the operator only": { cluster: { enabled: false } },
-  "without CRD and RBAC": {
-    crds: { upgrade: false },
+  "without RBAC": {
     rbac: { create: false },
     serviceAccount: { create: false, name: "mine" },
   },
@@ -80,9 +67,7 @@ interface PodTemplate {
 }
 
 function podsOf(objects: readonly Manifest[]): PodTemplate[] {
-  const templates = [...byKind(objects, "Deployment"), ...byKind(objects, "Job")].map(
-    (object) => object["spec"].template as PodTemplate,
-  );
+  const templates = byKind(objects, "Deployment").map((object) => object["spec"].template as PodTemplate);
   return [...templates, ...byKind(objects, "Pod").map((pod) => pod as unknown as PodTemplate)];
 }
 
@@ -164,21 +149,10 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     expect(Object.keys(spec as object).sort()).toEqual(["image", "imagePullPolicy", "podAnnotations", "resources"]);
   });
 
-  it.each([
-    [{}, ["--version", "upgrade-crd", "await-cluster", "found-data"]],
-    [{ cluster: { deleteOnUninstall: true } }, ["--version", "upgrade-crd", "await-cluster", "found-data"]],
-    [{ cluster: { waitSeconds: 0 } }, ["--version", "upgrade-crd"]],
-    [{ cluster: { enabled: false }, crds: { upgrade: false } }, ["--version"]],
-  ])("with %j, has the jobs %j", (values, commands) => {
-    const jobs = podsOf(jobsOf(render({ values })));
-    expect(jobs.map(({ spec }) => spec.containers[0]?.args[0])).toEqual(commands);
-  });
-
-  it("lets all its pods out of a namespace that denies all traffic, from the first hook on", () => {
+  it("lets all its pods out of a namespace that denies all traffic", () => {
     const objects = render();
     const policies = byKind(objects, "NetworkPolicy");
-    const hooks = policies.map(({ metadata }) => metadata.annotations?.["helm.sh/hook"]);
-    expect(hooks).toEqual([undefined, "pre-install,pre-upgrade"]);
+    expect(policies).toHaveLength(1);
     for (const { spec } of policies) {
       const [{ key, values }] = spec.podSelector.matchExpressions;
       expect(spec.egress).toEqual([{}]);
@@ -188,76 +162,9 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     }
   });
 
-  it.each([
-    [{ tag: "0.0.1" }, "load-image-synod-0-0-1-or-see-events", 60],
-    [{ repository: "localhost/synod", tag: "e2e" }, "load-image-synod-e2e-or-see-events", 60],
-    [{ repository: "ghcr.io/team/synod", tag: "0.0.1" }, "pull-image-ghcr-io-team-synod-0-0-1-or-see-events", 240],
-    [
-      { repository: "ghcr.io/synod", digest: `sha256:${"a".repeat(64)}` },
-      "pull-image-ghcr-io-synod-aaaaaaaaaaaa-or-see-events",
-      240,
-    ],
-    [
-      { repository: `a.example/${"x".repeat(80)}`, tag: "fixed", timeoutSeconds: 900 },
-      `pull-image-${"x".repeat(24)}-fixed-or-see-events`,
-      900,
-    ],
-  ])("tries the image first, in a job whose name says what to do if it fails: %j", (image, name, seconds) => {
-    const [job] = jobsOf(render({ values: { image } })).filter(
-      ({ metadata }) => metadata.annotations?.["helm.sh/hook"] === "pre-install,pre-upgrade",
-    );
-    expect([job?.metadata.name.replace(/-\w+$/, ""), job?.["spec"].activeDeadlineSeconds]).toEqual([name, seconds]);
-  });
-
-  it("tries an image that needs a Secret after the Secrets of the release, and before it waits for the cluster", () => {
-    const values = { imagePullSecrets: [{ name: "registry" }], image: { registry: "a.example", tag: "0.0.1" } };
-    const hooks = jobsOf(render({ values })).map(({ metadata: { name, annotations } }) => [
-      name,
-      annotations?.["helm.sh/hook"],
-      Number(annotations?.["helm.sh/hook-weight"] ?? 0),
-    ]);
-    expect(hooks).toEqual([
-      [expect.stringContaining("pull-image-a-example-synod-0-0-1"), "post-install,post-upgrade", -103],
-      ["synod-upgrade-crd", "post-install,post-upgrade", -101],
-      ["synod-await-cluster", "post-install,post-upgrade", -100],
-      ["synod-found-data", "post-install", -99],
-    ]);
-  });
-
-  it("adds environment variables and volumes to those of the jobs", () => {
-    const jobs = {
-      extraEnv: [{ name: "A", value: "b" }],
-      extraEnvFrom: [{ configMapRef: { name: "{{ .Release.Name }}-settings" } }],
-      extraVolumes: [{ name: "ca", emptyDir: {} }],
-      extraVolumeMounts: [{ name: "ca", mountPath: "/ca" }],
-    };
-    const { volumes, containers } = only(render({ values: { jobs } }), "Pod", "synod-await-cluster")["spec"];
-    expect(volumes).toMatchObject([{ name: "ca" }]);
-    expect(containers).toMatchObject([
-      {
-        env: jobs.extraEnv,
-        envFrom: [{ configMapRef: { name: "synod-settings" } }],
-        volumeMounts: [{ name: "ca" }],
-      },
-    ]);
-  });
-
-  it("waits for an upgrade in a Job, with the pod that waits for an installation", () => {
-    const { activeDeadlineSeconds, ...spec } = only(render(), "Pod", "synod-await-cluster")["spec"];
-    expect(only(render({ upgrade: true }), "Job")["spec"]).toMatchObject({ activeDeadlineSeconds, template: { spec } });
-  });
-
   it("sets the number of controllers only if it is given, so that kubectl can scale them", () => {
     expect(only(render(), "Deployment")["spec"]).not.toHaveProperty("replicas");
     expect(only(render({ values: { controller: { replicas: 0 } } }), "Deployment")["spec"].replicas).toBe(0);
-  });
-
-  it("has no hooks for kubectl, which would mistake them for ordinary objects", () => {
-    const values = { cluster: { deleteOnUninstall: true, logLevel: "debug" } };
-    const objects = render({ values, installed: false });
-    expect(objects.filter(({ metadata }) => metadata.annotations?.["helm.sh/hook"] !== undefined)).toEqual([]);
-    expect(jobsOf(objects)).toEqual([]);
-    expect(clusterOf(objects)["spec"]).toEqual(clusterOf(render({ values }))["spec"]);
   });
 
   it("passes the installer's grants in a form that the controller understands", () => {
@@ -318,13 +225,7 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
     const needed = rows.map(([, group = "core", resource, verbs]) => `${group} ${resource}: ${verbs}`).sort();
     expect(flat(rulesOf(only(render(), "Role", "synod-controller")))).toEqual(needed);
     const wide = flat(
-      rulesOf(
-        only(
-          render({ hooks: false, values: { controller: { clusterWide: true } } }),
-          "ClusterRole",
-          "demo-synod-controller",
-        ),
-      ),
+      rulesOf(only(render({ values: { controller: { clusterWide: true } } }), "ClusterRole", "demo-synod-controller")),
     );
     expect(wide).toEqual(
       [
@@ -355,19 +256,10 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
     }
   });
 
-  it("lets the jobs change only synod's CRD and the release's own cluster", () => {
-    expect(rulesOf(only(render(), "ClusterRole", "demo:synod-upgrade-crd"))).toMatchObject([
-      { resourceNames: ["paxosclusters.synod.dev"], verbs: ["get", "patch"] },
-    ]);
-    expect(rulesOf(only(render(), "Role", "synod-controller-lease")).slice(1)).toMatchObject([
-      { resourceNames: ["synod"], verbs: ["patch"] },
-    ]);
-  });
-
   it("mounts a token only in pods that call the API server", () => {
-    for (const { spec } of podsOf([...render(), ...render({ values: { crds: { upgrade: false } } })])) {
+    for (const { spec } of podsOf(render())) {
       const [{ args: [command] = [] } = { args: [] }] = spec.containers;
-      const calls = command !== "--version" && command !== "check";
+      const calls = command !== "check";
       expect([command, spec.automountServiceAccountToken]).toEqual([command, calls]);
     }
   });

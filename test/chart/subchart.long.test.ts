@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { dump } from "js-yaml";
 import { afterAll, describe, expect, it } from "vitest";
 import { VERSION } from "../../src/server/process/version.ts";
-import { CHART, clusterOf, HAS_HELM, only, render, run, template } from "./helm.ts";
+import { CHART, clusterOf, HAS_HELM, only, render, template } from "./helm.ts";
 
 const folders: string[] = [];
 
@@ -47,11 +47,6 @@ describe.skipIf(!HAS_HELM)("the chart as a dependency of another chart (needs he
       metadata: { name: "blue-synod" },
       spec: { image: `mirror.example.com/synod:${VERSION}`, extraEnvFrom: [{ secretRef: { name: "blue-kv" } }] },
     });
-  });
-
-  it("says how to get the CRD if an upgrade adds it to the parent", () => {
-    const options = ["--is-upgrade", "--kube-version=1.34.0", "--api-versions=apps/v1/Deployment"];
-    expect(run("helm", ["template", parent({}), ...options]).errors).toContain("helm show crds");
   });
 
   it("cuts the label with its name and version to a valid one", () => {

@@ -50,7 +50,7 @@ it("every list that comes from a cluster is also available as JSON", () => {
 it("the help, the completion and the reference leave out what only synod itself calls", async () => {
   const hidden = leaves.filter((command) => !publicCommands(command.parent as Command).includes(command));
   const commands = hidden.map((command) => pathOf(command).join(" "));
-  expect(commands).toEqual(["backup job", "await-cluster", "found-data", "upgrade-crd"]);
+  expect(commands).toEqual(["backup job"]);
 
   const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   onTestFinished(() => stdout.mockRestore());

@@ -4,8 +4,6 @@ import { Controller } from "../../src/controller/controller.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import type { StoredObject } from "../support/fake-api-server.ts";
 import { APPS, CLUSTERS, CORE, Fixture } from "./reconcile/fixture.ts";
-import type { Clock } from "../../src/base/time/clock.ts";
-import { systemClock } from "../../src/base/system/system-clock.ts";
 
 const LEASE = "/apis/coordination.k8s.io/v1/namespaces/n/leases";
 
@@ -25,7 +23,7 @@ describe("the controller", () => {
 
   async function start(
     identity: string,
-    scope: { namespace?: string | undefined; leaseNamespace?: string; clock?: Clock } = {},
+    scope: { namespace?: string | undefined; leaseNamespace?: string } = {},
   ): Promise<Controller> {
     const { namespace, leaseNamespace = "n" } = { namespace: "n", ...scope };
     const controller = new Controller({
@@ -37,7 +35,6 @@ describe("the controller", () => {
       log: pino({}, { write: (line) => logged.push(JSON.parse(line)) }),
       plan,
       urlOf: fixture.urlOf,
-      clock: scope.clock ?? systemClock,
     });
     await controller.start();
     controllers.push(controller);
@@ -78,6 +75,7 @@ describe("the controller", () => {
     fixture.elect(0, 1);
     await shows("2.2799");
     fixture.elect(2, 2);
+    fixture.members[2]?.tell("leaderChanged");
     await fixture.server.until(
       () => fixture.server.get(`${CORE}/pods`, "x-2")?.metadata.labels?.["synod.dev/role"] === "leader",
     );
@@ -96,25 +94,6 @@ describe("the controller", () => {
     fixture.elect(1, 5);
     await shows("5.2199");
     expect(holder()).toBe("b");
-  });
-
-  it("deletes the pods of Helm's hooks ten minutes after they have ended, and no others", async () => {
-    const due: (() => void)[] = [];
-    const schedule: Clock["schedule"] = (ms, run) => (ms === 600_000 && due.push(run), systemClock.schedule(ms, run));
-    await start("a", { clock: Object.create(systemClock, { schedule: { value: schedule } }) });
-    await fixture.server.until(() => fixture.server.get(`${APPS}/statefulsets`, "x") !== undefined);
-    due.length = 0;
-    const phases = { plain: "Succeeded", running: "Running", passed: "Succeeded", failed: "Failed" };
-    for (const [name, phase] of Object.entries(phases)) {
-      const annotations = name === "plain" ? {} : { "helm.sh/hook": "test" };
-      const metadata = { name, annotations, labels: { "app.kubernetes.io/name": "synod" } };
-      fixture.server.put(`${CORE}/pods`, { apiVersion: "v1", kind: "Pod", metadata, status: { phase } } as never);
-    }
-    const left = () => Object.keys(phases).filter((name) => fixture.server.get(`${CORE}/pods`, name));
-    await expect.poll(() => due.length).toBe(2);
-    expect(left()).toHaveLength(4);
-    for (const run of due) run();
-    await expect.poll(left).toEqual(["plain", "running"]);
   });
 
   it("for all namespaces leaves a cluster to the controller of its namespace, and says so in an Event", async () => {

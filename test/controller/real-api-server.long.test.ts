@@ -1,4 +1,4 @@
-import type { V1ConfigMap, V1Pod, V1Service, V1StatefulSet } from "@kubernetes/client-node";
+import type { V1ConfigMap, V1Pod, V1StatefulSet } from "@kubernetes/client-node";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,7 +17,7 @@ import { LeaderConfigMap } from "../../src/controller/reconcile/leader-config-ma
 import { Reconciler } from "../../src/controller/reconcile/reconciler.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
 import { makeBootstrap } from "../../src/controller/reconcile/bootstrap-config-map.ts";
-import { asArgoCd, everythingIn, superfluous } from "../support/argo-cd.ts";
+import { everythingIn, superfluous } from "../support/argo-cd.ts";
 import { clusterOf, HAS_HELM, only, render } from "../chart/helm.ts";
 import { HAS_CLUSTER, kubectl } from "../chart/kubectl.ts";
 import { until } from "../../tools/harness/kubernetes/until.ts";
@@ -239,7 +239,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     const application = "synod";
     const values = { cluster: { nodeSelector: { "synod.dev/no-such-node": "true" } } };
     const chart = render({ release: application, namespace: NAMESPACE, values });
-    const found = () => superfluous(application, asArgoCd(chart).synced, everythingIn(NAMESPACE));
+    const found = () => superfluous(application, chart, everythingIn(NAMESPACE));
     const cluster = await client.apply(clusterOf(chart) as unknown as PaxosCluster);
     const { name } = cluster.metadata;
     const reconciler = reconcilerWith(() => {});
@@ -464,26 +464,6 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       await webhook.stop();
       kubectl(["delete", "namespace", namespace, "--wait=false"]);
     }
-  });
-
-  it("leaves a field to a manager that changes it right after each apply, and names that manager", async () => {
-    await client.apply(unschedulable("w"));
-    const reconciler = reconcilerWith(() => {});
-    const pass = async (): Promise<void> => void (await reconciler.pass(`${NAMESPACE}/w`));
-    await untilQuiet(pass);
-    const change = ["patch", "service", "w", "--field-manager=rival", "--type=merge", "-p"];
-    // Whether the first change is reverted depends on how long ago the Service was created.
-    for (let times = 0; times < 2; times++) {
-      kubectl(["-n", NAMESPACE, ...change, '{"spec":{"selector":{"shard":"1"}}}']);
-      await pass();
-    }
-    const service = await client.get<V1Service>({ kind: "Service", namespace: NAMESPACE, name: "w" });
-    expect(service?.spec?.selector).toMatchObject({ shard: "1" });
-    const cluster = await client.get<PaxosCluster>({ kind: "PaxosCluster", namespace: NAMESPACE, name: "w" });
-    expect(cluster?.status?.conditions?.find(({ type }) => type === "Degraded")).toMatchObject({
-      reason: "ObjectConflict",
-      message: expect.stringMatching(/"rival" changes Service\/w back .* spec\.selector/),
-    });
   });
 });
 

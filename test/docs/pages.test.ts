@@ -70,7 +70,7 @@ describe("the kubectl commands of all pages", () => {
   // kubectl ignores a condition of an older generation. Any other old condition ends its wait.
   it("wait for a condition of a PaxosCluster only after a change of its spec", () => {
     for (const block of having(/wait --for=condition.* synod\//))
-      expect(block).toMatch(/(kubectl (scale|patch) synod|helm rollback|kind: PaxosCluster).*kubectl wait/s);
+      expect(block).toMatch(/(kubectl (scale|patch) synod|helm (upgrade|rollback)|kind: PaxosCluster).*kubectl wait/s);
   });
 
   it("wait for the new pod after they have taken a member's data", () => {

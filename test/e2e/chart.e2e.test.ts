@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
-import { type Answer, byKind, clusterOf, type Manifest, only, render } from "../chart/helm.ts";
+import { type Answer, clusterOf, type Manifest, only, render } from "../chart/helm.ts";
 import { kubectl } from "../chart/kubectl.ts";
 import { partOf, CASES } from "../chart/cases.ts";
 import { observe } from "../controller/plan/observation.ts";
@@ -44,17 +44,7 @@ function must({ ok, output, errors }: Answer): string {
 const applyDry = (object: object): Answer =>
   kubectl(["apply", "--server-side", "--force-conflicts", "--dry-run=server", "--validate=strict", "-f", "-"], object);
 
-/** Kubernetes refuses a pod without its ServiceAccount, which a dry run does not create. */
-function applyAllDry(items: readonly Manifest[]): Answer {
-  const names = new Set(byKind(items, "Pod").flatMap(({ spec }) => spec.serviceAccountName ?? []));
-  const accounts = [...names].map((name) => ({
-    apiVersion: "v1",
-    kind: "ServiceAccount",
-    metadata: { name, namespace: NAMESPACE },
-  }));
-  must(kubectl(["apply", "--server-side", "-f", "-"], { apiVersion: "v1", kind: "List", items: accounts }));
-  return applyDry({ apiVersion: "v1", kind: "List", items });
-}
+const applyAllDry = (items: readonly Manifest[]): Answer => applyDry({ apiVersion: "v1", kind: "List", items });
 
 describe("a real API server", () => {
   beforeAll(() => {
@@ -124,7 +114,7 @@ describe("a real API server", () => {
     });
     afterAll(() => void kubectl(["delete", "mutatingwebhookconfiguration", name]));
 
-    it("by the labels of the controller, the jobs, the test and the members", () => {
+    it("by the labels of the controller, the test and the members", () => {
       const objects = render({ namespace: NAMESPACE });
       const { apiVersion, kind, spec } = only(objects, "Pod", "synod-test");
       const create = (labels: object = {}): Answer => {
@@ -135,8 +125,8 @@ describe("a real API server", () => {
       for (let attempt = 0; create().ok; attempt++) expect(attempt).toBeLessThan(50);
       expect(create().errors).toContain(name);
       const members = statefulSet(resource(), 3).spec?.template ?? {};
-      const templates = [members, ...partOf("controller", objects), ...partOf("jobs", objects)] as Manifest[];
-      expect(templates.length).toBe(4);
+      const templates = [members, ...partOf("controller", objects), ...partOf("tests", objects)] as Manifest[];
+      expect(templates.length).toBe(3);
       for (const { metadata } of templates) expect(create(metadata.labels)).toMatchObject({ ok: true, errors: "" });
     });
   });
@@ -331,7 +321,10 @@ describe("a real API server", () => {
 
     it("accepts the previous size once the controller reports that the volumes cannot grow", () => {
       const larger = { storage: { size: "2Gi" } };
-      const { status } = plan({ ...observe({ spec: larger }), rejection: "it cannot be resized" });
+      const { status } = plan({
+        ...observe({ spec: larger }),
+        rejection: { message: "it cannot be resized", permanent: true },
+      });
       must(kubectl(["create", "-f", "-"], cluster("stuck", larger)));
       const report = ["--subresource=status", "--type=merge", "-p", JSON.stringify({ status })];
       must(kubectl(["-n", NAMESPACE, "patch", `${PLURAL}/stuck`, ...report]));

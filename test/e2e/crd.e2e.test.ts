@@ -9,6 +9,7 @@ import { otherClusters } from "./support/other-clusters.ts";
 import { applyCrd, CRD } from "../../tools/harness/kubernetes/prepare.ts";
 import { NEW_FIELD, writePreviousChart } from "./support/previous-chart.ts";
 import { run } from "../../tools/harness/kubernetes/run-command.ts";
+import { blocksIn } from "./support/terminal.ts";
 import { scene } from "./support/scene.ts";
 
 // install.e2e.test.ts does the same with Helm 3, and with running members.
@@ -25,25 +26,27 @@ describe("the CRD with Helm 4, which applies it at every installation", () => {
   });
   afterAll(applyCrd);
 
-  const values = { ...imageValues(IMAGE), controller: { replicas: 0 }, cluster: { waitSeconds: 0 } };
+  const values = { ...imageValues(IMAGE), controller: { replicas: 0 } };
   const deploy = (...args: readonly string[]): Promise<string> =>
     helm(["upgrade", "--install", ...args, "-n", here().place.namespace], values, "helm4");
   const newField = (): Promise<string> => here().place.kubectl("get", "synod/synod", `-ojsonpath={.spec.${NEW_FIELD}}`);
 
-  test("is installed with the first release, and upgraded before the cluster uses a new field", async () => {
+  test("is installed with the first release, and the guide's command upgrades it", async () => {
     await deploy("synod", previous);
+    const [applyLine = ""] = blocksIn("helm/synod/README.md", "Upgrade")[0]?.split("\n") ?? [];
+    await run("sh", ["-c", applyLine.replace("helm ", "helm4 ").replace("./helm/synod", CHART)]);
     await deploy("synod", CHART, `--set=cluster.${NEW_FIELD}=now`);
     expect(await newField()).toBe("now");
   });
 
-  test("is not downgraded by an older chart", async () => {
-    await expect(deploy("older", previous)).rejects.toThrow("install with --skip-crds");
+  test("is not downgraded by an older chart after that", async () => {
+    await expect(deploy("older", previous)).rejects.toThrow("conflict");
     await deploy("older", previous, "--skip-crds");
     expect(await newField()).toBe("now");
   });
 
   test("is shared with an operator of the same version, whose notes create a cluster", async () => {
-    const notes = await deploy("same", CHART, "--set=cluster.enabled=false", "--no-hooks");
+    const notes = await deploy("same", CHART, "--set=cluster.enabled=false");
     expect(await run("sh", ["-c", notes.slice(notes.indexOf("  echo"))])).toContain("demo created");
   });
 });

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { DASHBOARD_FILES } from "../../tools/dashboards/files.ts";
@@ -14,6 +14,7 @@ import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.
 import { run } from "../../tools/harness/kubernetes/run-command.ts";
 import { buildDemoImages, DEMO_IMAGES, PROMETHEUS } from "./support/demo-images.ts";
 import { scene } from "./support/scene.ts";
+import { blocksIn, Terminal } from "./support/terminal.ts";
 import { until } from "../../tools/harness/kubernetes/until.ts";
 import { ROOT } from "../../tools/harness/paths.ts";
 
@@ -85,14 +86,17 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
   });
   afterAll(() => scratch.clean());
 
-  test.each(["helm", "helm4"])("names an image that the README's install with %s cannot pull", async (program) => {
-    const [, words = ""] = /^helm (upgrade .*)/m.exec(readFileSync(join(ROOT, "README.md"), "utf8")) ?? [];
-    const values = `${VALUES},demo.grafana.image=localhost/absent:1`;
-    const install = new Program([program, ...words.split(" "), "-n", cluster.namespace, "--set", values], {}, ROOT);
-    expect(await install.ended).toBe(1);
-    expect(install.output).toMatch(/synod is ready, and you can use it.*cannot pull localhost\/absent:1/s);
-    await cluster.kubectl("exec", "synod-0", "--", "synod", "kv", "put", "greeting", "hello");
-  });
+  test.each(["helm", "helm4"])(
+    "serves after the README's install with %s, even without Grafana's image",
+    async (program) => {
+      const terminal = await Terminal.open(cluster.namespace, program);
+      onTestFinished(() => terminal.close());
+      for (const tool of ["docker", "kind"]) terminal.standIn(tool);
+      const [block = ""] = blocksIn("README.md", "Install it on Kubernetes");
+      const typed = block.replace("demo.enabled=true", `$&,${VALUES},demo.grafana.image=localhost/absent:1`);
+      expect(await terminal.type(typed)).toContain("3/3");
+    },
+  );
 
   test("starts with restricted pods, and opens on the first dashboard", async () => {
     demo = await startDemo("kind");

@@ -46,6 +46,7 @@ describe("helm install, upgrade and rollback", () => {
     await cluster.untilFullStrength(START_BOUND_MS);
     const load = await LoadRun.start(cluster, { seed: 1 });
     const fromNs = load.nowNs();
+    await applyCrd();
     await release.upgrade({ cluster: { [NEW_FIELD]: "for the first time", logLevel: "debug" } });
     expect(await cluster.kubectl("get", "statefulset/synod", "-ojsonpath={.status.updatedReplicas}")).toBe("3");
     await cluster.untilFullStrength(180_000);
@@ -90,12 +91,13 @@ describe("helm install, upgrade and rollback", () => {
     for (const command of notes.match(/^ {2}\w+ .*/gm) ?? [])
       printed.push(await run("sh", ["-c", command], { timeoutMs: 120_000 }).catch(String));
     const expected = [
+      /condition met/,
+      /The cluster matches its spec/,
       /^NAME.*3\/3/s,
       /^(?!CommandError)/,
       /^hello/,
       // `synod chaos` finds the cluster, and stops because nobody can answer its question.
       /This tests the cluster synod/,
-      /^paxoscluster.*deleted.*data-synod-2/s,
     ];
     expect(printed).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
   });

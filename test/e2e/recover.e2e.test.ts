@@ -56,9 +56,9 @@ describe("the commands for a disaster", () => {
     expect(await ended).toMatch(/exit null$/);
   }
 
-  const upgrade = (program: string, values: object = {}, ...options: string[]): Promise<string> =>
+  const upgrade = (program: string, values: object = {}): Promise<string> =>
     helm(
-      ["upgrade", "--install", "synod", CHART, "-n", cluster.namespace, "--skip-crds", ...options],
+      ["upgrade", "--install", "synod", CHART, "-n", cluster.namespace, "--skip-crds"],
       { ...imageValues(IMAGE), controller: pinnedTo(home), cluster: values },
       program,
     );
@@ -134,7 +134,7 @@ describe("the commands for a disaster", () => {
     onTestFinished(async () => void (await cluster.kubectl("delete", "pod/stuck")));
     await killWhen("recover --yes", () => recoveryOf(cluster.resource) !== null);
     // Argo CD's self-healing applies the manifest again, like this.
-    await upgrade("helm4", {}, "--no-hooks");
+    await upgrade("helm4");
     await expect.poll(podUids).toEqual([]);
     expect(cluster.condition("Ready")?.message).toContain("synod recover --kubernetes synod");
     await killWhen("recover --yes", hasPod("-build2"));

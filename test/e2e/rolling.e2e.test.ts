@@ -54,7 +54,7 @@ describe("a roll-out of a broken image", () => {
     expect(given()).toHaveLength(1);
     expect(given()[0]).not.toContain(`${leader} `);
     expect(cluster.condition("Quorate")?.status).toBe("True");
-    const told = [cluster.condition("Degraded"), cluster.condition("Progressing"), cluster.condition("Ready")]
+    const told = [cluster.condition("Degraded"), cluster.condition("Reconciling"), cluster.condition("Ready")]
       .map((condition) => condition?.message)
       .join(" ");
     expect(told).toContain(given()[0]?.split(" ")[0]);

@@ -72,7 +72,7 @@ describe("growing, shrinking and stopping on a single node", () => {
       );
       await cluster.scale(3);
       await cluster.view.until("a condition has the refusal", 60_000, () => {
-        const told = (["Progressing", "Degraded", "Ready"] as const).map((type) => cluster.condition(type)?.reason);
+        const told = (["Reconciling", "Degraded", "Ready"] as const).map((type) => cluster.condition(type)?.reason);
         return told.includes("ScaleDownRefused") ? null : `the reasons are ${told.join(", ")}`;
       });
       await until("an event has the refusal", 60_000, async () => {

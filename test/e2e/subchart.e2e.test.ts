@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
+import { deleteCommand } from "../../src/controller/plan/volume-advice.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
 import { CHART, helm, HELMS, imageValues } from "../../tools/harness/kubernetes/helm.ts";
 import { IMAGE, MISSING_IMAGE } from "../../tools/harness/kubernetes/images.ts";
@@ -11,6 +12,8 @@ import { scene } from "./support/scene.ts";
 import { until } from "../../tools/harness/kubernetes/until.ts";
 
 const NAME = "shop-synod";
+const KINDS = "synod,all,pvc,secret,configmap,networkpolicy,serviceaccount,role";
+const EMPTY_NAMESPACE = "configmap/kube-root-ca.crt\nserviceaccount/default";
 
 describe.each(HELMS)("%s, with synod as a dependency of an application", (program) => {
   const here = scene(program);
@@ -34,63 +37,88 @@ describe.each(HELMS)("%s, with synod as a dependency of an application", (progra
   const memberUids = (): Promise<string> =>
     kubectl("get", "pods", "-lapp.kubernetes.io/component=member", "-ojsonpath={.items[*].metadata.uid}");
 
-  test("names a missing image, also in a second release at the same time, and removes that release", async () => {
-    const image = (prefix: string): string => `--set=${prefix}image.tag=missing,${prefix}image.timeoutSeconds=3`;
-    const installs = [
-      deploy({}, image("synod.")),
-      call(["install", "second", CHART, "--skip-crds", image("")], { cluster: { deleteOnUninstall: true } }),
-    ];
-    const reason = /load-image-synod-missing-or-see-events-\w+ (failed|not ready)/;
-    await Promise.all(installs.map((install) => expect(install).rejects.toThrow(reason)));
-    expect(await call(["uninstall", "second"])).toContain('release "second" uninstalled');
-  });
+  const untilRolledOut = () => kubectl("wait", "--for=condition=Reconciling=false", `synod/${NAME}`, "--timeout=180s");
 
-  test("names a quota that refuses its first job", async () => {
+  /** Helm 3 must fail with a command, after which the same install succeeds. */
+  async function adopt(cluster: object): Promise<void> {
+    if (program === "helm") {
+      const refusal = await deploy(cluster).then(() => "", String);
+      await run("sh", ["-c", /^kubectl .* patch .*/m.exec(refusal)?.[0] ?? expect.fail(`No command in: ${refusal}`)]);
+    }
+    await deploy(cluster);
+  }
+
+  test("leaves nothing behind if no pod may start", async () => {
+    const { namespace } = here().place;
     await kubectl("create", "quota", "full", "--hard=pods=0");
-    await kubectl("wait", "quota/full", "--for=jsonpath={.status.used.pods}");
-    await expect(deploy({})).rejects.toThrow("exceeded quota: full");
+    await call(["install", "second", CHART, "--skip-crds"], { cluster: { deleteOnUninstall: true } });
+    await expect.poll(() => kubectl("get", "events")).toContain("quota");
+    await call(["uninstall", "second", "--wait"]);
     await kubectl("delete", "quota", "full");
+    await expect.poll(() => kubectl("get", KINDS, "-oname")).toBe(EMPTY_NAMESPACE);
+    expect(await kubectl("get", "clusterrole,clusterrolebinding", "-oname")).not.toContain(namespace);
   });
 
-  test("installs at the next attempt, and returns when the cluster serves the application", async () => {
+  test("installs with --wait, although the application mounts the cluster's ConfigMap", async () => {
     await deploy({}, "--wait");
+    if (program === "helm") await untilRolledOut();
     expect((await resource()).status?.ready).toBe("3/3");
     await kv("put", "greeting", "hello");
   });
 
   test("refuses a second release for the same cluster", async () => {
     const install = call(["install", "second", CHART, "--skip-crds"], { cluster: { name: NAME } });
-    await expect(install).rejects.toThrow(/PaxosCluster "shop-synod" .* exists .* current value is "shop"/);
+    await expect(install).rejects.toThrow(
+      program === "helm" ? /does not belong to this release/ : /"shop-synod" .* exists .* current value is "shop"/,
+    );
   });
 
   test("shows why the API server refuses a change of the cluster", async () => {
-    const upgrade = deploy({ storage: { storageClassName: "other" } }, "--no-hooks");
+    const upgrade = deploy({ storage: { storageClassName: "other" } });
     await expect(upgrade).rejects.toThrow("storage.storageClassName cannot be changed");
   });
 
-  test("fails an upgrade that breaks a member, says why, and rolls back", async () => {
-    const rollBack = program === "helm" ? "--atomic" : "--rollback-on-failure";
-    const upgrade = deploy({ image: MISSING_IMAGE, waitSeconds: 25 }, rollBack, "--timeout=90s");
-    await expect(upgrade).rejects.toThrow(`The nodes do not have the image ${MISSING_IMAGE}`);
-    await expect(upgrade).rejects.toThrow("has been rolled back");
-    await kubectl("wait", "--for=condition=Progressing=false", `synod/${NAME}`, "--timeout=120s");
-    expect(await resource()).toMatchObject({ spec: { image: IMAGE }, status: { ready: "3/3" } });
-  });
+  if (program === "helm4")
+    test.for([
+      [{ image: MISSING_IMAGE }, "45s", /status: InProgress.*do not have the image/s],
+      [{ resources: { requests: { memory: "1Gi" } } }, "200s", /status: Failed.*less than or equal to memory limit/s],
+      [{ extraEnv: [{ name: "NODE_OPTIONS", value: "--wrong" }] }, "200s", /status: Failed.*CrashLoopBackOff/s],
+    ] as const)("fails an upgrade to %j, says why, and rolls back", async ([values, timeout, reason]) => {
+      const { spec } = await resource();
+      const upgrade = deploy(values, "--rollback-on-failure", `--timeout=${timeout}`);
+      await expect(upgrade).rejects.toThrow(reason);
+      await expect(upgrade).rejects.toThrow("has been rolled back");
+      const after = await resource();
+      expect([after.spec, after.status?.ready]).toEqual([spec, "3/3"]);
+    });
 
-  test("keeps the cluster running after an uninstall, and a new release adopts it with its own values", async () => {
+  test.for([
+    ["an uninstall", () => call(["uninstall", "shop", "--wait"])],
+    ["an upgrade without it", () => deploy({ enabled: false })],
+  ] as const)("keeps the cluster after %s, and adopts it only with the new values", async ([, release]) => {
     const before = await memberUids();
-    expect(await call(["uninstall", "shop", "--wait"])).toContain("the running cluster and its data stay");
-    await deploy({ storage: { whenScaled: "Delete" }, deleteOnUninstall: true }, "--wait");
-    expect((await resource()).spec.storage.whenScaled).toBe("Delete");
+    const access = [{ namespace: here().place.namespace, may: "write" }];
+    await deploy({ security: { access }, storage: { whenScaled: "Delete" } });
+    await kubectl("patch", "synod", NAME, "--type=merge", '-p={"spec":{"replaceAfterSeconds":600}}');
+    await release();
+    await adopt({ storage: { whenDeleted: "Retain" }, annotations: { note: "it's $HOME" } });
+    const { spec, metadata } = await resource();
+    expect(spec).not.toHaveProperty("security");
+    expect(spec).toMatchObject({ storage: { whenScaled: "Retain" }, replaceAfterSeconds: 600 });
+    expect(metadata.annotations?.["note"]).toBe("it's $HOME");
+    await untilRolledOut();
     expect(await memberUids()).toBe(before);
   });
 
   // Both versions delete in the same way.
   if (program === "helm")
     test("deletes the cluster on uninstall if configured, and a new release finds the data on its volumes", async () => {
-      expect(await call(["uninstall", "shop", "--wait"])).toContain("the volumes and the keys stay");
+      await deploy({ deleteOnUninstall: true });
+      await call(["uninstall", "shop", "--wait"]);
       expect(await kubectl("get", "synod", "-oname")).toBe("");
       await deploy({}, "--wait");
+      await untilRolledOut();
+      expect(await kubectl("get", "events")).toContain("AdoptedData");
       expect(await kv("get", "greeting")).toBe("hello");
     });
 
@@ -99,16 +127,13 @@ describe.each(HELMS)("%s, with synod as a dependency of an application", (progra
     test("does not wait for a stopped cluster to serve", async () => {
       await deploy({ replicas: 0 }, "--wait");
       await until("the members are gone", 60_000, async () => (await memberUids()) || null);
-      await deploy({ replicas: 0 }, "--wait", "--no-hooks");
+      await deploy({ replicas: 0 }, "--wait");
     });
 
-  test("prints one command at the uninstall that deletes what stays", async () => {
-    const [command = ""] = /kubectl .*/.exec(await call(["uninstall", "shop"])) ?? [];
-    await run("sh", ["-c", command]);
-    const kinds = "synod,all,pvc,secret,configmap,networkpolicy,serviceaccount,role";
-    await until("nothing is left", 60_000, async () => {
-      const left = await kubectl("get", kinds, "-oname");
-      return left === "configmap/kube-root-ca.crt\nserviceaccount/default" ? null : left;
-    });
+  test("has commands in its README that delete what an uninstall keeps", async () => {
+    await call(["uninstall", "shop"]);
+    // test/docs/pages.test.ts checks that the README has this command.
+    await run("sh", ["-c", deleteCommand(await resource())]);
+    await expect.poll(() => kubectl("get", KINDS, "-oname"), { interval: 1_000 }).toBe(EMPTY_NAMESPACE);
   });
 });

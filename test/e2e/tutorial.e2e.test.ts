@@ -9,7 +9,8 @@ import { needs, scene } from "./support/scene.ts";
 import { blocksIn, type Terminal } from "./support/terminal.ts";
 
 const PAGE = "docs/tutorials/kubernetes.md";
-const BLOCKS = readFileSync(join(ROOT, PAGE), "utf8").match(/(?<=^```sh\n).*?(?=^```)/gms) ?? [];
+const TEXT = readFileSync(join(ROOT, PAGE), "utf8");
+const BLOCKS = TEXT.match(/(?<=^```sh\n).*?(?=^```)/gms) ?? [];
 const ROUNDS = [1, 2];
 /** The commands that run until Ctrl-C, and what the reader waits for. */
 const ENDLESS = [
@@ -50,7 +51,10 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
       ]);
   });
 
-  describe.each(["by-name", "standard"])("on the storage class %s", (storageClass) => {
+  describe.each([
+    ["by-name", "helm"],
+    ["standard", "helm4"],
+  ])("on the storage class %s, with %s", (storageClass, helm) => {
     const here = scene("tutorial");
     let terminal: Terminal;
     const ids = async (): Promise<string[]> =>
@@ -59,7 +63,7 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
       ).match(/\b[\da-f]{32}\b/g) ?? [];
 
     beforeAll(async () => {
-      terminal = await openLaptop(here().place.namespace, storageClass);
+      terminal = await openLaptop(here().place.namespace, storageClass, helm);
       // The cluster runs already, and has the images.
       for (const program of ["docker", "kind", "minikube", "npm"]) terminal.standIn(program);
       // The chaos test asks before it starts, and this shell has no terminal to answer in.
@@ -72,6 +76,9 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
     test.for(ROUNDS)("works as printed, in round %i", async (round) => {
       terminal.standIn("date", `echo ${PREFIX}${round}`);
       for (const block of BLOCKS) await typeBlock(terminal, block);
+      const events = await terminal.type("kubectl events --for synod/synod");
+      const [, ...quoted] = /Events\s+say\s+"(.*?)".*?"(.*?)"/s.exec(TEXT) ?? expect.fail("The page quotes no Events.");
+      for (const words of quoted) expect(events).toContain(words.replaceAll("\n", " "));
       expect(await terminal.type("kubectl get pod synod-0 -ojsonpath={..image}")).toContain(`dev-${PREFIX}${round}`);
     });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { asArgoCd, everythingIn, superfluous } from "../support/argo-cd.ts";
+import { everythingIn, superfluous } from "../support/argo-cd.ts";
 import { render } from "../chart/helm.ts";
 import { imageValues } from "../../tools/harness/kubernetes/helm.ts";
 import { IMAGE, NEXT_IMAGE } from "../../tools/harness/kubernetes/images.ts";
@@ -59,7 +59,7 @@ describe("upgrading a cluster to the next release", () => {
     expect(await keys.get("written-before")).toBe("the upgrade");
     expect(cluster.resource.status?.clusterId).toBe(clusterId);
     // After the update, Argo CD must not find anything that it would delete.
-    const { synced } = asArgoCd(render({ release: release.name, namespace: place.namespace }));
+    const synced = render({ release: release.name, namespace: place.namespace });
     expect(superfluous(release.name, synced, everythingIn(place.namespace))).toEqual([]);
   });
 

@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, "../..");
 
 /** These files touch only their own namespaces, and tolerate busy neighbours. The longest ones come first. */
 const SIDE_BY_SIDE = [
-  ...["subchart", "upgrade", "secure", "rolling", "examples", "etcd-password"],
+  ...["subchart", "upgrade", "gitops", "secure", "rolling", "examples", "etcd-password"],
   ...["backup", "quiet", "first-start", "scale", "controllers"],
 ].map((name) => `test/e2e/${name}.e2e.test.ts`);
 

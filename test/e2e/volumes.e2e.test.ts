@@ -8,14 +8,20 @@ const SLOWLY = { interval: 2_000 };
 const FOUND = "the earlier cluster";
 let shell: Terminal;
 
-const install = (values: string, helm = "helm"): Promise<string> =>
+const helmInstall = (values: string, helm = "helm"): Promise<string> =>
   shell.type(`${helm} upgrade --install synod ./helm/synod --set ${values.replaceAll(/(?<=^|,)/g, "cluster.")}`);
+/** Waits for the roll-out, and resolves with the description of the cluster, including its Events. */
+const install = (values: string, helm?: string): Promise<string> =>
+  helmInstall(values, helm).then(() =>
+    shell.type("kubectl wait --for=condition=Reconciling=false synod/synod --timeout=5m; kubectl describe synod synod"),
+  );
 const kv = (words: string): Promise<string> => shell.type(`kubectl exec synod-0 -- synod kv ${words}`);
 const condition = (type: string): Promise<string> =>
   shell.type(`kubectl get synod/synod -o 'jsonpath={.status.conditions[?(@.type=="${type}")].message}'`);
 const obey = (text: string): Promise<string> =>
   shell.type(/kubectl -n \S+ get pod[^"\\\n]*/.exec(text)?.[0] ?? "false");
 const uninstall = (): Promise<string> => shell.type("helm uninstall synod --wait");
+const deleteData = (): Promise<string> => shell.type(blocksIn("helm/synod/README.md", "Uninstall").join(""));
 
 function onClass(name: string) {
   const here = scene(name);
@@ -29,18 +35,19 @@ beforeEach(({ skip }) => needs("minikube's volumes", skip));
 describe("volumes that outlive their claims", () => {
   onClass("by-name");
 
-  test("are empty after the command that the uninstall prints, also for another size", async () => {
+  test("are empty after the README's commands, also for another size", async () => {
     expect(await install("replicas=3")).not.toContain(FOUND);
     await kv("put greeting hello");
     await uninstall();
-    expect(await install("replicas=3")).toContain(FOUND);
-    await obey(await uninstall());
+    await install("replicas=3");
+    expect(await kv("get greeting")).toBe("hello");
+    await deleteData();
     expect(await install("replicas=1")).not.toContain(FOUND);
     expect(await kv("list")).not.toContain("greeting");
   });
 
   test.for(["helm", "helm4"])(
-    "are all that `whenDeleted: Delete` leaves, and %s says that it found them",
+    "are all that `whenDeleted: Delete` leaves, and an install with %s reports them",
     async (helm) => {
       await install("replicas=1,deleteOnUninstall=true,storage.whenDeleted=Delete");
       await kv("put greeting hello");
@@ -66,7 +73,7 @@ describe("volumes that outlive their claims", () => {
   test("are reported with the cure if they had no member at the deletion", async () => {
     await uninstall();
     await shell.type(blocksIn("docs/how-to/operations.md", "Start afresh")[0]?.replaceAll("demo", "synod") ?? "");
-    await install("replicas=3,waitSeconds=0");
+    await helmInstall("replicas=3");
     await expect.poll(() => condition("Ready"), SLOWLY).toContain("left over from an earlier install");
     await obey(await condition("Ready"));
     await install("replicas=3");
@@ -101,7 +108,7 @@ describe("a volume that only root can write gets a cure that works", () => {
   });
 
   test("for the job of spec.restoreFrom", async () => {
-    await obey(await uninstall());
+    await deleteData();
     const installed = install("replicas=1,restoreFrom.claimName=backups");
     await Promise.all([installed, cure(() => condition("Degraded"), "data-synod-0")]);
     expect(await kv("get greeting")).toBe("hello");

@@ -60,7 +60,7 @@ const fenced = (kind: string): Series =>
 const NO_CONTROLLER = without("controller");
 const OTHER_CONTROLLER = { 'synod_controller_lease_held{namespace="other"}': 1 };
 const ERRORS = { 'synod_controller_reconciles_total{outcome="failed"}': grows(2) };
-const PROGRESS = condition("Progressing", "True", "InProgress");
+const PROGRESS = condition("Reconciling", "True", "InProgress");
 const ONE_SHORT = both(condition("Ready", "False", "MembersNotReady"), PROGRESS, ERRORS);
 const NO_BACKUP = condition("BackedUp", "False", "BackupFailing");
 const OUTAGE = both(
@@ -211,7 +211,7 @@ const SLOW_MEMBERS = on(ALL, {
 });
 const SLOW_CONTROLLER = both(
   { [LEASE]: "_x20 1x70" },
-  condition("Progressing", "True", "InProgress", "_x20 1x59 stale"),
+  condition("Reconciling", "True", "InProgress", "_x20 1x59 stale"),
   ...["Ready", "Quorate"].flatMap((type) => [
     condition(type, "False", "NotBootstrapped", "_x20 1x39 stale"),
     condition(type, "False", "NoQuorum", "_x60 1x19 stale"),

@@ -3,8 +3,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { MemberClient } from "../../src/engine/calls/member-client.ts";
-import type { MemberCalls } from "../../src/controller/member-api/member-calls.ts";
-import { introduce, introductionsAmong } from "../../src/controller/reconcile/introductions.ts";
+import { sendPeerAddresses } from "../../src/controller/plan/addresses.ts";
+import type { MemberId } from "../../src/paxos/ids.ts";
 import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
 
 const NAMES = ["a", "b", "c"];
@@ -58,17 +58,25 @@ describe("members that all come back at other addresses", () => {
       expect(await synod(read)).toMatchObject({ code: 0, output: "again" });
     }));
 
-  it("find each other once the controller introduces them, and `synod status` shows them as healthy", () =>
+  it("find each other once the controller sends them their addresses, and `synod status` shows them as healthy", () =>
     SeparateMembers.use(async (members) => {
       await members.start(NAMES);
       await members.bootstrap();
       await members.stopAll();
       const urls = await members.start(NAMES);
       const changes = (url: string): MemberClient => new MemberClient(url, { timeoutMs: 10_000 });
-      const missing = async () =>
-        introductionsAmong(await Promise.all(urls.map(async (url) => ({ url, status: await changes(url).status() }))));
+      // Each "pod" has its member's host and port in the place of an IP address.
+      const pods = new Map(urls.map((url, ordinal) => [ordinal, { ip: new URL(url).host }]));
+      const missing = async () => {
+        const statuses = await Promise.all(
+          urls.map(async (url, ordinal) => ({ ...(await changes(url).status()), ordinal })),
+        );
+        const situation = { pods, members: new Map(statuses.entries()), clusterId: null };
+        return sendPeerAddresses(situation as never).filter((action) => action.type === "sendPeerAddresses");
+      };
       await expect.poll(missing, { timeout: 30_000 }).toHaveLength(3);
-      await introduce({ changes } as MemberCalls, await missing());
+      for (const { to, peers } of await missing())
+        await changes(`http://${to.ip}`).probePeers(peers.map(({ id, ip }) => ({ id: id as MemberId, address: ip })));
       expect(await synod(["check", "--endpoint", urls.join()])).toMatchObject({ code: 0 });
       await expect.poll(missing, { timeout: 30_000 }).toEqual([]);
 

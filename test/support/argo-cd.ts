@@ -1,35 +1,32 @@
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { KubernetesObject } from "@kubernetes/client-node";
-import type { Manifest } from "../chart/helm.ts";
+import { load } from "js-yaml";
+import { GROUP, KIND } from "../../src/controller/resource/paxos-cluster.ts";
+import { type Manifest, ROOT } from "../chart/helm.ts";
 import { kubectl } from "../chart/kubectl.ts";
 
 const TRACKING_LABEL = "app.kubernetes.io/instance";
 const TRACKING_ANNOTATION = "argocd.argoproj.io/tracking-id";
 const HELM_HOOK = "helm.sh/hook";
 
-/** The phase in which Argo CD runs a Helm hook. It never creates hooks of other kinds, such as tests. */
-const PHASES: Readonly<Record<string, string>> = {
-  "pre-install": "PreSync",
-  "pre-upgrade": "PreSync",
-  "post-install": "PostSync",
-  "post-upgrade": "PostSync",
-  "pre-delete": "PreDelete",
-  "post-delete": "PostDelete",
-};
+/** Runs the health check of helm/argo-cd.yaml as Argo CD does: in gopher-lua, and without Lua's libraries. */
+export function argoCdHealth(resource: object): { status: string; message: string } {
+  const { data } = load(readFileSync(join(ROOT, "helm/argo-cd.yaml"), "utf8")) as Manifest;
+  const check = `function()\n${data[`resource.customizations.health.${GROUP}_${KIND}`]}\nend`;
+  const program = `local h = setfenv(${check}, {obj = ${toLua(resource)}, ipairs = ipairs})() print(h.status, h.message)`;
+  const [status = "", message = ""] = execFileSync("glua", ["-e", program], { encoding: "utf8" }).trim().split("\t");
+  return { status, message };
+}
 
-/** What Argo CD does with the objects of a chart: those that it syncs, and its hooks by phase. */
-export function asArgoCd(rendered: readonly Manifest[]): {
-  readonly synced: readonly Manifest[];
-  readonly hooks: Readonly<Record<string, readonly string[]>>;
-} {
-  const hooks = rendered.flatMap(({ kind, metadata }) => {
-    const events = metadata.annotations?.[HELM_HOOK]?.split(",") ?? [];
-    const phases = new Set(events.flatMap((event) => PHASES[event] ?? []));
-    return phases.size === 0 ? [] : [[`${kind}/${metadata.name}`, [...phases]] as const];
-  });
-  return {
-    synced: rendered.filter(({ metadata }) => metadata.annotations?.[HELM_HOOK] === undefined),
-    hooks: Object.fromEntries(hooks),
-  };
+function toLua(value: unknown): string {
+  if (value === null || value === undefined) return "nil";
+  if (Array.isArray(value)) return `{${value.map(toLua).join()}}`;
+  if (typeof value !== "object") return JSON.stringify(value);
+  return `{${Object.entries(value)
+    .map(([key, each]) => `[${toLua(key)}] = ${toLua(each)}`)
+    .join()}}`;
 }
 
 /**

@@ -11,7 +11,8 @@ const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
 const NODE = findOldNode() ?? process.execPath;
-const TOOLS = { docker: "echo layers", helm: "", kubectl: "echo Forwarding from 127.0.0.1:1; exec /bin/sleep 600" };
+const FORWARDS = "[ $1 != port-forward ] || { echo Forwarding from 127.0.0.1:1; exec /bin/sleep 600; }";
+const TOOLS = { docker: "echo layers", helm: "", kubectl: FORWARDS };
 
 /** Runs the demo on a machine that has only these tools, and stops it once it is up. */
 const demo = (tools: Record<string, string>, ...args: string[]) => demoIn(scratch.folder(), tools, args);
@@ -72,13 +73,28 @@ it.each(["kind", "minikube"])("starts %s and loads the image once, although it r
   const image = /image: (\S+)/.exec(readFileSync(join(ROOT, "examples/elect-a-leader/deployment.yaml"), "utf8"))?.[1];
   const home = scratch.folder();
   const runs = [await demoIn(home, REMEMBERING, [platform]), await demoIn(home, REMEMBERING, [])];
-  expect(runs.map(({ output }) => output.match(/ (create|start|load|docker tag) /g)?.length)).toEqual([3, undefined]);
+  expect(runs.map(({ output }) => output.match(/ (create|minikube start|load|docker tag) /g)?.length)).toEqual([
+    3,
+    undefined,
+  ]);
   for (const { output } of runs) {
     expect(output).toContain(`$ ${platform} `);
     expect(output).toMatch(new RegExp(`images? tag .*/synod-demo:build-\\S+ docker.io/library/${image}\\s`));
     expect(output).toMatch(/helm upgrade .* --reset-then-reuse-values /);
     expect(output).toContain(`KUBECONFIG=${home}/.kube/synod-demo npx synod chaos --kubernetes synod\n`);
   }
+});
+
+it("starts a stopped node of kind, and waits for its API server and its pods", async () => {
+  const { output } = await demo({
+    kind: "echo synod-demo",
+    docker: "case $1 in start) : > ~/node;; exec) [ -f ~/get ];; esac",
+    helm: "[ -f ~/get ]",
+    // After the node's start, the first `get` and the first `exec` fail.
+    kubectl: `case $1 in get|exec) [ -f ~/node ] && [ -f ~/$1-tried ] && : > ~/$1 || { : > ~/$1-tried; exit 1; };;
+      port-forward) [ -f ~/exec ] || exit 1;; esac; ${FORWARDS}`,
+  });
+  expect(output).toContain("Dashboard: http");
 });
 
 it("names all missing tools before it runs anything", async () => {
@@ -88,11 +104,12 @@ it("names all missing tools before it runs anything", async () => {
 });
 
 it.each([
-  ["docker", "This command failed: docker build"],
-  ["helm", "This command failed: helm upgrade"],
-  ["kubectl", "The port-forward to synod-demo-grafana has ended"],
-])("stops when %s fails", async (tool, message) => {
-  const result = await demo({ ...TOOLS, kind: "", [tool]: "exit 1" });
+  ["docker", "build", "This command failed: docker build"],
+  ["helm", "upgrade", "This command failed: helm upgrade"],
+  ["kubectl", "wait", "describe synod,pods"],
+  ["kubectl", "port-forward", "The port-forward to synod-demo-grafana has ended"],
+])("stops when %s %s fails", async (tool, verb, message) => {
+  const result = await demo({ ...TOOLS, kind: "", [tool]: `[ $1 != ${verb} ]` });
   expect(result).toMatchObject({ code: 1, output: expect.stringContaining(message) });
 });
 

@@ -56,6 +56,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   etcd: { ...ETCD, name: "go.etcd.io/etcd/server/v3" },
   etcdctl: { ...ETCD, name: "go.etcd.io/etcd/etcdctl/v3" },
   etcdutl: { ...ETCD, name: "go.etcd.io/etcd/etcdutl/v3" },
+  // The Lua interpreter in which Argo CD runs health checks.
+  glua: { from: "go", name: "github.com/yuin/gopher-lua/cmd/glua", version: "v1.1.1" },
   prometheus: { ...PROMETHEUS, name: "github.com/prometheus/prometheus/cmd/prometheus" },
   promtool: { ...PROMETHEUS, name: "github.com/prometheus/prometheus/cmd/promtool" },
   // These must fit the system, so its distribution chooses their versions.

@@ -57,6 +57,7 @@ function template(namespace: string, values: object): Manifest[] {
     "--namespace",
     namespace,
     "--include-crds",
+    "--skip-tests",
     "--kube-version",
     KUBE_VERSION,
     "--values",
@@ -76,7 +77,9 @@ function withoutHelm(object: Manifest): Manifest {
   delete labels["helm.sh/chart"];
   delete labels["app.kubernetes.io/managed-by"];
   const annotations = Object.fromEntries(
-    Object.entries(object.metadata.annotations ?? {}).filter(([name]) => !name.startsWith("helm.sh/")),
+    Object.entries(object.metadata.annotations ?? {}).filter(
+      ([name]) => !name.startsWith("helm.sh/") && name !== "synod.dev/last-applied-spec",
+    ),
   );
   const { annotations: _, ...metadata } = object.metadata;
   return {

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { dump, load } from "js-yaml";
 import { spec } from "../../src/controller/resource/spec.ts";
 import { ROOT } from "../programs.ts";
 import { bullets, code, page, prose } from "./markdown.ts";
@@ -11,8 +12,11 @@ interface Value {
   readonly preset: string;
 }
 
-/** A key, with the comment above it and the items of its list. YAML parsers drop comments. */
-const ENTRY = /^((?: *#.*\n)*)( *)(\w+):(.*(?:\n +- .*)*)/gm;
+/**
+ * A key, with the comment above it, the items of its list, and a commented example below it. YAML parsers drop
+ * comments.
+ */
+const ENTRY = /^((?: *#.*\n)*)( *)(\w+):(.*(?:\n +- .*)*)((?:\n\2 +#.*)+(?=\n\n))?/gm;
 
 export function valuesReference(): Promise<string> {
   const yaml = readFileSync(join(ROOT, "helm/synod/values.yaml"), "utf8");
@@ -31,9 +35,10 @@ export function valuesReference(): Promise<string> {
 
 function valuesIn(yaml: string): Value[] {
   let path: string[] = [];
-  return [...yaml.matchAll(ENTRY)].map(([, comment = "", indent = "", name = "", preset = ""]) => {
+  return [...yaml.matchAll(ENTRY)].map(([, comment = "", indent = "", name = "", preset = "", example]) => {
     path = [...path.slice(0, indent.length / 2), name];
-    return { path, comment: textOf(comment), preset: preset.trim() };
+    const yamlText = example && dump(load(example.replaceAll("# ", "")), { flowLevel: 0 }).trim();
+    return { path, comment: textOf(comment) + (yamlText ? ` Example: ${code(yamlText)}.` : ""), preset: preset.trim() };
   });
 }
 

@@ -70,6 +70,7 @@ export function tryChart(plan: Plan, source: string, namespace: string): Promise
     const call = (program: string, ...args: string[]): Promise<string> =>
       run(program, [...args, "-n", namespace], { cwd });
     await call("helm", "install", "synod", source, "--version", plan.version, "--create-namespace", "--wait");
+    await call("kubectl", "wait", "--for=condition=Reconciling=false", "synod/synod", "--timeout=5m");
     await call("helm", "test", "synod");
     const images = await call("kubectl", "get", "pods", "--output=jsonpath={.items[*].spec.containers[*].image}");
     deepEqual([...new Set(images.split(" "))], [imageReference(plan)]);

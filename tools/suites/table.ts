@@ -70,7 +70,10 @@ export const CI_SUITES: readonly Suite[] = [
   },
   {
     name: "kubernetes",
-    command: [...KUBERNETES, ...files("test/e2e/{install,upgrade,backup,chaos/command,month/month}.e2e.test.ts")],
+    command: [
+      ...KUBERNETES,
+      ...files("test/e2e/{install,upgrade,gitops,backup,chaos/command,month/month}.e2e.test.ts"),
+    ],
   },
 ];
 

@@ -123,7 +123,7 @@ prometheus.io/port: {{ . | quote }}
 The labels and annotations of a pod. `root` is the chart's scope, `section` the values with podLabels and podAnnotations. `fixed` are labels that
 nothing overrides, and `annotations` are those of the pod's kind.
 
-Istio and Linkerd are told to keep their sidecars away: a job with a sidecar never ends, and `helm install` would wait for it until its timeout. The
+Istio and Linkerd are told to keep their sidecars away: a test pod with a sidecar never ends, and `helm test` would wait for it until its timeout. The
 members have the same labels (src/controller/manifests/pod-template.ts).
 */}}
 {{- define "synod.podMetadata" -}}
@@ -182,24 +182,16 @@ imagePullSecrets:
 {{ include "synod.list" (dict "root" $root "name" "volumes" "own" .volumes "extra" .section.extraVolumes) }}
 {{- end }}
 
-{{/* Where a pod runs: as `section` says, and otherwise like the controller. The image is only for Linux. */}}
+{{/* Where the chart's pods run: all like the controller. The image is only for Linux. */}}
 {{- define "synod.placement" -}}
 {{- range $key := list "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
-{{- $value := get $.section $key | default (get $.root.Values.controller $key) }}
+{{- $value := get $.Values.controller $key }}
 {{- if eq $key "nodeSelector" }}{{ $value = merge (dict "kubernetes.io/os" "linux") ($value | default dict) }}{{ end }}
 {{- with $value }}
 {{ $key }}:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
-{{- end }}
-
-{{/*
-"true" if Helm itself installs what is rendered, or a tool that knows its hooks, such as Argo CD. Both know which resources the cluster has.
-`helm template` does not, and its output usually goes to kubectl, which takes hooks for ordinary objects: it would refuse to change a job the second time.
-*/}}
-{{- define "synod.hasHooks" -}}
-{{ if .Capabilities.APIVersions.Has "apps/v1/Deployment" }}true{{ end }}
 {{- end }}
 
 {{/*

@@ -29,8 +29,4 @@
 {{- fail (printf "cluster.storage.size is %s, but a member needs at least 64Mi for its log" .) -}}
 {{- end -}}
 {{- end -}}
-{{- /* Helm reads the folder crds only at an installation. An upgrade can add this chart to a parent. */ -}}
-{{- if and .Release.IsUpgrade (include "synod.hasHooks" .) (not (.Capabilities.APIVersions.Has "synod.dev/v1alpha1")) -}}
-{{- fail "The CRD of synod is missing, and Helm installs no CRD during an upgrade. Run `helm show crds CHART | kubectl create -f -` with your chart, and upgrade again." -}}
-{{- end -}}
 {{- end -}}

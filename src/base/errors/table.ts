@@ -268,7 +268,6 @@ export const ERRORS = {
   SYNOD_ERR_NODES_DIFFER: final(409, "The existing local cluster has a different number of nodes."),
 
   // Kubernetes
-  SYNOD_ERR_NOT_ROLLED_OUT: final(409, "A change of the PaxosCluster or of its CRD was not complete in time."),
   SYNOD_ERR_RECOVERY: final(409, "A recovery or a restore on Kubernetes has stopped before it was complete."),
   SYNOD_ERR_KUBERNETES: temporary(502, "A request to the Kubernetes API server failed."),
 } as const satisfies Record<string, ErrorKind>;

@@ -8,8 +8,6 @@ export type IssuerKeys = Required<Pick<AccessFile, "issuer" | "tokenKeys">>;
 
 /** How long the response is cached. All clusters share the cache. */
 const CACHE_MS = 5_000;
-/** The same for idle clusters. Their members refuse the tokens of a new signing key for about this long. */
-const IDLE_CACHE_MS = 30_000;
 
 /** Reads the API server's public signing keys. By default, every ServiceAccount may do that. */
 export class TokenIssuer {
@@ -23,10 +21,9 @@ export class TokenIssuer {
   }
 
   /** Null if the API server does not provide them. */
-  keys(idle: boolean): Promise<IssuerKeys | null> {
+  keys(): Promise<IssuerKeys | null> {
     const atMs = this.#clock.nowMs();
-    if (this.#latest === null || atMs - this.#latest.atMs >= (idle ? IDLE_CACHE_MS : CACHE_MS))
-      this.#latest = { atMs, keys: this.#read() };
+    if (this.#latest === null || atMs - this.#latest.atMs >= CACHE_MS) this.#latest = { atMs, keys: this.#read() };
     return this.#latest.keys;
   }
 

@@ -52,7 +52,6 @@ export interface WatchRequest extends ListQuery {
 }
 
 export interface ApplyOptions {
-  readonly fieldManager?: string;
   readonly subresource?: "status";
   /** The server checks the request, and changes nothing. */
   readonly dryRun?: boolean;
@@ -100,10 +99,10 @@ export class KubeClient {
     this.#onRequest = onRequest;
   }
 
-  /** Null if the object does not exist. `trim` drops unneeded fields. */
-  async get<T extends KubernetesObject>(place: Place, trim = (object: T): T => object): Promise<T | null> {
+  /** Null if the object does not exist. */
+  async get<T extends KubernetesObject>(place: Place): Promise<T | null> {
     this.#onRequest({ verb: "get", kind: place.kind });
-    return this.#call<T>("GET", place).then(trim, tolerate("notFound"));
+    return this.#call<T>("GET", place).catch(tolerate("notFound"));
   }
 
   /**
@@ -198,13 +197,10 @@ export class KubeClient {
   }
 
   /** Server-side apply: creates the object if needed, and takes the given fields over from other managers. */
-  apply<T extends KubernetesObject>(
-    object: T,
-    { fieldManager = MANAGER, subresource, dryRun = false }: ApplyOptions = {},
-  ): Promise<T> {
+  apply<T extends KubernetesObject>(object: T, { subresource, dryRun = false }: ApplyOptions = {}): Promise<T> {
     const place = { ...placeOf(object), ...(subresource === undefined ? {} : { subresource }) };
     this.#onRequest({ verb: "apply", kind: place.kind });
-    const query = { fieldManager, force: "true", ...(dryRun ? { dryRun: "All" } : {}) };
+    const query = { fieldManager: MANAGER, force: "true", ...(dryRun ? { dryRun: "All" } : {}) };
     return this.#call("PATCH", place, query, object, "application/apply-patch+yaml");
   }
 

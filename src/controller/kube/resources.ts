@@ -3,7 +3,6 @@ import { GROUP, KIND, PLURAL, VERSION } from "../resource/paxos-cluster.ts";
 /** The kinds that the controller uses. The list is fixed, so there is no API discovery. */
 const RESOURCES = {
   [KIND]: { apiVersion: `${GROUP}/${VERSION}`, plural: PLURAL },
-  CustomResourceDefinition: { apiVersion: "apiextensions.k8s.io/v1", plural: "customresourcedefinitions" },
   StatefulSet: { apiVersion: "apps/v1", plural: "statefulsets" },
   Node: { apiVersion: "v1", plural: "nodes" },
   Pod: { apiVersion: "v1", plural: "pods" },

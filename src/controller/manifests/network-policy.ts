@@ -123,7 +123,7 @@ function allOf(namespace: string): V1NetworkPolicyPeer {
 
 /** The chart's pods, in the cluster's namespace. They must connect regardless of the allowed clients. */
 function chartPods(): V1NetworkPolicyPeer[] {
-  return ["test", "demo", "jobs"].map((component) => ({ podSelector: { matchLabels: chartLabels(component) } }));
+  return ["test", "demo"].map((component) => ({ podSelector: { matchLabels: chartLabels(component) } }));
 }
 
 /**

@@ -7,9 +7,10 @@ import type { Members, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type ClusterKeys, ringOf } from "./cluster-keys.ts";
 
-/** The handshakes of TCP and TLS take two round trips. A slower member may be frozen, and must not delay a pass. */
-const HANDSHAKE_MS = 1_000;
-/** Timeout for a member's status, which takes two more round trips and no sync. */
+/**
+ * Timeout for a member's status: four round trips and no sync. Linux sends a lost SYN again after one second, so every
+ * timeout here must be well above that. Otherwise one lost packet would make a healthy member look dead.
+ */
 const STATUS_MS = 2_000;
 /** Timeout for the list of members. The member forwards the request to the leader before it responds. */
 const MEMBERS_MS = 2_500;
@@ -40,16 +41,13 @@ export function podUrl({ ip }: PodAddress): string {
  */
 export class MemberCalls {
   readonly #fetch: Fetch;
-  readonly #impatientFetch: Fetch;
 
   constructor(keys: ClusterKeys | null) {
     this.#fetch = keys === null ? refuse : boundedFetch(fetchWith({ keys: ringOf(keys) }), MAX_ANSWER_BYTES);
-    this.#impatientFetch =
-      keys === null ? refuse : boundedFetch(fetchWith({ keys: ringOf(keys) }, HANDSHAKE_MS), MAX_ANSWER_BYTES);
   }
 
   status(url: string): Promise<Status> {
-    return new MemberClient(url, { timeoutMs: STATUS_MS, fetch: this.#impatientFetch }).status();
+    return new MemberClient(url, { timeoutMs: STATUS_MS, fetch: this.#fetch }).status();
   }
 
   members(url: string): Promise<Members> {

@@ -1,4 +1,5 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
+import type { LeaderInfo } from "../member-api/leader-info.ts";
 import type { Condition, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import type { ExposedClaim, KeptObject, ObservedBootstrap } from "./observed.ts";
 
@@ -12,6 +13,14 @@ export interface MemberInPod {
   readonly ordinal: number;
   readonly podUid: string;
   readonly memberId: string;
+}
+
+/** A member and the IP address of its pod. */
+export type MemberAtIp = Readonly<Record<"id" | "name" | "ip", string>>;
+
+/** A leader, with the time when a member reported it, in milliseconds since 1970. */
+export interface Leadership extends LeaderInfo {
+  readonly sinceMs: number;
 }
 
 /**
@@ -95,6 +104,9 @@ export type Action =
   | ({ readonly type: "own" } & KeptObject)
   /** Labels an object so that Argo CD does not delete it. */
   | ({ readonly type: "protect" } & ExposedClaim)
+  /** Applies the connect ConfigMap in a client's namespace. A failure is reported, and does not end the pass. */
+  | { readonly type: "shareConnect"; readonly namespace: string; readonly object: KubernetesObject }
+  | { readonly type: "sendPeerAddresses"; readonly to: MemberAtIp; readonly peers: readonly MemberAtIp[] }
   | { readonly type: "labelLeader"; readonly pod: string; readonly leads: boolean };
 
 /** The outcome of one pass. */
@@ -104,6 +116,8 @@ export interface Plan {
   readonly notices: readonly Notice[];
   /** The new status, or null if the resource's status is already up to date. */
   readonly status: PaxosClusterStatus | null;
-  /** When to run the next pass even if nothing changes, or null if none is needed. */
+  /** The leader for its ConfigMap. Usually an event has published it already, but somebody may have deleted that. */
+  readonly leader?: Leadership | null;
+  /** When to run the next pass even if no watch reports a change. Null if the cluster is idle. */
   readonly againMs: number | null;
 }

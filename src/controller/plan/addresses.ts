@@ -1,4 +1,5 @@
 import { memberAddress, podName } from "../resource/names.ts";
+import type { Action } from "./actions.ts";
 import { configuredAt, type Situation } from "./situation.ts";
 import { act, type Step } from "./step.ts";
 
@@ -27,4 +28,20 @@ export function changeAddress(situation: Situation): Step | null {
     [{ type: "changeAddress", ordinal, podUid, memberId, address, configuration: stable.slot }],
     `${podName(name, ordinal)} is now at ${address}. Updating the configuration as soon as the members can reach it there.`,
   );
+}
+
+/**
+ * Tells members the IP addresses of running peers that they have no link to. Pods that restart together would otherwise
+ * wait until DNS has dropped their old addresses, which takes 30 s on kind.
+ */
+export function sendPeerAddresses({ members, pods, clusterId }: Situation): readonly Action[] {
+  const running = [...members.values()].flatMap(({ ordinal, id, name, cluster, fence, peers = [] }) => {
+    const ip = pods.get(ordinal)?.ip ?? null;
+    if (ip === null || fence !== null || cluster === null || cluster !== (clusterId ?? cluster)) return [];
+    return { member: { id, name, ip }, unlinked: peers.filter(({ link }) => link !== "up").map((peer) => peer.id) };
+  });
+  return running.flatMap(({ member: to, unlinked }) => {
+    const peers = running.map(({ member }) => member).filter(({ id }) => unlinked.includes(id));
+    return peers.length === 0 ? [] : { type: "sendPeerAddresses", to, peers };
+  });
 }

@@ -2,7 +2,7 @@ import type { V1Job } from "@kubernetes/client-node";
 import { belonging, controllerOf } from "../manifests/owner.ts";
 import { namesOf } from "../resource/names.ts";
 import type { Notice } from "./actions.ts";
-import type { Observed } from "./observed.ts";
+import type { ClaimContents, Observed } from "./observed.ts";
 import type { Situation } from "./situation.ts";
 import { startAfresh } from "./volume-advice.ts";
 
@@ -34,9 +34,6 @@ export function adoptedCluster({ observed, clusterId, name }: Situation): readon
   return [{ type: surprising ? "Warning" : "Normal", reason: "AdoptedData", message }];
 }
 
-/** The member that each claim held when that member last answered, by the claim's name. */
-export type ClaimContents = ReadonlyMap<string, { readonly uid: string; readonly memberId: string }>;
-
 export function claimContents({ claims, members }: Pick<Observed, "claims" | "members">): ClaimContents {
   return new Map(
     claims.flatMap(({ name, uid, ordinal }) =>
@@ -46,8 +43,9 @@ export function claimContents({ claims, members }: Pick<Observed, "claims" | "me
 }
 
 /** Names the claims that were deleted and created again, but hold the same member as before. */
-export function adoptedVolumes(before: ClaimContents, now: ClaimContents): readonly Notice[] {
-  return [...now]
+export function adoptedVolumes(observed: Observed): readonly Notice[] {
+  const before: ClaimContents = observed.earlierClaims ?? new Map();
+  return [...claimContents(observed)]
     .filter(([name, { uid, memberId }]) => before.get(name)?.memberId === memberId && before.get(name)?.uid !== uid)
     .map(([name, { memberId }]) => ({
       type: "Warning",

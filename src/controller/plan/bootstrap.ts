@@ -56,7 +56,7 @@ function restoreLost(cluster: PaxosCluster): Step {
     `start. Run ${restoreCommand(cluster, "restoreFrom")}. To start empty, remove spec.restoreFrom.`;
   return {
     ...wait("The restored data is missing. See the condition Degraded."),
-    problem: { reason: "RestoreFailed", message },
+    problem: { reason: "RestoreFailed", message, stalls: true },
   };
 }
 

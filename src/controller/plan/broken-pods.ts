@@ -1,3 +1,4 @@
+import type { ObservedPod } from "./observed.ts";
 import { byOrdinal, type Situation } from "./situation.ts";
 import { act, type Step } from "./step.ts";
 
@@ -32,9 +33,14 @@ export function replaceOutdatedPod({ observed: { statefulSet, pods } }: Situatio
 export function remountVolume({ observed: { pods, nowMs } }: Situation): Step | null {
   const failed = byOrdinal(pods)
     .filter(({ running, terminating, createdMs }) => !running && !terminating && nowMs - createdMs >= REMOUNT_MS)
-    .find(({ explanation }) => /^SYNOD_ERR_DISK: (EROFS|EIO)/.test(explanation ?? ""));
+    .find(needsRemount);
   if (failed === undefined) return null;
   const { name, uid, explanation } = failed;
   const message = `Replacing the pod ${name}, so that its volume is mounted again. ${explanation}`;
   return act([{ type: "deletePod", name, uid }], message);
+}
+
+/** Whether the pod's member has exited because its file system refuses writes. */
+export function needsRemount({ explanation }: ObservedPod): boolean {
+  return /^SYNOD_ERR_DISK: (EROFS|EIO)/.test(explanation ?? "");
 }

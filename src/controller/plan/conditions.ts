@@ -6,24 +6,19 @@ import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
 import { recoverCommand, restoreCommand } from "./disaster-commands.ts";
 import { strandedMembers } from "./nodes.ts";
 import type { ObservedMember } from "./observed.ts";
+import { type Findings, progressOf } from "./progress.ts";
 import { restoredOf } from "./restore-outcome.ts";
 import { secureOf } from "./security.ts";
-import { configuredAt, isStarting, ordinalsBelow, type Situation } from "./situation.ts";
+import { configuredAt, isStarting, ordinalsBelow, quorumLostMs, type Situation } from "./situation.ts";
 import { spreadOf } from "./spread.ts";
-import { holds, type Problem, type Reason, STOPPED, type Verdict } from "./step.ts";
+import { holds, type Reason, STOPPED, type Verdict } from "./step.ts";
 import { rfc3339 } from "../../base/text/rfc3339.ts";
 import { remarksOn } from "./unmet-fields.ts";
 import { faultsAmong } from "./warnings.ts";
 import { recovering } from "./recovery.ts";
 
-/** The results of a plan that the conditions report. */
-export interface Findings {
-  /** Why the controller has stopped making changes, or null if it has not. */
-  readonly halted: Reason | null;
-  /** The work in progress or being waited for, or null if there is none. */
-  readonly progress: Reason | null;
-  readonly problems: readonly Problem[];
-}
+/** A shorter loss of the quorum is usually a restart of pods, and no reason to suggest a recovery. */
+const LONG_OUTAGE_MS = 120_000;
 
 /** The conditions that apply. Each keeps its transition time until its status changes. */
 export function conditionsOf(situation: Situation, findings: Findings): readonly Condition[] {
@@ -37,16 +32,18 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   const quorate: Verdict = held === null ? quorateOf(situation) : { status: "False", ...held };
   const [cause] = [...faultsAmong(situation.observed, findings.problems), ...findings.problems];
   // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true.
-  const ready = situation.desired === 0 && held === null ? null : withCause(readyOf(situation, quorate), cause);
+  const ready = situation.desired === 0 && held === null ? null : readyOf(situation, quorate);
+  const { Reconciling = null, Stalled = null } = progressOf(situation, findings, ready);
   const aspects = {
     Secure: secureOf(situation),
     Spread: spreadOf(situation.observed),
     BackedUp: backedUp(situation),
   };
   const verdicts: Readonly<Record<ConditionType, Verdict | null>> = {
-    Ready: ready,
+    Ready: ready?.status === "False" ? withCause(ready, cause) : ready,
     Quorate: quorate,
-    Progressing: progressingOf(findings),
+    Reconciling: Reconciling?.status === "True" ? withCause(Reconciling, cause) : Reconciling,
+    Stalled,
     Degraded: degradedOf(situation, findings, { Ready: ready, ...aspects }),
     ...aspects,
     Restored: restoredOf(situation),
@@ -94,17 +91,21 @@ function quorateOf(situation: Situation): Verdict {
     status: "False",
     reason: "NoQuorum",
     message:
-      `No leader has a majority, so reads and writes fail.${needed} Get the missing pods running again; ` +
-      `their members then rejoin on their own.${lastResort(situation)}`,
+      `No leader has a majority, so reads and writes fail.${needed} Members rejoin on their own ` +
+      `as soon as their pods run again.${lastResort(situation)}`,
   };
 }
 
 /** The command for members that never return. While a majority has data, only Degraded can tell what they need. */
-function lastResort({ configuration, members, desired, observed: { cluster } }: Situation): string {
-  if ([...members.values()].filter((member) => member.cluster !== null).length >= majorityOf(desired)) return "";
-  return configuration === null
-    ? ` If all volumes are lost for good, run ${restoreCommand(cluster)}.`
-    : ` If the volumes of a majority are lost for good, run ${recoverCommand(cluster)}.`;
+function lastResort(situation: Situation): string {
+  const { configuration, members, desired } = situation;
+  const { cluster } = situation.observed;
+  const withData = [...members.values()].filter((member) => member.cluster !== null).length;
+  if (quorumLostMs(situation, ["False", "Unknown"]) < LONG_OUTAGE_MS || withData >= majorityOf(desired)) return "";
+  if (configuration !== null || withData > 0)
+    return ` If the volumes of a majority are lost for good, run ${recoverCommand(cluster)}.`;
+  const hasBackups = (cluster.spec.backup ?? cluster.spec.restoreFrom) !== undefined;
+  return hasBackups ? ` If all volumes are lost for good, run ${restoreCommand(cluster)}.` : "";
 }
 
 function readyOf(situation: Situation, quorate: Verdict): Verdict {
@@ -132,11 +133,9 @@ function readyOf(situation: Situation, quorate: Verdict): Verdict {
   return holds(`All ${desired} members are ready voters.`);
 }
 
-/** When Helm 4 and Flux give up, they print only the message of Ready. */
-function withCause(ready: Verdict, first: Reason | undefined): Verdict {
-  return ready.status === "True" || first === undefined
-    ? ready
-    : { ...ready, message: `${ready.message} ${first.message}` };
+/** When Helm 4 and Flux give up, they print the message of only one condition. So it repeats the gravest problem. */
+function withCause(verdict: Verdict, cause: Reason | undefined): Verdict {
+  return cause === undefined ? verdict : { ...verdict, message: `${verdict.message} ${cause.message}` };
 }
 
 /** Why a member says that it is not ready, in brackets. The reason for a fence is long, and `Degraded` has it. */
@@ -162,17 +161,11 @@ function isReady(situation: Situation, ordinal: number): boolean {
   );
 }
 
-function progressingOf({ halted, progress, problems }: Findings): Verdict {
-  if (halted !== null) return { status: "False", ...halted };
-  if (progress === null) return { status: "False", reason: "AsExpected", message: "The cluster matches its spec." };
-  const delay = problems.find(({ onlySlow }) => onlySlow)?.message ?? "";
-  return { status: "True", ...progress, message: `${progress.message} ${delay}`.trim() };
-}
-
 /** It says "No problems found" only if no other condition and no field of the spec gives cause for doubt. */
 function degradedOf({ observed }: Situation, { problems }: Findings, others: Record<string, Verdict | null>): Verdict {
   const faults = faultsAmong(observed, problems);
-  const [first] = faults;
+  // No other problem may hide Blocked: `synod recover` relies on it to start no job with refused privileges.
+  const first = faults.find(({ reason }) => reason === "Blocked") ?? faults[0];
   if (first !== undefined)
     return { status: "True", reason: first.reason, message: faults.map(({ message }) => message).join(" ") };
   const pointers = Object.entries(others)

@@ -1,7 +1,7 @@
 import { claimName } from "../resource/names.ts";
 import type { ObservedPod } from "./observed.ts";
 import type { Situation } from "./situation.ts";
-import { type Reason, nameList } from "./step.ts";
+import { type Problem, nameList } from "./step.ts";
 
 /**
  * The pods whose claims somebody has deleted. Kubernetes keeps such a volume only for as long as its pod exists. While
@@ -14,13 +14,14 @@ export function doomedPods({ observed: { claims, pods } }: Situation): readonly 
   );
 }
 
-export function doomedVolumes(situation: Situation): Reason | null {
+export function doomedVolumes(situation: Situation): Problem | null {
   const { name, desired } = situation;
   const pods = doomedPods(situation);
   if (pods.length === 0) return null;
   const grow = desired < 3 ? "Set spec.replicas to at least 3. " : "";
   return {
     reason: "VolumesBeingDeleted",
+    stalls: true,
     message:
       `Somebody deleted the claims ${pods.map(({ ordinal }) => claimName(name, ordinal)).join(", ")}. Each volume is ` +
       `lost when its pod is deleted, so the controller deletes no pod. Save a backup now. ${grow}Then delete these pods ` +

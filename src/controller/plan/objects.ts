@@ -9,7 +9,7 @@ import { type Drift, driftOf, problemsOfDrift, stampOf } from "./drift.ts";
 import { needsFinishedJob, planRestore } from "./restore.ts";
 import { statefulSetReplicas } from "./replicas.ts";
 import { type Situation, ordinalsBelow, unreadyMs } from "./situation.ts";
-import type { Reason } from "./step.ts";
+import type { Problem, Reason } from "./step.ts";
 import { isGrowing } from "./volumes.ts";
 import { recordIn } from "../manifests/claim-metadata.ts";
 import { parseRfc3339, rfc3339 } from "../../base/text/rfc3339.ts";
@@ -22,7 +22,7 @@ export interface ObjectsPlan {
   readonly templateUnchanged: boolean;
   /** Null unless a backup is being restored. The StatefulSet is created after the restore. */
   readonly restoring: Reason | null;
-  readonly problems: readonly Reason[];
+  readonly problems: readonly Problem[];
   /**
    * Kubernetes is still deleting objects of an earlier PaxosCluster with the same name. They are recreated afterward.
    */
@@ -83,11 +83,12 @@ export function planObjects(situation: Situation, refused: boolean): ObjectsPlan
   };
 }
 
-export function nameConflict(taken: readonly string[]): readonly Reason[] {
+export function nameConflict(taken: readonly string[]): readonly Problem[] {
   if (taken.length === 0) return [];
   return [
     {
       reason: "ObjectConflict",
+      stalls: true,
       message:
         `${taken.join(", ")} already exists and does not belong to this PaxosCluster, so it was left unchanged. ` +
         "Delete or rename it, or give the PaxosCluster another name.",
@@ -106,8 +107,7 @@ interface Comparison {
 function compareWithLive(situation: Situation, desired: KubernetesObject): Comparison {
   const state = stateOf(situation, objectKey(desired));
   const live = state === "ours" ? (situation.observed.objects.get(objectKey(desired)) ?? null) : null;
-  const { nowMs, requestMs } = situation.observed;
-  return { desired, state, live, drift: live === null ? null : driftOf(desired, live, nowMs, requestMs) };
+  return { desired, state, live, drift: live === null ? null : driftOf(desired, live) };
 }
 
 function applyIfChanged({ desired, state, live, drift }: Comparison): Action[] {

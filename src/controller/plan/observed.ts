@@ -28,6 +28,8 @@ export interface ObservedPod {
   readonly image: string;
   /** Why the container is not running, such as ImagePullBackOff or CrashLoopBackOff; null while it runs. */
   readonly waiting: string | null;
+  /** How often the kubelet has restarted the container. */
+  readonly restarts: number;
   /**
    * A sentence explaining why the container is not running, from the scheduler, the kubelet or the member that crashed.
    * Null if there is no report.
@@ -87,6 +89,7 @@ export interface ObservedMember extends Pick<
   /** The uid of the pod that responded. */
   readonly podUid: string;
   readonly forks?: readonly { readonly name: string }[] | undefined;
+  readonly peers?: Status["peers"];
   readonly origin?: Status["origin"];
   readonly archive?: Status["archive"];
   readonly archives?: Status["archives"];
@@ -178,14 +181,31 @@ export interface ExposedClaim {
   readonly uid: string;
 }
 
+/** The content of the connect ConfigMap, and the namespaces of clients whose copy lacks it. */
+export interface SharedConnect {
+  readonly data: Readonly<Record<string, string>>;
+  readonly outdated: readonly {
+    readonly namespace: string;
+    readonly exists: boolean;
+    readonly obstacle: string | null;
+  }[];
+}
+
+/** The controller's last write to each object. `failures` counts how often it has had to repeat the same content. */
+export type RecentWrites = ReadonlyMap<
+  string,
+  { readonly fingerprint: string; readonly atMs: number; readonly failures: number }
+>;
+
+/** The member that each claim held when that member last answered, by the claim's name. */
+export type ClaimContents = ReadonlyMap<string, { readonly uid: string; readonly memberId: string }>;
+
 /** The complete input of a plan. */
 export interface Observed {
   readonly cluster: PaxosCluster;
   /** Without it, the cluster has no privileges, and trusts no other namespace. */
   readonly installation?: Installation | undefined;
   readonly nowMs: number;
-  /** How long the API server took to answer the first request of this pass. */
-  readonly requestMs?: number;
   /** The live objects that the controller manages, by "Kind/name". */
   readonly objects: ReadonlyMap<string, KubernetesObject>;
   readonly statefulSet: ObservedStatefulSet | null;
@@ -222,8 +242,15 @@ export interface Observed {
   readonly backupRules?: BackupRules | undefined;
   /** Why the pod of the archiver or of the restore job fails, if it does. */
   readonly backupFaults?: Partial<Record<"archiver" | "restore", string | undefined>>;
-  /** The API server's message for the last action that it rejected permanently; null once a pass has succeeded. */
-  readonly rejection: string | null;
+  /** Null until the cluster's own connect ConfigMap is up to date. */
+  readonly sharedConnect?: SharedConnect | null;
+  /**
+   * The API server's message for the last action that it rejected for this generation; null once a pass has succeeded.
+   * A rejection is not `permanent` if an admission webhook only failed to answer.
+   */
+  readonly rejection: { readonly message: string; readonly permanent: boolean } | null;
+  readonly recentWrites?: RecentWrites;
+  readonly earlierClaims?: ClaimContents;
 }
 
 /** The access rules in a restored backup. They are unreadable if the pod of the restore job is gone. */

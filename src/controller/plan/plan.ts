@@ -1,7 +1,9 @@
 import { podName } from "../resource/names.ts";
-import type { Action, Plan } from "./actions.ts";
-import { changeAddress } from "./addresses.ts";
-import { adoptedCluster } from "./adoption.ts";
+import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
+import type { Action, Leadership, Plan } from "./actions.ts";
+import { changeAddress, sendPeerAddresses } from "./addresses.ts";
+import { adoptedCluster, adoptedVolumes } from "./adoption.ts";
+import { remainingBackOffMs } from "./back-off.ts";
 import { forgetArchive } from "./backups.ts";
 import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.ts";
 import { remountVolume, replaceOutdatedPod } from "./broken-pods.ts";
@@ -17,6 +19,7 @@ import { planReset, resetUnlisted } from "./reset.ts";
 import { planRollout } from "./rollout.ts";
 import { planScaleDown, planScaleUp } from "./scaling.ts";
 import { awaitCredentials, planCredentials } from "./security.ts";
+import { planSharedConnect } from "./share-connect.ts";
 import { isRecordLeftOver, ordinalsBelow, type Situation, situationOf } from "./situation.ts";
 import { planStatus } from "./status.ts";
 import { AWAIT_MS, inProgress, type Reason, type Step, wait } from "./step.ts";
@@ -25,19 +28,9 @@ import { warnings } from "./warnings.ts";
 import { refusalsOf } from "./refused-privileges.ts";
 import { forgetOldCluster, recovering } from "./recovery.ts";
 
-/**
- * Time between passes while nothing is in progress. Kubernetes does not report members' state, so a fenced member is
- * found by polling.
- */
-export const IDLE_MS = 10_000;
-const PAUSED: Reason = {
-  reason: "Paused",
-  message: "spec.paused is true, so the controller only reports the status and the leader. Set it to false to resume.",
-};
-const BLOCKED: Reason = {
-  reason: "Blocked",
-  message: "The controller does not apply the spec to any pods, until the problem in the condition Degraded is gone.",
-};
+/** The longest time between passes while a cluster is unhealthy or changes. No watch reports the state of members. */
+const POLL_MS = 10_000;
+const BLOCKED = inProgress("The controller cannot apply the spec.");
 const NOTHING: Plan = { actions: [], notices: [], status: null, againMs: null };
 
 /**
@@ -74,23 +67,54 @@ export function plan(observed: Observed): Plan {
   // Kubernetes deletes the objects together with their owner.
   if (cluster.metadata.deletionTimestamp !== undefined) return NOTHING;
   const situation = situationOf(observed);
-  if (cluster.spec.paused === true) return reportOnly(situation, PAUSED);
-  if (observed.unusable.length > 0) return reportOnly(situation, BLOCKED);
+  const own = planCluster(situation);
+  const paused = cluster.spec.paused === true;
+  // Neither of these is part of a roll-out, so the conditions and the time of the next pass ignore them.
+  const shared = paused ? NOTHING : planSharedConnect(observed);
+  const addresses = paused ? [] : sendPeerAddresses(situation);
+  return {
+    actions: [...addresses, ...shared.actions, ...own.actions].filter(
+      (each) => remainingBackOffMs(each, observed) === 0,
+    ),
+    notices: [...adoptedCluster(situation), ...own.notices, ...adoptedVolumes(observed), ...shared.notices],
+    status: own.status,
+    leader: leadershipOf(observed),
+    againMs:
+      own.againMs === null && isIdle(own.status ?? cluster.status) ? null : Math.min(own.againMs ?? POLL_MS, POLL_MS),
+  };
+}
+
+function planCluster(situation: Situation): Plan {
+  const { observed, desired } = situation;
+  if (observed.cluster.spec.paused === true || observed.unusable.length > 0) return reportOnly(situation);
   const refused = refusalsOf(observed).length > 0;
   // A running cluster still needs repairs and credentials. But it cannot start or scale without its StatefulSet.
-  if (refused && observed.statefulSet?.replicas !== situation.desired) return reportOnly(situation, BLOCKED);
+  if (refused && observed.statefulSet?.replicas !== desired) return reportOnly(situation);
   return startOver(situation) ?? planAll(situation, refused);
 }
 
-function reportOnly(situation: Situation, halted: Reason): Plan {
+function reportOnly(situation: Situation): Plan {
   const problems = problemsOf(situation);
   return {
     // Keep protection and ownership up to date, so that pausing cannot cause data to be deleted later.
     actions: [...planProtection(situation), ...planOwners(situation), ...planLeaderLabel(situation)],
-    notices: [...adoptedCluster(situation), ...warnings(situation.observed, problems)],
-    status: planStatus(situation, { halted, progress: null, problems }),
-    againMs: IDLE_MS,
+    notices: warnings(situation.observed, problems),
+    status: planStatus(situation, { progress: BLOCKED, problems }),
+    againMs: null,
   };
+}
+
+/** Whether nothing is expected to change: no member is down, nothing is in progress, and no problem may clear. */
+function isIdle({ members = [], conditions = [] }: PaxosClusterStatus = {}): boolean {
+  const lasting = ["AsExpected", "Stopped", "CannotTell", "PoorlySpread", "PlainClientsAccepted"];
+  return members.every(({ downSince }) => !downSince) && conditions.every(({ reason }) => lasting.includes(reason));
+}
+
+function leadershipOf({ configuration, nowMs }: Observed): Leadership | null {
+  if (!configuration?.leader) return null;
+  const { cluster, members, leader } = configuration;
+  const address = members.find(({ id }) => id === leader.ballot.memberId)?.address;
+  return address === undefined ? null : { cluster, leader: leader.name, ...leader.ballot, address, sinceMs: nowMs };
 }
 
 /** Deletes the bootstrap record of an earlier PaxosCluster once its volumes are gone, before anything is created. */
@@ -104,7 +128,7 @@ function startOver(situation: Situation): Plan | null {
   return {
     actions: isGone ? [{ type: "deleteBootstrap", uid: bootstrap.uid }] : [],
     notices: [],
-    status: planStatus(situation, { halted: null, progress: inProgress(message), problems: [] }),
+    status: planStatus(situation, { progress: inProgress(message), problems: [] }),
     againMs: AWAIT_MS,
   };
 }
@@ -134,16 +158,21 @@ function planAll(situation: Situation, refused: boolean): Plan {
     recovering(situation.observed) ??
     step?.progress ??
     steps.find((waiting) => waiting.progress !== null)?.progress ??
-    upkeepReason(situation, objects, actions);
+    upkeepReason(situation, objects, actions) ??
+    (refused || objects.problems.some(({ stalls }) => stalls) ? BLOCKED : null);
+  const { observed } = situation;
   return {
     actions,
-    notices: [
-      ...adoptedCluster(situation),
-      ...warnings(situation.observed, [...problems, ...situation.observed.credentials.problems]),
-    ],
-    status: planStatus(situation, { halted: refused ? BLOCKED : null, progress, problems }),
-    againMs: soonest(steps, actions, objects),
+    notices: warnings(observed, [...problems, ...observed.credentials.problems]),
+    status: planStatus(situation, { progress, problems, applying: isApplying(observed, objects) }),
+    againMs: soonest(observed, steps, actions, objects),
   };
+}
+
+/** Whether a change of the objects is on its way to the pods, and the API server has not rejected it. */
+function isApplying({ statefulSet, rejection }: Observed, { actions, awaited }: ObjectsPlan): boolean {
+  const changes = actions.some(({ type }) => type !== "touchStatefulSet" && type !== "touchClaim");
+  return rejection?.permanent !== true && (changes || awaited || statefulSet?.specObserved === false);
 }
 
 /**
@@ -152,7 +181,9 @@ function planAll(situation: Situation, refused: boolean): Plan {
  */
 function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }: ObjectsPlan): readonly Step[] {
   if (!statefulSetUsable || situation.observed.statefulSet === null) return [];
-  if (situation.desired === 0) return awaitStop(situation);
+  // A stop needs no step. The StatefulSet removes the pods, and no member leaves the configuration. To Paxos, that is a
+  // crash of all members, so it is safe at any moment.
+  if (situation.desired === 0) return [];
   const doomed = doomedPods(situation).length > 0;
   const steps: Step[] = [];
   const rollout = templateUnchanged ? [planRollout] : [];
@@ -176,7 +207,7 @@ function awaitStableConfiguration({ clusterId, configuration, stable }: Situatio
 }
 
 /**
- * Reports the cluster as progressing until all its pods are ready, whoever replaced them. A ready pod is one whose
+ * Reports the cluster as Reconciling until all its pods are ready, whoever replaced them. A ready pod is one whose
  * member has caught up. Kubernetes reports pod changes, so frequent polling is not needed.
  */
 function awaitReadyPods({ name, desired, pods }: Situation): Step | null {
@@ -184,7 +215,7 @@ function awaitReadyPods({ name, desired, pods }: Situation): Step | null {
     .filter((ordinal) => pods.get(ordinal)?.ready !== true)
     .map((ordinal) => podName(name, ordinal));
   if (unready.length === 0) return null;
-  return wait(`Waiting for ${unready.join(", ")} to be ready.`, IDLE_MS);
+  return wait(`Waiting for ${unready.join(", ")} to be ready.`, null);
 }
 
 /** Sets the label by which the leader's Service selects its pod. While no leader is known, the label stays as it is. */
@@ -205,22 +236,16 @@ function upkeepReason(
   if (awaited)
     return inProgress("Waiting for Kubernetes to delete the objects of an earlier PaxosCluster of the same name.");
   // No pod looks outdated until Kubernetes has seen the new StatefulSet.
-  return actions.length > 0 || observed.statefulSet?.specObserved === false
+  return actions.some(({ type }) => type !== "labelLeader") || observed.statefulSet?.specObserved === false
     ? inProgress("Updating the cluster's Kubernetes objects.")
     : null;
 }
 
-function soonest(steps: readonly Step[], actions: readonly Action[], { awaited, restoring }: ObjectsPlan): number {
-  const requested = steps.map(({ againMs }) => againMs).filter((ms) => ms !== null);
-  return Math.min(IDLE_MS, ...requested, ...(actions.length > 0 || awaited || restoring !== null ? [AWAIT_MS] : []));
-}
-
-/**
- * The only step while `spec.replicas` is 0. The StatefulSet removes the pods, and no member leaves the configuration.
- * To Paxos, a stop is a crash of all members, so it is safe at any moment.
- */
-function awaitStop(situation: Situation): readonly Step[] {
-  if (doomedPods(situation).length > 0)
-    return [wait("The members keep running, because a stop would lose volumes. See Degraded.", null)];
-  return situation.pods.size === 0 ? [] : [wait("Waiting for the members' pods to end.", null)];
+function soonest(observed: Observed, steps: readonly Step[], actions: readonly Action[], objects: ObjectsPlan) {
+  const requested = [
+    ...steps.flatMap(({ againMs }) => againMs ?? []),
+    ...actions.map((action) => remainingBackOffMs(action, observed) || AWAIT_MS),
+    ...(objects.awaited || objects.restoring !== null ? [AWAIT_MS] : []),
+  ];
+  return requested.length === 0 ? null : Math.min(...requested);
 }

@@ -3,6 +3,8 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { DATA_FOLDER } from "../manifests/member-container.ts";
 import { faultOf } from "../resource/access.ts";
 import { claimName, namesOf, podName } from "../resource/names.ts";
+import { repeatedWrites } from "./back-off.ts";
+import { needsRemount } from "./broken-pods.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
 import { recoverCommand, restoreCommand } from "./disaster-commands.ts";
 import { doomedVolumes, heldClaims } from "./doomed-volumes.ts";
@@ -20,9 +22,9 @@ import {
   type Situation,
   unreadyMs,
 } from "./situation.ts";
-import { type Problem, type Reason, nameList } from "./step.ts";
+import { type Problem, nameList } from "./step.ts";
 import { unmetFields } from "./unmet-fields.ts";
-import { startAfresh, withVolumeCure } from "./volume-advice.ts";
+import { removeCommand, startAfresh, withVolumeCure } from "./volume-advice.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
 import { refusalsOf } from "./refused-privileges.ts";
 import { forkedHistory, restoredVolumes } from "./forks.ts";
@@ -38,6 +40,8 @@ const UNSTARTED_MS = 30_000;
 const THROTTLED = 0.25;
 /** How long members may take to elect a leader before a problem is reported. */
 const LEADERLESS_MS = 30_000;
+/** A crash loop stalls a roll-out after this many restarts, which take the kubelet about 45 s. */
+const STALLING_RESTARTS = 3;
 /** Container waiting reasons that do not resolve on their own. */
 const FAILED = new Set([
   ...WITHOUT_IMAGE,
@@ -65,17 +69,18 @@ export function problemsOf(situation: Situation): readonly Problem[] {
     invalidRules(situation),
     skippedRestore(situation),
     ...unmetFields(situation.observed),
+    ...repeatedWrites(situation.observed),
     heldBackVolumes(situation),
     throttledMembers(situation),
   ].filter((problem) => problem !== null);
 }
 
 /** Reports a bootstrap record or key Secret that somebody has overwritten with invalid content. */
-function unusableObjects({ observed }: Situation): readonly Reason[] {
-  return observed.unusable.map((message) => ({ reason: "ObjectConflict", message }));
+function unusableObjects({ observed }: Situation): readonly Problem[] {
+  return observed.unusable.map((message) => ({ reason: "Blocked", message, stalls: true }));
 }
 
-function invalidRules({ observed }: Situation): Reason | null {
+function invalidRules({ observed }: Situation): Problem | null {
   const faults = (observed.cluster.spec.security?.access ?? []).map(faultOf);
   const index = faults.findIndex((fault) => fault !== null);
   if (index < 0) return null;
@@ -96,7 +101,7 @@ function lostCluster(situation: Situation): Problem | null {
  * The cluster was bootstrapped, but every member is empty. Bootstrapping again would silently discard all acknowledged
  * writes.
  */
-function allVolumesLost(situation: Situation): Reason | null {
+function allVolumesLost(situation: Situation): Problem | null {
   const {
     observed: { statefulSet, cluster, bootstrap },
     clusterId,
@@ -121,6 +126,7 @@ function allVolumesLost(situation: Situation): Reason | null {
     ? null
     : {
         reason: "AllVolumesLost",
+        stalls: true,
         message:
           `All volumes of cluster ${clusterId} are empty: its data is gone. ${found}To restore a backup, ${first}` +
           `run ${restoreCommand(cluster)}. ${startAfresh(cluster)}`,
@@ -131,7 +137,7 @@ function allVolumesLost(situation: Situation): Reason | null {
  * The pods of a majority of the voters run on new, empty volumes, so the remaining voters can never form a quorum
  * again.
  */
-function majorityLost({ configuration, members, name, observed }: Situation): Reason | null {
+function majorityLost({ configuration, members, name, observed }: Situation): Problem | null {
   if (configuration === null || configuration.fromLeader) return null;
   const voters = votersOf(configuration);
   const lost = voters.filter((voter) => {
@@ -147,6 +153,7 @@ function majorityLost({ configuration, members, name, observed }: Situation): Re
     ? null
     : {
         reason: "MajorityLost",
+        stalls: true,
         message:
           `The volumes of ${nameList(lost)} are lost. The other members are too few to serve, ` +
           "and the cluster cannot recover by itself. Restore the volumes if you can. Otherwise run " +
@@ -176,11 +183,11 @@ function noLeader(situation: Situation): Problem | null {
   };
 }
 
-function foreignVolumes(situation: Situation): readonly Reason[] {
+function foreignVolumes(situation: Situation): readonly Problem[] {
   const { members, clusterId } = situation;
   const kubectl = `kubectl -n ${situation.observed.cluster.metadata.namespace}`;
   const empty = (pod: string): string =>
-    `"${kubectl} exec ${pod} -- rm -rf ${DATA_FOLDER} && ${kubectl} delete pod ${pod}"`;
+    `"${kubectl} exec ${pod} -- ${removeCommand(DATA_FOLDER)} && ${kubectl} delete pod ${pod}"`;
   const clusters = new Set([...members.values()].map(({ cluster }) => cluster).filter((id) => id !== null));
   if (clusterId === null) {
     return clusters.size < 2
@@ -188,6 +195,7 @@ function foreignVolumes(situation: Situation): readonly Reason[] {
       : [
           {
             reason: "ForeignVolume",
+            stalls: true,
             message:
               `The volumes belong to different clusters (${[...clusters].join(", ")}), and the controller cannot tell which one is right. ` +
               `Restore the ConfigMap with the bootstrap record, or empty each wrong volume with ${empty("POD")}.`,
@@ -197,6 +205,7 @@ function foreignVolumes(situation: Situation): readonly Reason[] {
   const foreign = [...members.values()].filter((member) => isForeign(situation, member));
   return foreign.map(({ name, cluster, origin }) => ({
     reason: "ForeignVolume",
+    stalls: true,
     message: origin?.ancestors.some((ancestor) => ancestor.cluster === clusterId)
       ? `An unfinished recovery has left the new cluster ${cluster} on the volume of ${name}. Keep that volume. ` +
         `Set spec.replicas to 0, and run ${recoverCommand(situation.observed.cluster)}.`
@@ -206,7 +215,7 @@ function foreignVolumes(situation: Situation): readonly Reason[] {
 }
 
 /** The message contains no measurements, because every change to it causes a status write. */
-function throttledMembers({ members }: Situation): Reason | null {
+function throttledMembers({ members }: Situation): Problem | null {
   const throttled = [...members.values()]
     .filter(({ cpuThrottled }) => cpuThrottled > THROTTLED)
     .map(({ name }) => name);
@@ -221,7 +230,7 @@ function throttledMembers({ members }: Situation): Reason | null {
 }
 
 /** The controller does not restart these members: a restart would not bring a disk back. */
-function failingMembers({ members }: Situation): readonly Reason[] {
+function failingMembers({ members }: Situation): readonly Problem[] {
   return [...members.values()].flatMap(({ name, health, fence }) => {
     if (fence === null ? health.works : fence.kind === "forked") return [];
     const next =
@@ -237,14 +246,15 @@ function failingMembers({ members }: Situation): readonly Reason[] {
 }
 
 /** An object that the API server rejected, for example because a resource limit is below the request. */
-function rejectedObject(situation: Situation): Reason | null {
+function rejectedObject(situation: Situation): Problem | null {
   const { rejection } = situation.observed;
   if (rejection === null) return null;
-  const message = `Kubernetes rejected a change that the spec requires: ${asSentence(rejection)}`;
-  if (!isGrowing(situation)) return { reason: "SpecRefused", message };
+  const message = `Kubernetes rejected a change that the spec requires: ${asSentence(rejection.message)}`;
+  if (!isGrowing(situation)) return { reason: "SpecRefused", message, stalls: rejection.permanent };
   return {
     // The CRD accepts a smaller size only while a condition has this reason.
     reason: "VolumesCannotGrow",
+    stalls: rejection.permanent,
     message:
       `${message} Volumes can grow only if their StorageClass has allowVolumeExpansion: true. ` +
       "Allow that, or set the previous storage.size again.",
@@ -292,7 +302,14 @@ function failingPods(situation: Situation): readonly Problem[] {
     reason: "PodFailing",
     message: `Waiting for ${same.map(({ pod }) => pod.name).join(", ")} ${text}`,
     onlySlow: !same.some(({ pod }) => hasFailed(situation, pod)),
+    stalls: same.some(({ pod }) => pod.revision === statefulSet?.updateRevision && cannotRun(pod)),
   }));
+}
+
+/** Whether the pod's image name is invalid, or its member keeps crashing for a reason that the controller cannot cure. */
+function cannotRun(pod: ObservedPod): boolean {
+  const keepsCrashing = pod.waiting === "CrashLoopBackOff" && pod.restarts >= STALLING_RESTARTS;
+  return pod.waiting === "InvalidImageName" || (keepsCrashing && !needsRemount(pod));
 }
 
 /** Whether the kubelet, the scheduler or the volume's provisioner has reported a failure. */
@@ -312,6 +329,8 @@ function failure(
   if (waiting !== null && FAILED.has(waiting)) return waiting === "ErrImagePull" ? "ImagePullBackOff" : waiting;
   if (ready || nowMs - createdMs < (running ? SLOW_MS : UNSTARTED_MS)) return null;
   if (!running) return `not started: ${waiting ?? "it may not be scheduled"}`;
+  // An old pod is unready for a moment whenever its peers restart together.
+  if (unreadyMs(situation.observed) < LEADERLESS_MS) return null;
   const { configuration } = situation;
   const votes =
     configuration === null || configuredAt(situation, configuration, ordinal).some(({ role }) => role === "voter");

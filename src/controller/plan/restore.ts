@@ -7,12 +7,16 @@ import { restoreCommand } from "./disaster-commands.ts";
 import { equalJson } from "./equal-json.ts";
 import type { Observed } from "./observed.ts";
 import type { Situation } from "./situation.ts";
-import type { Reason } from "./step.ts";
+import type { Problem, Reason } from "./step.ts";
 import { withVolumeCure } from "./volume-advice.ts";
 import { recovering } from "./recovery.ts";
 import { writtenRecovery } from "../resource/recovery.ts";
 
-const RULES_LOST: Reason = {
+/** The errors of a restore that no retry cures, in contrast to an unreachable bucket or a pod without a node. */
+const FINAL_ERROR = /^SYNOD_ERR_(ALREADY_BOOTSTRAPPED|BAD_BACKUP|BAD_REQUEST|NO_RESTORE_POINT|VERSION):/;
+
+const RULES_LOST: Problem = {
+  stalls: true,
   reason: "RestoreFailed",
   message:
     "The backup is restored, but the controller cannot read its access rules from the job's pod. " +
@@ -25,7 +29,7 @@ export interface RestorePlan {
   /** The volume that the job restores the backup to. */
   readonly claim: V1PersistentVolumeClaim;
   readonly progress: Reason;
-  readonly problems: readonly Reason[];
+  readonly problems: readonly Problem[];
 }
 
 /**
@@ -94,7 +98,7 @@ function rulesLost({ backupRules, cluster }: Observed): boolean {
   return backupRules === "unreadable" && cluster.status?.restoredAccess === undefined;
 }
 
-function failures(observed: Observed): readonly Reason[] {
+function failures(observed: Observed): readonly Problem[] {
   const { cluster, backupFaults } = observed;
   const { status, metadata } = jobOf(observed) ?? {};
   const gaveUp = status?.conditions?.some((condition) => condition.type === "Failed" && condition.status === "True");
@@ -105,5 +109,5 @@ function failures(observed: Observed): readonly Reason[] {
     ? `To restore it anyway, run ${restoreCommand(cluster, "restoreFrom")}.`
     : `The restore is repeated until it works. ${retry}`;
   const message = `spec.restoreFrom is not restored, so the cluster does not start. ${withVolumeCure(fault, cluster, cluster.spec.restoreFrom)} ${next}`;
-  return [{ reason: "RestoreFailed", message }];
+  return [{ reason: "RestoreFailed", message, stalls: FINAL_ERROR.test(fault) }];
 }

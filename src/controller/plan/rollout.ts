@@ -1,9 +1,8 @@
 import { majorityOf } from "../../paxos/configuration.ts";
 import { isLive, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedPod } from "./observed.ts";
-import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
-import { act, type Step, STOPPED, wait, nameList } from "./step.ts";
-import { parseRfc3339 } from "../../base/text/rfc3339.ts";
+import { configuredAt, ordinalsBelow, quorumLostMs, type Situation } from "./situation.ts";
+import { act, type Step, wait, nameList } from "./step.ts";
 
 /** After this long without a majority, replacing an unready member cannot make things worse. */
 const HOPELESS_MS = 120_000;
@@ -43,7 +42,7 @@ function replaceUnready(situation: Situation, unready: readonly ObservedPod[]): 
   const waiting = wait(`Waiting for ${nameList(unready)} to be ready, or for the other members to form a majority.`);
   if (stable === null) {
     const [pod] = leaderLast(situation, unready);
-    return pod !== undefined && quorumLostMs(situation) >= HOPELESS_MS ? replace(pod) : waiting;
+    return pod !== undefined && quorumLostMs(situation, ["False"]) >= HOPELESS_MS ? replace(pod) : waiting;
   }
   const voters = votersOf(stable);
   const [pod] = leaderLast(situation, unready).filter((candidate) => {
@@ -119,11 +118,4 @@ function podsBelow({ pods }: Situation, count: number): readonly ObservedPod[] |
     .map((ordinal) => pods.get(ordinal))
     .filter((pod) => pod !== undefined);
   return all.length === count ? all : null;
-}
-
-/** How long the Quorate condition has been False, in milliseconds; 0 otherwise. */
-function quorumLostMs({ observed: { cluster, nowMs } }: Situation): number {
-  const quorate = cluster.status?.conditions?.find(({ type }) => type === "Quorate");
-  if (quorate?.status !== "False" || quorate.reason === STOPPED.reason) return 0;
-  return Math.max(0, nowMs - (parseRfc3339(quorate.lastTransitionTime) ?? nowMs));
 }

@@ -115,6 +115,13 @@ export function unreadyMs({ cluster, nowMs }: Pick<Observed, "cluster" | "nowMs"
   return ready?.status === "False" ? nowMs - (parseRfc3339(ready.lastTransitionTime) ?? nowMs) : 0;
 }
 
+/** How long the Quorate condition has had one of these statuses, in milliseconds. The time of a stop does not count. */
+export function quorumLostMs({ observed: { cluster, nowMs } }: Situation, statuses: readonly string[]): number {
+  const quorate = cluster.status?.conditions?.find(({ type }) => type === "Quorate");
+  if (quorate === undefined || !statuses.includes(quorate.status) || quorate.reason === "Stopped") return 0;
+  return Math.max(0, nowMs - (parseRfc3339(quorate.lastTransitionTime) ?? nowMs));
+}
+
 /** Whether the condition of a new cluster has never been true. Its reason records that for the next controller. */
 export function isStarting({ cluster, bootstrap }: Observed, type: "Ready" | "Quorate" = "Ready"): boolean {
   return (cluster.status?.conditions ?? []).some(

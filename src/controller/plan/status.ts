@@ -1,11 +1,12 @@
 import { ballotText } from "../../paxos/ballot.ts";
 import { selectorText } from "../manifests/labels.ts";
 import type { MemberStatusEntry, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
-import { conditionsOf, type Findings, readyVoters } from "./conditions.ts";
+import { conditionsOf, readyVoters } from "./conditions.ts";
 import { isLive, podOrdinalOf } from "./configured-members.ts";
 import { equalJson } from "./equal-json.ts";
 import { nodeOf } from "./nodes.ts";
 import type { ObservedConfiguration } from "./observed.ts";
+import type { Findings } from "./progress.ts";
 import { originOf, restoredFrom } from "./restore-outcome.ts";
 import { restoredAccess } from "./restore.ts";
 import type { Situation } from "./situation.ts";

@@ -11,6 +11,11 @@ export interface Reason {
 export interface Problem extends Reason {
   /** Nobody has reported a failure: something only takes long. */
   readonly onlySlow?: boolean;
+  /**
+   * A roll-out cannot finish without a person, so it is Stalled. Helm 4 and Flux then give up at once. So leave this
+   * out for whatever may still arrive, such as a node, a volume, an image or a Secret.
+   */
+  readonly stalls?: boolean;
 }
 
 /** The status of a condition, with its reason and message. */
@@ -25,7 +30,7 @@ export interface Step {
   /** The work in progress or being waited for, or null if there is none. */
   readonly progress: Reason | null;
   /** A problem that waiting does not solve. */
-  readonly problem: Reason | null;
+  readonly problem: Problem | null;
   readonly againMs: number | null;
 }
 

@@ -4,16 +4,17 @@ import { quantity } from "../manifests/quantity.ts";
 import { clientRules } from "../resource/access.ts";
 import { DATA_CLAIM, namesOf } from "../resource/names.ts";
 import type { MissingObject, Observed } from "./observed.ts";
-import type { Reason } from "./step.ts";
+import type { Problem } from "./step.ts";
 
 /** The most sentences of one kind in a condition. */
 const MAX_SENTENCES = 8;
 
 /** The unmet fields that make a cluster degraded. */
-export function unmetFields(observed: Observed): readonly Reason[] {
+export function unmetFields(observed: Observed): readonly Problem[] {
   const missing = (observed.missing ?? []).filter((object) => !isMinor(object)).map(({ message }) => message);
-  const all = sentences([...missing, ...missingInPod(observed), ...ineffectiveFields(observed)]);
-  return all.map((message) => ({ reason: "SpecUnmet", message }));
+  const invalid = missingInPod(observed);
+  const all = sentences([...missing, ...invalid, ...ineffectiveFields(observed)]);
+  return all.map((message) => ({ reason: "SpecUnmet", message, stalls: invalid.includes(message) }));
 }
 
 /** Sentences about the unmet fields that do no harm, or that may only need time. */
@@ -22,6 +23,8 @@ export function remarksOn(observed: Observed): readonly string[] {
   const { service = {}, networkPolicy = {}, etcd, clusterDomain = detectedDomain } = cluster.spec;
   const named = clientRules(cluster).flatMap((rule) => ("commonName" in rule ? rule.commonName : []));
   return sentences([
+    cluster.spec.paused === true &&
+      "spec.paused is true, so the controller only reports the status and the leader. Set it to false to resume.",
     pendingBalancer(observed),
     service.type !== "LoadBalancer" &&
       (service.loadBalancerClass ?? service.loadBalancerSourceRanges?.[0]) !== undefined &&

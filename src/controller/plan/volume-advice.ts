@@ -8,12 +8,20 @@ import type { BackupPlace, PaxosCluster } from "../resource/paxos-cluster.ts";
 
 const IMAGE_USER = 65_532;
 
-/** Empties the volumes before it deletes their claims. The chart prints the same command. */
+/**
+ * The command that deletes the files of a running member. The first `rm` fails if the member creates a file meanwhile.
+ * But it has then deleted the lock file, and without that the member creates no more.
+ */
+export function removeCommand(path: string): string {
+  return `sh -c 'rm -rf ${path} 2>/dev/null || { sleep 1; rm -rf ${path}; }'`;
+}
+
+/** Empties the volumes before it deletes their claims. The chart's README has the same command. */
 export function deleteCommand({ metadata: { name, namespace } }: PaxosCluster): string {
   const kubectl = `kubectl -n ${namespace}`;
   return (
     `${kubectl} get pod -o name -l ${selectorText(name)} | ` +
-    `xargs -I{} ${kubectl} exec {} -- sh -c 'rm -rf ${DATA_MOUNT.mountPath}/*'; ` +
+    `xargs -I{} ${kubectl} exec {} -- ${removeCommand(`${DATA_MOUNT.mountPath}/*`)}; ` +
     `${kubectl} delete synod/${name} --ignore-not-found; ${kubectl} delete pvc,secret,configmap,pod -l ${CLUSTER_LABEL}=${name}`
   );
 }

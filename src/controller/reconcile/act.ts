@@ -1,6 +1,7 @@
 import type { KubernetesObject, V1ConfigMap, V1PersistentVolumeClaim, V1Pod, V1Secret } from "@kubernetes/client-node";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
+import type { MemberId } from "../../paxos/ids.ts";
 import { type Credentials, writeCredentials } from "../credentials/credentials.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { KubeError, tolerate } from "../kube/kube-error.ts";
@@ -67,6 +68,7 @@ export class Actor {
     this.#options.assertHeld();
     switch (action.type) {
       case "apply":
+      case "shareConnect":
         return void (await client.apply(action.object));
       case "recreateStatefulSet":
         await client.apply(action.dryRun, { dryRun: true });
@@ -119,6 +121,8 @@ export class Actor {
         return this.#patchPod(action.pod, { annotations: { [KEY_ANNOTATION]: announcement(action.key, nowMs) } });
       case "labelLeader":
         return this.#patchPod(action.pod, { labels: { [ROLE_LABEL]: action.leads ? "leader" : null } });
+      case "sendPeerAddresses":
+        return this.#sendPeerAddresses(action);
       case "forgetArchive":
         return this.#contact().forgetArchive();
       default:
@@ -152,6 +156,16 @@ export class Actor {
         // The plan has checked the quorum. A damaged member may no longer know whom to ask.
         return void (await calls.changes(await this.#verifyPod(action)).reset(action.memberId, { force: true }));
     }
+  }
+
+  /** The pass does not wait: a member behind a partition takes seconds to answer, and DNS remains as the slow way. */
+  #sendPeerAddresses({ to, peers }: Of<"sendPeerAddresses">): void {
+    const { calls, urlOf } = this.#options;
+    const addresses = peers.map((peer) => ({ id: peer.id as MemberId, address: new URL(urlOf(peer)).host }));
+    calls
+      .changes(urlOf(to))
+      .probePeers(addresses)
+      .catch(() => {});
   }
 
   async #deleteObject({ kind, name, uid }: Of<"deleteObject">): Promise<void> {

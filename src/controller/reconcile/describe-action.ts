@@ -42,6 +42,8 @@ function describe(action: Action, observed: Observed): string | null {
     case "recordNode":
     case "protect":
     case "labelLeader":
+    case "shareConnect":
+    case "sendPeerAddresses":
       return null;
     case "deleteBootstrap":
       return "Deleted the bootstrap record of the previous cluster, which has no volumes left";

@@ -4,15 +4,10 @@ import { isMemberId } from "../../paxos/ids.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { isOutcome } from "../kube/kube-error.ts";
 import { belonging, ownedMetadata } from "../manifests/owner.ts";
-import type { LeaderInfo } from "../member-api/leader-info.ts";
+import type { Leadership } from "../plan/actions.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { readBootstrap } from "./bootstrap-config-map.ts";
-
-/** A member's report, with the time when it was received, in milliseconds since 1970. */
-export interface Leadership extends LeaderInfo {
-  readonly sinceMs: number;
-}
 
 type Content = Readonly<Record<"leader" | "ballot" | "address" | "since" | "cluster" | "memberId", string>>;
 
@@ -23,9 +18,9 @@ type Content = Readonly<Record<"leader" | "ballot" | "address" | "since" | "clus
 const ATTEMPTS = 5;
 
 /**
- * The ConfigMap that shows people and scripts the current leader. Reports can arrive in any order and somebody else may
- * write at the same time, so it is updated by compare-and-set: an older ballot never overwrites a newer one of the same
- * cluster. It is for information only. The controller never bases decisions on it.
+ * The only writer of the ConfigMap that shows people and scripts the current leader. Reports come from event streams
+ * and from passes, in any order, so it uses compare-and-set: an older ballot never overwrites a newer one of the same
+ * cluster. The ConfigMap is for information only. The controller never bases decisions on it.
  */
 export class LeaderConfigMap {
   readonly #client: KubeClient;

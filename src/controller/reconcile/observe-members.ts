@@ -2,7 +2,6 @@ import { compareBallots } from "../../paxos/ballot.ts";
 import type { Members, Status } from "../../api/types.ts";
 import type { MemberCalls, PodAddress } from "../member-api/member-calls.ts";
 import type { Observed, ObservedConfiguration, ObservedPod } from "../plan/observed.ts";
-import { type Introduction, introductionsAmong } from "./introductions.ts";
 
 /** The URL of the member in a pod that has an IP address. */
 export type UrlOf = (pod: PodAddress) => string;
@@ -21,7 +20,7 @@ export async function observeMembers(
   calls: MemberCalls,
   urlOf: UrlOf,
   { pods, bootstrap }: Pick<Observed, "pods" | "bootstrap">,
-): Promise<Pick<Observed, "members" | "configuration"> & { readonly introductions: readonly Introduction[] }> {
+): Promise<Pick<Observed, "members" | "configuration">> {
   const answers = (await Promise.all(pods.map((pod) => ask(calls, urlOf, pod)))).filter((answer) => answer !== null);
   const bootstrapped = answers.filter(
     ({ status }) => status.cluster !== null && (bootstrap === null || status.cluster === bootstrap.cluster),
@@ -29,7 +28,6 @@ export async function observeMembers(
   return {
     members: answers.map(({ pod, status }) => ({ ...status, ordinal: pod.ordinal, podUid: pod.uid })),
     configuration: await askConfiguration(calls, bootstrapped),
-    introductions: introductionsAmong(bootstrapped),
   };
 }
 

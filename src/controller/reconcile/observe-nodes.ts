@@ -6,27 +6,21 @@ import { isCrowded } from "../plan/spread.ts";
 
 /** All clusters share one list of the nodes, for this long per node. So a large list is read rarely. */
 const LIST_PER_NODE_MS = 500;
-/** Idle clusters keep the list this much longer. */
-const IDLE_LIST_MS = 45_000;
 
 /** Reads the nodes for `Observed.nodes`. */
 export class NodeReader {
-  readonly #client: Pick<KubeClient, "list">;
+  readonly #client: Pick<KubeClient, "get" | "list">;
   #listed: { readonly atMs: number; readonly nodes: readonly V1Node[] } | null = null;
 
-  constructor(client: Pick<KubeClient, "list">) {
+  constructor(client: Pick<KubeClient, "get" | "list">) {
     this.#client = client;
   }
 
-  async read(
-    reader: Pick<KubeClient, "get">,
-    observed: Pick<Observed, "cluster" | "pods" | "claims" | "nowMs">,
-    idle: boolean,
-  ): Promise<Observed["nodes"]> {
+  async read(observed: Pick<Observed, "cluster" | "pods" | "claims" | "nowMs">): Promise<Observed["nodes"]> {
     const names = new Set([...observed.pods, ...observed.claims].flatMap(({ node }) => node ?? []));
     try {
-      const own = await Promise.all([...names].map((name) => reader.get<V1Node>({ kind: "Node", name })));
-      const all = isCrowded({ ...observed, nodes: byName(own) }) ? await this.#list(observed.nowMs, idle) : [];
+      const own = await Promise.all([...names].map((name) => this.#client.get<V1Node>({ kind: "Node", name })));
+      const all = isCrowded({ ...observed, nodes: byName(own) }) ? await this.#list(observed.nowMs) : [];
       return byName([...own, ...all.filter(({ metadata }) => !names.has(metadata?.name ?? ""))]);
     } catch (error) {
       if (isOutcome(error, "forbidden")) return null;
@@ -34,8 +28,8 @@ export class NodeReader {
     }
   }
 
-  async #list(atMs: number, idle: boolean): Promise<readonly V1Node[]> {
-    const maxAgeMs = (this.#listed?.nodes.length ?? 0) * LIST_PER_NODE_MS + (idle ? IDLE_LIST_MS : 0);
+  async #list(atMs: number): Promise<readonly V1Node[]> {
+    const maxAgeMs = (this.#listed?.nodes.length ?? 0) * LIST_PER_NODE_MS;
     if (this.#listed === null || Math.abs(atMs - this.#listed.atMs) >= maxAgeMs)
       this.#listed = { atMs, nodes: (await this.#client.list({ kind: "Node" }, {}, trimmed)).items };
     return this.#listed.nodes;

@@ -173,6 +173,7 @@ export function observePod(cluster: string, { metadata, spec, status }: V1Pod): 
       announced: readAnnouncement(metadata.annotations?.[KEY_ANNOTATION]),
       image: spec?.containers.find(({ name }) => name === CONTAINER)?.image ?? "",
       waiting: running ? null : whyNotRunning(status),
+      restarts: memberStatus(status)?.restartCount ?? 0,
       explanation: running ? null : explain(status),
       unscheduledForVolume: unscheduled(status)?.message?.includes(UNBOUND_VOLUME) === true,
       createdMs: Date.parse(String(metadata.creationTimestamp ?? 0)) || 0,

@@ -1,4 +1,5 @@
 import type { V1ConfigMap } from "@kubernetes/client-node";
+import type { KubeClient } from "../kube/client.ts";
 import { isOutcome } from "../kube/kube-error.ts";
 import type { Place } from "../kube/resources.ts";
 import type { MissingObject, Observed } from "../plan/observed.ts";
@@ -6,7 +7,8 @@ import { clientNamespacesOf } from "../resource/access.ts";
 import { sharedConnectName } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { type Reference, referencesOf } from "../resource/references.ts";
-import type { Reader } from "./read-cache.ts";
+
+type Reader = Pick<KubeClient, "get">;
 
 /** No object can have another name. In a URL, a name such as ".." would even mean another path. */
 const OBJECT_NAME = /^[a-z0-9][-a-z0-9.]{0,252}$/;
@@ -61,23 +63,13 @@ function isNeeded(
 /** The end of a sentence about the object, or null if nothing is known to be wrong with it. */
 async function faultOf(reader: Reader, place: Place, keys: readonly string[]): Promise<string | null> {
   try {
-    const live = OBJECT_NAME.test(place.name ?? "") ? await reader.get(place, withoutValues) : null;
+    const live = OBJECT_NAME.test(place.name ?? "") ? await reader.get<V1ConfigMap>(place) : null;
     if (live === null) return "does not exist";
     if (live.metadata?.deletionTimestamp !== undefined) return "is being deleted";
-    const lacking = keys.filter((key) => !Object.hasOwn(live.data ?? {}, key));
+    const lacking = keys.filter((key) => !Object.hasOwn({ ...live.data, ...live.binaryData }, key));
     return lacking.length === 0 ? null : `has no key ${lacking.join(" or ").slice(0, MAX_SHOWN_CHARS)}`;
   } catch (error) {
     if (isOutcome(error, "forbidden")) return null;
     throw error;
   }
-}
-
-/** An idle cluster remembers its reads. The values may be large, or secret. */
-function withoutValues({ metadata, data, binaryData }: V1ConfigMap): V1ConfigMap {
-  const { deletionTimestamp } = metadata ?? {};
-  const keys = Object.keys({ ...data, ...binaryData });
-  return {
-    metadata: { ...(deletionTimestamp && { deletionTimestamp }) },
-    data: Object.fromEntries(keys.map((key) => [key, ""])),
-  };
 }

@@ -1,25 +1,18 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
-import { shareConnect } from "../credentials/share-connect.ts";
 import { TokenIssuer } from "../credentials/token-issuer.ts";
 import type { KubeClient } from "../kube/client.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { EventRecorder, EventText, Regarding } from "../kube/event-recorder.ts";
-import { isOutcome, KubeError } from "../kube/kube-error.ts";
 import type { Action, Notice, Plan } from "../plan/actions.ts";
-import type { Observed } from "../plan/observed.ts";
-import { adoptedVolumes, type ClaimContents, claimContents } from "../plan/adoption.ts";
-import { IDLE_MS } from "../plan/plan.ts";
-import { unreadyMs } from "../plan/situation.ts";
+import type { ClaimContents, Observed, RecentWrites } from "../plan/observed.ts";
+import { claimContents } from "../plan/adoption.ts";
+import { recordWrites } from "../plan/back-off.ts";
 import { withClusterDomain } from "../resource/names.ts";
-import { type Condition, KIND, type PaxosCluster, type PaxosClusterStatus } from "../resource/paxos-cluster.ts";
-import { Actor } from "./act.ts";
-import { describeAction } from "./describe-action.ts";
-import { introduce } from "./introductions.ts";
+import { type Condition, KIND, type PaxosCluster } from "../resource/paxos-cluster.ts";
+import { carryOut } from "./carry-out.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
-import { type Observation, observe } from "./observe-cluster.ts";
+import { observe } from "./observe-cluster.ts";
 import type { UrlOf } from "./observe-members.ts";
 import { NodeReader } from "./observe-nodes.ts";
-import { type Reader, ReadMemory } from "./read-cache.ts";
 import type { Installation } from "../resource/installation.ts";
 import type { ClusterKeys } from "../member-api/cluster-keys.ts";
 
@@ -53,15 +46,21 @@ interface Memory {
   keys: ClusterKeys | null;
   /** The reasons of the notices of the last pass. */
   reported: readonly string[];
-  /** The API server's message for the last action that it rejected permanently, and the spec's generation. */
-  rejection: { readonly message: string; readonly generation: number } | null;
+  /** The last rejection, and the generation that it was for. */
+  rejection: (NonNullable<Observed["rejection"]> & { readonly generation: number }) | null;
+  recentWrites: RecentWrites;
   claims: ClaimContents;
   /** Whether another controller manages the cluster. */
   leftAlone: boolean;
 }
 
-/** Maximum time between two passes for a cluster. Secrets are not watched, and members do not report every change. */
-const RESYNC_MS = 15_000;
+/**
+ * The time between the passes of an idle cluster. They find what no watch reports, such as a deleted Secret. A pass
+ * makes about 25 requests, so the period grows with the number of clusters.
+ */
+const RESYNC = { leastMs: 30_000, perClusterMs: 1_000, mostMs: 300_000 };
+/** How often to check whether the other controller of a cluster is gone. */
+const TAKEOVER_CHECK_MS = 15_000;
 
 /**
  * The delay before the next pass, which updates the status with the API server's reason for rejecting a changed spec.
@@ -76,13 +75,11 @@ export class Reconciler {
   readonly #options: ReconcilerOptions;
   readonly #tokenIssuer: TokenIssuer;
   readonly #nodeReader: NodeReader;
-  readonly #reads: ReadMemory;
   readonly #memories = new Map<ClusterKey, Memory>();
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
     this.#tokenIssuer = new TokenIssuer(options.client, options.clock);
-    this.#reads = new ReadMemory(options.client, options.clock);
     this.#nodeReader = new NodeReader(options.client);
   }
 
@@ -91,106 +88,60 @@ export class Reconciler {
     return this.#memories.get(key)?.leftAlone === true;
   }
 
-  /** Makes the next `poll` of this cluster run a pass. */
-  changed(key: ClusterKey): void {
-    this.#reads.forget(key);
-  }
-
-  /** Like `pass`, but skips the pass if the cluster was idle and still is. */
-  async poll(key: ClusterKey): Promise<number | null> {
-    const reader = this.#reads.remembered(key);
-    // If the check fails, the pass reports why.
-    const idle = reader !== null && (await this.#isStillIdle(key, reader).catch(() => false));
-    return idle ? IDLE_MS : this.pass(key);
-  }
-
-  /** Asks the members, and plans with the remembered objects. These may be stale, so it never carries out the plan. */
-  async #isStillIdle(key: ClusterKey, reader: Reader): Promise<boolean> {
-    const cluster = await this.#readCluster(key, reader);
-    if (cluster === null) return false;
-    if (await this.#leaveAlone(cluster)) return true;
-    const { observed, credentials } = await this.#observe(cluster, reader, true);
-    // While a namespace refuses its ConfigMap, or does not exist, a pass would not help.
-    const tryOut: KubeClient["apply"] = async (object) => {
-      await this.#options.client.apply(object, { dryRun: true });
-      throw new KubeError("unavailable", "Only a pass may write.");
-    };
-    await shareConnect({ ...reader, apply: tryOut }, observed, credentials.connect, this.#options.assertHeld);
-    return isIdle(observed, this.#options.plan({ ...observed, rejection: null }));
-  }
-
   /**
    * Runs one pass. Resolves with the milliseconds until the next one, or with null if the cluster does not exist.
    * Rejects with the first error; the pass can be repeated.
    */
   async pass(key: ClusterKey): Promise<number | null> {
-    try {
-      return await this.#pass(key, this.#reads.fresh(key));
-    } catch (error) {
-      this.#reads.forget(key);
-      throw error;
+    const cluster = await this.#readCluster(key);
+    if (cluster === null) {
+      this.#memories.delete(key);
+      return null;
     }
-  }
-
-  async #pass(key: ClusterKey, reader: Reader): Promise<number | null> {
-    const { client, clock, plan, urlOf, assertHeld } = this.#options;
-    const askedAt = clock.nowMs();
-    const cluster = await this.#readCluster(key, reader);
-    const requestMs = clock.nowMs() - askedAt;
-    if (cluster === null) return this.#forget(key);
+    if (await this.#leaveAlone(cluster)) return TAKEOVER_CHECK_MS;
     const memory = this.#memoryOf(cluster);
-    if (await this.#leaveAlone(cluster)) return RESYNC_MS;
-    const { observed: seen, ...secrets } = await this.#observe(cluster, reader, false);
-    const earlier = memory.rejection;
-    const observed = { ...seen, requestMs, rejection: earlier?.message ?? null };
-    const planned = plan(observed);
-    if (!isIdle(observed, planned)) this.#reads.forget(key);
-    const claims = claimContents(observed);
-    const notices = [...planned.notices, ...adoptedVolumes(memory.claims, claims)];
-    memory.claims = new Map([...memory.claims, ...claims]);
-    const actor = new Actor({ client, ...secrets, urlOf, lastKeys: memory.keys, assertHeld }, observed);
-    const failures = await runAll([
-      // The leader comes first, because a ballot that the status already shows does not count as an election.
-      () => this.#publishLeader(observed),
-      () => this.#writeStatus(cluster, planned.status),
-      () => this.#carryOut(planned.actions, observed, actor),
-      async () => void notices.push(...(await shareConnect(client, observed, secrets.credentials.connect, assertHeld))),
-    ]);
-    this.#report(cluster, notices);
-    const rejected = memory.rejection;
-    // The status still describes the previous spec, so run again soon. After many failures, the back-off would delay
-    // the next pass by half a minute.
-    if (earlier !== null && rejected !== null && rejected.generation !== earlier.generation) return NEW_REJECTION_MS;
-    if (failures.length > 0) throw failures[0];
-    return Math.min(planned.againMs ?? RESYNC_MS, RESYNC_MS);
+
+    const { observed, ...secrets } = await this.#observe(cluster, memory);
+    const plan = this.#options.plan(observed);
+    const onEvent = (text: EventText): void => this.#record(cluster, text);
+    const onCondition = (condition: Condition): void => this.#options.onCondition?.(key, condition);
+    const outcome = await carryOut({ ...this.#options, ...secrets, onEvent, onCondition }, observed, plan);
+    this.#report(cluster, outcome.notices);
+
+    const isCorrection = memory.rejection !== null && observed.rejection === null;
+    memory.keys = secrets.lastKeys;
+    memory.claims = new Map([...memory.claims, ...claimContents(observed)]);
+    memory.recentWrites = recordWrites(observed, outcome.done);
+    memory.rejection = outcome.rejection && { ...outcome.rejection, generation: cluster.metadata.generation };
+    // The failures of the previous generation would delay the report about this one by up to half a minute.
+    if (isCorrection && outcome.rejection !== null) return NEW_REJECTION_MS;
+    if (outcome.errors.length > 0) throw outcome.errors[0];
+    return plan.againMs ?? Math.min(RESYNC.mostMs, Math.max(RESYNC.leastMs, this.#memories.size * RESYNC.perClusterMs));
   }
 
   /** Null if the cluster does not exist, or is being deleted. */
-  async #readCluster(key: ClusterKey, reader: Reader): Promise<PaxosCluster | null> {
+  async #readCluster(key: ClusterKey): Promise<PaxosCluster | null> {
     this.#options.assertHeld();
-    const found = await reader.get<PaxosCluster>({ kind: KIND, ...splitKey(key) });
+    const found = await this.#options.client.get<PaxosCluster>({ kind: KIND, ...splitKey(key) });
     if (found === null || found.metadata.deletionTimestamp !== undefined) return null;
     return withClusterDomain(found, this.#options.clusterDomain ?? null);
   }
 
-  async #observe(cluster: PaxosCluster, reader: Reader, idle: boolean): Promise<Observation> {
-    const { client, clock, urlOf, installation } = this.#options;
-    const observation = await observe(
-      {
-        client: { ...reader, assignsUsers: () => client.assignsUsers() },
-        urlOf,
-        memory: this.#memoryOf(cluster),
-        tokenIssuer: this.#tokenIssuer,
-        nodeReader: this.#nodeReader,
-        nowMs: clock.wallMs(),
-        idle,
-      },
-      cluster,
-    );
-    // Nothing waits for this, because a member behind a partition takes seconds to answer.
-    if (cluster.spec.paused !== true) void introduce(observation.calls, observation.introductions);
-    const detectedDomain = this.#options.clusterDomain ?? null;
-    return { ...observation, observed: { ...observation.observed, installation, detectedDomain } };
+  /** Reads the current state, and adds the controller's settings and what it remembers of earlier passes. */
+  async #observe(cluster: PaxosCluster, { keys, claims, recentWrites, rejection }: Memory) {
+    const { client, clock, urlOf, installation, clusterDomain = null } = this.#options;
+    const shared = { client, urlOf, tokenIssuer: this.#tokenIssuer, nodeReader: this.#nodeReader };
+    const observation = await observe({ ...shared, lastKeys: keys, nowMs: clock.wallMs() }, cluster);
+    const observed: Observed = {
+      ...observation.observed,
+      installation,
+      detectedDomain: clusterDomain,
+      earlierClaims: claims,
+      recentWrites,
+      // A corrected spec must not look Stalled because of its predecessor, or Helm would fail the rollback.
+      rejection: rejection?.generation === cluster.metadata.generation ? rejection : null,
+    };
+    return { ...observation, observed };
   }
 
   async #leaveAlone(cluster: PaxosCluster): Promise<boolean> {
@@ -215,7 +166,15 @@ export class Reconciler {
     const known = this.#memories.get(keyOf(metadata));
     if (known?.uid === metadata.uid) return known;
     const { claims = new Map(), leftAlone = false } = known ?? {};
-    const memory = { uid: metadata.uid, keys: null, reported: [], rejection: null, claims, leftAlone };
+    const memory = {
+      uid: metadata.uid,
+      keys: null,
+      reported: [],
+      rejection: null,
+      recentWrites: new Map(),
+      claims,
+      leftAlone,
+    };
     this.#memories.set(keyOf(metadata), memory);
     return memory;
   }
@@ -235,119 +194,9 @@ export class Reconciler {
     }
   }
 
-  /**
-   * A permanent rejection by the API server does not stop the other actions: a volume that cannot grow must not keep a
-   * lost member from being replaced.
-   */
-  async #carryOut(actions: readonly Action[], observed: Observed, actor: Actor): Promise<void> {
-    let rejection: unknown = null;
-    for (const action of actions) {
-      try {
-        await actor.act(action);
-      } catch (error) {
-        this.#options.onAction?.(action.type, "failed");
-        this.#noteFailure(observed.cluster, action, error);
-        if (!isRejection(error)) throw error;
-        rejection ??= error;
-        continue;
-      }
-      this.#options.onAction?.(action.type, "ok");
-      const text = describeAction(action, observed);
-      if (text !== null) this.#record(observed.cluster, text);
-    }
-    if (rejection !== null) throw rejection;
-    this.#memoryOf(observed.cluster).rejection = null;
-  }
-
-  /**
-   * Reports a failure that is not expected to go away. Permanent rejections by the API server become part of the
-   * Degraded condition instead.
-   */
-  #noteFailure(cluster: PaxosCluster, action: Action, error: unknown): void {
-    if (isRejection(error)) {
-      this.#memoryOf(cluster).rejection = { message: error.serverMessage, generation: cluster.metadata.generation };
-      return;
-    }
-    if (!(error instanceof SynodError) || isOutcome(error, "conflict", "unavailable") || isPassing(error)) return;
-    this.#record(cluster, {
-      type: "Warning",
-      reason: "ActionFailed",
-      action: action.type,
-      message: `${action.type} failed and will be retried. ${error.code}: ${error.message}`,
-    });
-  }
-
-  /** Server-side apply removes the fields that the new status no longer has. */
-  async #writeStatus(
-    { apiVersion, kind, metadata: { namespace, name, uid }, status: before }: PaxosCluster,
-    status: PaxosClusterStatus | null,
-  ): Promise<void> {
-    if (status === null) return;
-    this.#options.assertHeld();
-    // The uid precondition avoids writing to a new resource with the same name.
-    await this.#options.client.apply({ apiVersion, kind, metadata: { namespace, name, uid }, status } as PaxosCluster, {
-      subresource: "status",
-    });
-    const known = new Set(before?.conditions?.map(gistOf));
-    for (const condition of status.conditions ?? [])
-      if (!known.has(gistOf(condition))) this.#options.onCondition?.(keyOf({ namespace, name }), condition);
-  }
-
-  /**
-   * Usually the members' events have published the leader already. This repairs the ConfigMap after somebody deleted or
-   * edited it.
-   */
-  async #publishLeader({ cluster, configuration, nowMs }: Observed): Promise<void> {
-    const leader = configuration?.leader ?? null;
-    const address = configuration?.members.find(({ id }) => id === leader?.ballot.memberId)?.address;
-    if (configuration === null || leader === null || address === undefined) return;
-    const { round, memberId } = leader.ballot;
-    await this.#options.leaderConfigMap.publish(cluster, {
-      cluster: configuration.cluster,
-      leader: leader.name,
-      round,
-      memberId,
-      address,
-      sinceMs: nowMs,
-    });
-  }
-
   #record(cluster: PaxosCluster, text: EventText): void {
     this.#options.recorder.record(regardingOf(cluster), text);
   }
-
-  #forget(key: ClusterKey): null {
-    this.#memories.delete(key);
-    this.#reads.forget(key);
-    return null;
-  }
-}
-
-function isIdle(observed: Pick<Observed, "cluster" | "nowMs">, { actions, status, againMs }: Plan): boolean {
-  return actions.length === 0 && status === null && againMs === IDLE_MS && unreadyMs(observed) === 0;
-}
-
-/** The reason of Degraded names only the first of its problems. */
-function gistOf({ type, status, reason, message }: Condition): string {
-  return [type, status, type === "Degraded" ? message : reason].join();
-}
-
-/** A member is not ready for a call, or has not read the new key yet. Progressing reports that. */
-export function isPassing(error: unknown): boolean {
-  if (!(error instanceof SynodError) || error.code === "SYNOD_ERR_KUBERNETES") return false;
-  const passing = ["SYNOD_ERR_STALE_CONFIGURATION", "SYNOD_ERR_STOPPING", "SYNOD_ERR_UNTRUSTED"];
-  return error.kind.retryable || passing.includes(error.code);
-}
-
-function isRejection(error: unknown): error is KubeError {
-  return error instanceof KubeError && isOutcome(error, "invalid", "forbidden", "webhookFailed");
-}
-
-/** Runs all steps in order, even after failures, and returns the failures. */
-async function runAll(steps: readonly (() => Promise<void>)[]): Promise<unknown[]> {
-  const failures: unknown[] = [];
-  for (const step of steps) await step().catch((error: unknown) => failures.push(error));
-  return failures;
 }
 
 /** Names a cluster as the subject of an Event. */

@@ -5,7 +5,6 @@ export const REASONS = [
   "NotBootstrapped",
   "CannotTell",
   "Stopped",
-  "Paused",
   "Recovering",
   "Blocked",
   "NoController",

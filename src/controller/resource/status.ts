@@ -3,7 +3,16 @@ import type { ReasonName } from "./reasons.ts";
 import { boolean, int32, int64, list, object, oneOf, required, type Schema, string } from "./schema.ts";
 import { accessRule } from "./spec.ts";
 
-type ConditionType = "Ready" | "Quorate" | "Progressing" | "Degraded" | "Secure" | "Spread" | "BackedUp" | "Restored";
+type ConditionType =
+  | "Ready"
+  | "Quorate"
+  | "Reconciling"
+  | "Stalled"
+  | "Degraded"
+  | "Secure"
+  | "Spread"
+  | "BackedUp"
+  | "Restored";
 
 export const member = object("", {
   name: required(string("The member's pod.")),
@@ -21,7 +30,9 @@ export const member = object("", {
 
 export const condition = object("", {
   type: required(
-    string("Ready, Quorate, Progressing, Degraded, Secure, Spread, BackedUp or Restored.") as Schema<ConditionType>,
+    string(
+      "Ready, Quorate, Reconciling, Stalled, Degraded, Secure, Spread, BackedUp or Restored.",
+    ) as Schema<ConditionType>,
   ),
   status: required(oneOf("Whether the condition holds.", ["True", "False", "Unknown"])),
   reason: required(string("The reason for the status, in CamelCase.") as Schema<ReasonName>),
@@ -43,8 +54,11 @@ const NO_CONTROLLER = {
   status: "Unknown",
   reason: "NoController",
   message:
-    "No controller has seen this PaxosCluster yet. If this does not change within seconds, " +
-    "none manages this namespace. Install the chart here, or with controller.clusterWide=true.",
+    "No controller has seen this PaxosCluster yet. If that lasts, look at the controller's pod: " +
+    '"kubectl get pods -l app.kubernetes.io/component=controller". ErrImagePull or ImagePullBackOff means that the ' +
+    'node lacks the image: run "kind load docker-image IMAGE" or "minikube image load IMAGE". If there is no such pod, ' +
+    '"kubectl get events" says why, or no controller manages this namespace. Then install the chart here, or with ' +
+    "controller.clusterWide=true.",
   lastTransitionTime: "1970-01-01T00:00:00Z",
 };
 
@@ -73,7 +87,7 @@ export const status = object(
     // While the controller replaces a member, two members have the same name.
     members: list("The members in the current Paxos configuration.", member, { key: "id" }),
     conditions: list(
-      "Ready, Quorate, Progressing, Degraded, Secure and Spread. spec.backup adds BackedUp, and spec.restoreFrom adds Restored.",
+      "Ready, Quorate, Reconciling or Stalled, Degraded, Secure and Spread. spec.backup adds BackedUp, and spec.restoreFrom adds Restored.",
       condition,
       { key: "type" },
     ),

@@ -1,12 +1,11 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
-import { condition, NOW_MS, observe, planned } from "./observation.ts";
+import { condition, observe, planned } from "./observation.ts";
 
 type Fields = Record<string, unknown>;
 interface Entry {
   readonly manager: string;
-  readonly secondsAgo: number;
   readonly fields: Fields;
   readonly operation?: "Apply" | "Update";
 }
@@ -16,10 +15,9 @@ function changed(key: string, edit: (object: Fields) => void, owners: readonly E
   const healthy = observe({});
   const object = structuredClone(healthy.objects.get(key)) as KubernetesObject & Fields;
   edit(object);
-  const managedFields = owners.map(({ manager, operation = "Apply", secondsAgo, fields }) => ({
+  const managedFields = owners.map(({ manager, operation = "Apply", fields }) => ({
     manager,
     operation,
-    time: new Date(NOW_MS - 1_000 * secondsAgo).toISOString(),
     fieldsV1: fields,
   }));
   object.metadata = { ...object.metadata, managedFields: managedFields as never };
@@ -32,7 +30,7 @@ const container = (object: Fields): Fields =>
 const inContainer = (fields: Fields): Fields => ({
   "f:spec": { "f:template": { "f:spec": { "f:containers": { 'k:{"name":"synod"}': { ".": {}, ...fields } } } } },
 });
-const ours = (fields: Fields, secondsAgo = 600): Entry => ({ manager: "synod-controller", secondsAgo, fields });
+const ours = (fields: Fields): Entry => ({ manager: "synod-controller", fields });
 const mirror = (object: Fields): void => void (container(object)["image"] = "mirror.test/synod:1");
 const one = (object: Fields): void => void ((object["spec"] as Fields)["replicas"] = 1);
 
@@ -89,28 +87,10 @@ describe("what an admission webhook changes in an object", () => {
 });
 
 describe("a field that somebody else changed", () => {
-  const rival = (secondsAgo: number): Entry => ({
-    manager: "downscaler",
-    operation: "Update",
-    secondsAgo,
-    fields: { "f:spec": { "f:replicas": {} } },
-  });
+  const rival: Entry = { manager: "downscaler", operation: "Update", fields: { "f:spec": { "f:replicas": {} } } };
   const rest = { "f:spec": { "f:serviceName": {} } };
 
   it("is set again at once", () => {
-    expect(planned(changed("StatefulSet/demo", one, [ours(rest), rival(1)]))).toEqual(["apply StatefulSet/demo"]);
-  });
-
-  it("counts as changed back if a slow API server has delayed them", () => {
-    const late = changed("StatefulSet/demo", one, [ours(rest, 15), rival(4)]);
-    expect(condition(late, "Degraded")).toBe("False AsExpected");
-    expect(condition({ ...late, requestMs: 5_000 }, "Degraded")).toBe("True ObjectConflict");
-  });
-
-  it("is set again once a minute if they change it back each time, and the condition names them", () => {
-    const fought = changed("StatefulSet/demo", one, [ours(rest, 5), rival(4)]);
-    expect(planned(fought)).toEqual([]);
-    expect(condition(fought, "Degraded")).toBe("True ObjectConflict");
-    expect(planned(changed("StatefulSet/demo", one, [ours(rest, 61), rival(60)]))).toEqual(["apply StatefulSet/demo"]);
+    expect(planned(changed("StatefulSet/demo", one, [ours(rest), rival]))).toEqual(["apply StatefulSet/demo"]);
   });
 });

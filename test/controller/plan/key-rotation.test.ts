@@ -97,7 +97,7 @@ describe("the key", () => {
         { secret: { ...rotating, previous }, pods, members: sending(["k2", "k1"], ["k1"], ["k2"]) },
       );
       expect(planned(observed)).toEqual(expected);
-      expect(condition(observed, "Progressing")).toBe("True InProgress");
+      expect(condition(observed, "Reconciling")).toBe("True InProgress");
     }
   });
 
@@ -105,7 +105,7 @@ describe("the key", () => {
     const { status } = plan(
       observe({}, { secret: { ...rotating, previous: null }, members: sending(["k2"], ["k1"], ["k1"]) }),
     );
-    const progressing = status?.conditions?.find(({ type }) => type === "Progressing");
+    const progressing = status?.conditions?.find(({ type }) => type === "Reconciling");
     expect(progressing?.message).toMatch(
       /demo-1, demo-2 .* the Secret demo-key\. .*membership cannot change.*still serves requests/,
     );
@@ -119,7 +119,7 @@ describe("certificates and access rules", () => {
 
   it("are announced to a pod whose member has older ones", () => {
     expect(planned(reporting({ access: "a0" }))).toEqual(["announceKey demo-1 a1-t1-c1"]);
-    expect(condition(reporting({ access: "a0" }), "Progressing")).toBe("True InProgress");
+    expect(condition(reporting({ access: "a0" }), "Reconciling")).toBe("True InProgress");
     expect(planned(reporting({}))).toEqual([]);
   });
 

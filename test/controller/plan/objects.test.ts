@@ -171,7 +171,7 @@ describe("Kubernetes objects", () => {
     const after = {
       ...larger,
       objects: new Map([...larger.objects, ["StatefulSet/demo", applied]]),
-      rejection: "only dynamically provisioned pvc can be resized",
+      rejection: { message: "only dynamically provisioned pvc can be resized", permanent: true },
     };
     expect(planned(after).filter((step) => step.includes("StatefulSet"))).toEqual([]);
     expect(plan(after).notices).toMatchObject([
@@ -217,7 +217,9 @@ describe("Kubernetes objects", () => {
   });
 
   it("that Kubernetes rejects are reported in the condition Degraded", () => {
-    expect(condition({ ...observe({}), rejection: "limits are below requests" }, "Degraded")).toBe("True SpecRefused");
+    expect(
+      condition({ ...observe({}), rejection: { message: "limits are below requests", permanent: true } }, "Degraded"),
+    ).toBe("True SpecRefused");
   });
 
   it("include pods: the creation of a missing one is retried every 10 s, because Kubernetes backs off for minutes", () => {
@@ -294,8 +296,5 @@ describe("Kubernetes objects", () => {
     };
     expect(plan({ ...observed, cluster: deleted })).toEqual({ actions: [], notices: [], status: null, againMs: null });
     expect(planned(changed({ image: "synod:2", paused: true }))).toEqual([]);
-    expect(
-      plan(changed({ paused: true })).status?.conditions?.find(({ type }) => type === "Progressing"),
-    ).toMatchObject({ status: "False", reason: "Paused" });
   });
 });

@@ -59,6 +59,7 @@ export function pod(ordinal: number, changes: Partial<ObservedPod> = {}): Observ
     announced: null,
     image: "synod:1",
     waiting: null,
+    restarts: 0,
     explanation: null,
     unscheduledForVolume: false,
     createdMs: NOW_MS - HOUR_MS,
@@ -267,6 +268,8 @@ function short(action: Action): string {
     case "rotateKey":
       return `rotateKey ${action.rotatedAt}`;
     case "recreateStatefulSet":
+    case "shareConnect":
+    case "sendPeerAddresses":
     case "forgetArchive":
     case "writeCredentials":
     case "createKey":

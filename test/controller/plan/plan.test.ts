@@ -20,7 +20,7 @@ describe("a healthy cluster", () => {
     expect(status?.conditions?.map(({ type, status }) => `${type} ${status}`)).toEqual([
       "Ready True",
       "Quorate True",
-      "Progressing False",
+      "Reconciling False",
       "Degraded False",
       "Secure True",
       "Spread True",

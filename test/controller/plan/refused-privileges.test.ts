@@ -77,15 +77,15 @@ describe("the rights of a cluster's pods", () => {
           { ...UNSTARTED, cluster: resource({ ...spec, ...more }), installation: installation({ allow: [name] }) },
         );
       expect(planned(allowing("extraVolumes.iscsi"))).toEqual([]);
-      expect(condition(allowing("extraVolumes.iscsi"), "Degraded")).toBe("True SpecRefused");
+      expect(condition(allowing("extraVolumes.iscsi"), "Degraded")).toBe("True Blocked");
       expect(planned(allowing(privilege)).join()).toContain(`apply ${kind}`);
     }
   });
 
   it.each([
-    ["SpecRefused", { securityContext: { privileged: true } }, []],
-    ["ObjectConflict", {}, [["ServiceAccount/demo-backup", { kind: "ServiceAccount" }]]],
-  ] as const)("do not hold up the repairs of a running cluster with %s", (reason, spec, foreign) => {
+    ["a privilege", { securityContext: { privileged: true } }, []],
+    ["a foreign account", {}, [["ServiceAccount/demo-backup", { kind: "ServiceAccount" }]]],
+  ] as const)("do not hold up the repairs of a running cluster with %s", (_what, spec, foreign) => {
     const healthy = observe({ spec: BACKUP });
     const broken = {
       ...healthy,
@@ -101,14 +101,14 @@ describe("the rights of a cluster's pods", () => {
     };
     expect(planned(broken)).toHaveLength(2);
     expect(planned(refused)).toEqual(planned(broken));
-    expect(condition(refused, "Degraded")).toBe(`True ${reason}`);
-    expect(condition(refused, "Progressing")).toBe("False Blocked");
+    expect(condition(refused, "Degraded")).toBe("True Blocked");
+    expect(condition(refused, "Stalled")).toBe("True Blocked");
     expect(planned({ ...refused, cluster: { ...healthy.cluster, spec: { ...changed, replicas: 1 } } })).toEqual([]);
   });
 
   it.each(["demo-member", "demo-backup"])("never include those of somebody else's account %s", (name) => {
     const objects = new Map([[`ServiceAccount/${name}`, { kind: "ServiceAccount", metadata: { name } }]]);
     const observed = observe({}, { ...UNSTARTED, cluster: resource(BACKUP), objects });
-    expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True ObjectConflict"]);
+    expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True Blocked"]);
   });
 });

@@ -41,7 +41,7 @@ describe("a new cluster that starts from a backup", () => {
     });
     expect(container?.volumeMounts?.filter(({ readOnly }) => !readOnly)).toMatchObject([{ name: "data" }]);
     expect(made.spec?.template.spec?.restartPolicy).toBe("OnFailure");
-    expect(first.status?.conditions?.find(({ type }) => type === "Progressing")?.reason).toBe("InProgress");
+    expect(first.status?.conditions?.find(({ type }) => type === "Reconciling")?.reason).toBe("InProgress");
   });
 
   it("waits until that is done, and then starts", () => {

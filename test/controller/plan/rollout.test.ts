@@ -59,7 +59,7 @@ describe("a rolling update", () => {
     });
     const labelled = pods.map((each) => ({ ...each, leaderLabel: each.ordinal === 1 }));
     expect(
-      condition({ ...rolling([pod(0), pod(1), pod(2)], { configuration: led }), pods: labelled }, "Progressing"),
+      condition({ ...rolling([pod(0), pod(1), pod(2)], { configuration: led }), pods: labelled }, "Reconciling"),
     ).toBe(expected);
   });
 

@@ -22,7 +22,6 @@ describe("spec.replicas: 0", () => {
     const running = observe({ spec: STOP, replicas: 3 });
     expect(planned(running)).toEqual(["apply StatefulSet/demo", "deleteObject PodDisruptionBudget/demo"]);
     expect(podCount(running)).toBe(0);
-    expect(condition(running, "Progressing")).toBe("True InProgress");
   });
 
   it("keeps the volumes and the members, and has no condition Ready for Helm to wait for", () => {

@@ -419,6 +419,7 @@ export class World {
       terminating,
       revision,
       leaderLabel: label,
+      restarts: 0,
       announced,
       createdMs,
       image,

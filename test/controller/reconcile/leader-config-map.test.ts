@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LeaderConfigMap, type Leadership } from "../../../src/controller/reconcile/leader-config-map.ts";
+import type { Leadership } from "../../../src/controller/plan/actions.ts";
+import { LeaderConfigMap } from "../../../src/controller/reconcile/leader-config-map.ts";
 import { CORE, memberIdOf, Fixture } from "./fixture.ts";
 
 const CLUSTER = "c".repeat(32);

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { LeaderInfo } from "../../../src/controller/member-api/leader-info.ts";
 import { LeaderConfigMap } from "../../../src/controller/reconcile/leader-config-map.ts";
-import { LeaderPublisher, type WatchedPod } from "../../../src/controller/reconcile/leader-publisher.ts";
-import { CORE, Fixture, memberIdOf, pod } from "./fixture.ts";
+import { LeaderPublisher } from "../../../src/controller/reconcile/leader-publisher.ts";
+import { CORE, Fixture, memberIdOf } from "./fixture.ts";
 
 const CLUSTER = "c".repeat(32);
 
@@ -16,27 +16,22 @@ describe("publishing a leader that a member reports", () => {
     fixture = await Fixture.start(3);
     [changes, errors] = [[], []];
     fixture.recordBootstrap(CLUSTER);
-    for (const { name } of fixture.members) fixture.server.put(`${CORE}/pods`, pod(name));
     publisher = new LeaderPublisher({
-      client: fixture.client,
       configMap: new LeaderConfigMap(fixture.client, fixture.assertHeld),
       wallMs: () => fixture.clock.wallMs(),
       mayWrite: () => fixture.held,
       clusterOf: () => fixture.cluster,
-      podsOf: () => fixture.members.map((_, ordinal) => watched(ordinal)),
       onChange: (key) => changes.push(key),
       onError: (error) => errors.push(error),
     });
   });
   afterEach(() => fixture.close());
 
-  const livePod = (ordinal: number) => fixture.server.get(`${CORE}/pods`, `x-${ordinal}`);
-  const watched = (ordinal: number): WatchedPod => ({
+  const watched = (ordinal: number) => ({
     key: "n/x",
     name: `x-${ordinal}`,
-    uid: livePod(ordinal)?.metadata.uid ?? "",
+    uid: `uid-${ordinal}`,
     ip: "10.0.0.1",
-    leaderLabel: livePod(ordinal)?.metadata.labels?.["synod.dev/role"] === "leader",
   });
   const leads = (ordinal: number, round: number): LeaderInfo => ({
     cluster: CLUSTER,
@@ -49,12 +44,10 @@ describe("publishing a leader that a member reports", () => {
     fixture.server.get(`${CORE}/configmaps`, "x-leader")?.["data"] as Record<string, string> | undefined;
   const writes = (): number => fixture.server.writes.filter(({ path }) => path.includes("/configmaps")).length;
 
-  it("writes the ConfigMap and labels the pods from the report alone", async () => {
+  it("writes the ConfigMap from the report alone", async () => {
     await publisher.publish(watched(1), leads(2, 7));
     expect(published()).toMatchObject({ leader: "x-2", ballot: "7.2799", address: "x-2:7400", cluster: CLUSTER });
-    expect([0, 1, 2].map((ordinal) => watched(ordinal).leaderLabel)).toEqual([false, false, true]);
     await publisher.publish(watched(1), leads(0, 8));
-    expect([0, 1, 2].map((ordinal) => watched(ordinal).leaderLabel)).toEqual([true, false, false]);
     expect(changes).toEqual(["n/x", "n/x"]);
     expect(errors).toEqual([]);
   });
@@ -63,7 +56,6 @@ describe("publishing a leader that a member reports", () => {
     await publisher.publish(watched(0), leads(2, 7));
     await publisher.publish(watched(1), leads(1, 6));
     expect(published()).toMatchObject({ ballot: "7.2799" });
-    expect(watched(2).leaderLabel).toBe(true);
     expect(changes).toHaveLength(1);
   });
 

@@ -51,7 +51,7 @@ describe("the reconciler", () => {
     const events = fixture.events.length;
     for (let pass = 0; pass < 10; pass++) {
       fixture.clock.advance(60_000);
-      await reconciler.pass("n/x");
+      expect(await reconciler.pass("n/x")).toBe(30_000);
     }
     expect(fixture.server.writes.slice(writes).map(({ method, path }) => `${method} ${path}`)).toEqual([]);
     expect(fixture.members.flatMap((member) => member.calls)).toHaveLength(calls);
@@ -153,7 +153,7 @@ describe("the reconciler", () => {
       { type: "deletePod", name: "x-2", uid },
     ];
     const reconciler = fixture.reconciler(({ rejection }) => {
-      seen.push(rejection);
+      seen.push(rejection?.message ?? null);
       return { actions: steps.splice(0), notices: [], status: null, againMs: null };
     });
     fixture.server.fault = ({ method }) => (method === "PATCH" ? { status: 422 } : null);
@@ -176,6 +176,74 @@ describe("the reconciler", () => {
     expect(await reconciler.pass("n/x")).toBeLessThan(1_000);
     await expect(reconciler.pass("n/x")).rejects.toMatchObject({ outcome: "invalid" });
   });
+
+  it("is Stalled while Kubernetes rejects a spec, and not for a moment after its correction", async () => {
+    const reconciler = await fixture.settle();
+    const progressAfter = async (generation: number, passes: number) => {
+      const { metadata, spec } = fixture.cluster;
+      const changes = { metadata: { ...metadata, generation }, spec: { ...spec, image: `synod:${generation}` } };
+      fixture.server.put(CLUSTERS, { ...fixture.cluster, ...changes } as never);
+      for (let pass = 0; pass < passes; pass++) await reconciler.pass("n/x").catch(() => {});
+      return fixture.cluster.status?.conditions?.filter(({ type }) => type === "Stalled" || type === "Reconciling");
+    };
+    fixture.server.fault = ({ method, path }) => (method === "PATCH" && path.startsWith(APPS) ? { status: 422 } : null);
+    expect(await progressAfter(2, 2)).toMatchObject([{ type: "Stalled", status: "True", reason: "SpecRefused" }]);
+    fixture.server.fault = () => null;
+    expect(await progressAfter(3, 1)).toMatchObject([{ type: "Reconciling", status: "True" }]);
+  });
+
+  it("changes nothing that its plan does not name", async () => {
+    await fixture.settle();
+    const spec = { ...fixture.cluster.spec, security: { access: [{ namespace: "shop", may: "read" }] } };
+    fixture.server.put(CLUSTERS, { ...fixture.cluster, spec } as never);
+    await fixture.reconciler().pass("n/x");
+    fixture.elect(1, 2);
+    const writes = fixture.server.writes.length;
+    await fixture.reconciler(planOf()).pass("n/x");
+    expect(fixture.server.writes.slice(writes)).toEqual([]);
+  });
+
+  it("warns about a client's namespace that does not exist, and stays rolled out and idle", async () => {
+    const reconciler = await fixture.settle();
+    const spec = { ...fixture.cluster.spec, security: { access: [{ namespace: "later", may: "read" }] } };
+    fixture.server.put(CLUSTERS, { ...fixture.cluster, spec } as never);
+    fixture.server.fault = ({ path }) => (path.includes("/later/") ? { status: 404 } : null);
+    for (let pass = 0; pass < 3; pass++) await reconciler.pass("n/x");
+    expect(await reconciler.pass("n/x")).toBe(30_000);
+    expect(fixture.events.filter(({ type }) => type === "Warning")).toMatchObject([{ reason: "SpecUnmet" }]);
+  });
+
+  it.each([
+    ["Service/x", `${CORE}/services`, "x", { spec: { selector: { shard: "1" } } }],
+    ["ConfigMap/x-connect", `${CORE}/configmaps`, "x-connect", { data: {} }],
+    ["PersistentVolumeClaim/data-x-0", `${CORE}/persistentvolumeclaims`, "data-x-0", claim("data-x-0")],
+  ])(
+    "backs off while somebody keeps changing %s back, even a moment later",
+    async (object, collection, name, change) => {
+      const reconciler = await fixture.settle();
+      const degraded = () => fixture.cluster.status?.conditions?.find(({ type }) => type === "Degraded");
+      const writes = () => fixture.server.writes.filter(({ path }) => path === `${collection}/${name}`).length;
+      fixture.clock.advance(60_000);
+      const secondsWithWrite: number[] = [];
+      for (let second = 0; second < 17; second++, fixture.clock.advance(1_000)) {
+        const before = writes();
+        fixture.server.put(collection, { ...fixture.server.get(collection, name), ...change });
+        await reconciler.pass("n/x");
+        if (writes() === before) continue;
+        secondsWithWrite.push(second);
+        // The controller's own write triggers this pass, which still finds everything in order.
+        await reconciler.pass("n/x");
+      }
+      expect(secondsWithWrite).toEqual([0, 1, 2, 4, 8, 16]);
+      expect(degraded()).toMatchObject({
+        reason: "ObjectConflict",
+        message: expect.stringContaining(`${object} back`),
+      });
+      fixture.clock.advance(60_000);
+      await reconciler.pass("n/x");
+      expect(degraded()?.status).toBe("False");
+    },
+  );
 
   it("reports an admission webhook that does not answer", async () => {
     const reconciler = await fixture.settle();
@@ -207,8 +275,8 @@ describe("the reconciler", () => {
     const writes = fixture.server.writes.length;
     for (let pass = 0; pass < 3; pass++) await reconciler.pass("n/x");
     expect(fixture.server.writes.slice(writes).map(({ path }) => path)).toEqual([`${CLUSTERS}/x/status`]);
-    expect(degraded()).toMatchObject({ reason: "ObjectConflict", message: expect.stringContaining(why) });
-    expect(fixture.events.filter(({ reason }) => reason === "ObjectConflict")).toMatchObject([
+    expect(degraded()).toMatchObject({ reason: "Blocked", message: expect.stringContaining(why) });
+    expect(fixture.events.filter(({ reason }) => reason === "Blocked")).toMatchObject([
       { type: "Warning", message: expect.stringMatching(new RegExp(`${name} .*delete`, "i")) },
     ]);
     fixture.server.remove(collection, name);

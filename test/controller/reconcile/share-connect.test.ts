@@ -1,7 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { shareConnect } from "../../../src/controller/credentials/share-connect.ts";
+import { planSharedConnect } from "../../../src/controller/plan/share-connect.ts";
+import { observeSharedConnect } from "../../../src/controller/reconcile/observe-shared-connect.ts";
 import { KubeClient } from "../../../src/controller/kube/client.ts";
 import { FakeApiServer } from "../../support/fake-api-server.ts";
+import { observe } from "../plan/observation.ts";
 import { installation, resource } from "../plan/resource.ts";
 
 const MAPS = "/api/v1/namespaces/shop/configmaps";
@@ -25,8 +27,12 @@ describe("the connect ConfigMap in another namespace", () => {
   ])("%s", async (_, grants, before, after) => {
     if (before !== undefined) server.put(MAPS, { metadata: { name: NAME }, data: before } as never);
     const cluster = resource({ security: { access: [{ namespace: "shop", may: "read" }] } });
-    const observed = { cluster, installation: installation(grants) };
-    const notices = await shareConnect(new KubeClient(server.config), observed, FILES, () => {});
+    const client = new KubeClient(server.config);
+    const sharedConnect = await observeSharedConnect(client, cluster, FILES);
+    const { actions, notices } = planSharedConnect(
+      observe({}, { cluster, installation: installation(grants), sharedConnect }),
+    );
+    for (const action of actions) if (action.type === "shareConnect") await client.apply(action.object);
     expect(server.get(MAPS, NAME)?.["data"]).toEqual(after);
     expect(notices).toHaveLength(after === FILES ? 0 : 1);
   });

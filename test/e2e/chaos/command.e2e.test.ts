@@ -105,7 +105,7 @@ test("`synod chaos` uncordons the node after Ctrl-C", async () => {
 test("`synod chaos` deletes no volume while no controller runs", async () => {
   await cluster.untilFullStrength(BOUND_MS);
   await cluster.kubectl("wait", "synod/synod", "--for=condition=Degraded=false");
-  await cluster.kubectl("wait", "synod/synod", "--for=condition=Progressing=false");
+  await cluster.kubectl("wait", "synod/synod", "--for=condition=Reconciling=false");
   await cluster.kubectl("delete", "deployment", "synod-controller", "--cascade=foreground");
   const claims = (): Promise<string> => cluster.kubectl("get", "pvc", "-o", "jsonpath={..metadata}");
   const before = await claims();

@@ -13,7 +13,7 @@ type Name = keyof typeof PROCEDURES;
 /** The steps without SYNOD_E2E_STEPS. Each failure and each restore is followed by a step that it could block. */
 const SHORT: readonly Name[] = [
   "replace the first claim, and delete another pod",
-  "fail an upgrade under a quota",
+  "fail an upgrade of the members",
   "fail an upgrade while a node is drained",
   "upgrade",
   "stop and start",
@@ -55,9 +55,7 @@ describe(`an operator's month with ${helm} (seed ${SEED})`, () => {
     await install(site);
     await site.ledger.start(site.cluster, 200, site.home);
     await expectHealthy(site);
-    await expect
-      .poll(async () => (installed = await inventory(site)).join(), POLL)
-      .not.toMatch(/Job|restore|await|image|crd/);
+    await expect.poll(async () => (installed = await inventory(site)).join(), POLL).not.toMatch(/Job|restore/);
   });
 
   for (const [index, name] of (steps === undefined ? SHORT : draw(Number(steps))).entries())

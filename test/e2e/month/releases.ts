@@ -4,22 +4,30 @@ import { MISSING_IMAGE } from "../../../tools/harness/kubernetes/images.ts";
 import { whileDrained } from "./faults.ts";
 import { CHART_PAGE, install, printed, type Site } from "./site.ts";
 
-function upgradeLine({ helm }: Site, options: string): string {
-  return `${printed(CHART_PAGE, "Upgrade").split("\n")[helm === "helm" ? 0 : 1]} ${options}`;
+/** The guide's commands. Helm 4 gets no help from kubectl: it must wait and roll back by itself. */
+function upgradeCommands({ helm }: Site, options: string, timeout = "5m"): string[] {
+  const [crd = "", line, ...waits] = printed(CHART_PAGE, "Upgrade", { "5m": timeout }).split("\n");
+  const flags = `${options} --rollback-on-failure --timeout=${timeout}`;
+  return helm === "helm" ? [crd, `${line} ${options}`, ...waits] : [crd, `${line} ${flags}`];
 }
 
 const restart = ({ random }: Site): string => `--set cluster.restartedAt=day-${random.below(1e9)}`;
 
 async function upgrade(site: Site, options = restart(site)): Promise<void> {
-  await site.terminal.type(upgradeLine(site, options));
+  await site.terminal.type(upgradeCommands(site, options).join("\n"));
   const restarted = site.cluster.pods.map(({ metadata }) => metadata?.annotations?.["synod.dev/restarted-at"]);
   expect(restarted).toEqual(Array(3).fill(options.split("=")[1]));
 }
 
-/** The upgrade must say why it fails, undo its change, and leave a release that takes the next one. */
+/** The upgrade must fail, the cause must be named, and the rollback must leave a release that takes the next one. */
 async function failUpgrade(site: Site, options: string, reason: RegExp): Promise<void> {
   const { spec } = site.cluster.resource;
-  await expect(site.terminal.type(upgradeLine(site, options))).rejects.toThrow(reason);
+  const upgrading = site.terminal.type(upgradeCommands(site, options, "20s").join("\n"));
+  await expect(upgrading).rejects.toThrow(site.helm === "helm" ? "timed out" : reason);
+  if (site.helm === "helm") {
+    expect(await site.terminal.type("kubectl describe synod synod")).toMatch(reason);
+    await site.terminal.type("helm rollback synod");
+  }
   expect(await site.terminal.type("helm status synod")).not.toContain("STATUS: pending");
   await expect.poll(() => site.cluster.resource.spec).toEqual(spec);
 }
@@ -42,29 +50,23 @@ export const RELEASES = {
       expect(metadata?.annotations?.["synod.dev/restarted-at"]).toBe(spec.restartedAt);
   },
   async "interrupt an upgrade, and repeat it"(site) {
-    const [options, hook] = [restart(site), site.random.pick(["load-image", "await-cluster"])];
-    const helm = site.terminal.start(`exec ${upgradeLine(site, options)}`);
-    await expect.poll(() => site.cluster.view.pods.all.map(({ metadata }) => metadata?.name).join()).toContain(hook);
+    const options = restart(site);
+    const helm = site.terminal.start(`exec ${upgradeCommands(site, options)[1]}`);
+    await expect.poll(() => site.cluster.resource.spec.restartedAt).toBe(options.split("=")[1]);
     helm.child.kill("SIGINT");
     await helm.ended;
     await upgrade(site, options);
   },
 
   "fail an upgrade of the members": (site) =>
-    failUpgrade(
-      site,
-      `--set cluster.image=${MISSING_IMAGE},cluster.waitSeconds=25 --timeout=70s`,
-      /do not have the image/,
-    ),
-  "fail an upgrade without its image": (site) =>
-    failUpgrade(site, "--set image.tag=missing,image.timeoutSeconds=3", /load-image-synod-missing/),
-  "fail an upgrade under a quota": (site) => underQuota(site, () => failUpgrade(site, restart(site), /exceeded quota/)),
+    failUpgrade(site, `--set cluster.image=${MISSING_IMAGE}`, /do not have the image/),
+  "fail an upgrade without its image": (site) => failUpgrade(site, "--set image.tag=missing", /do not have the image/),
+  "upgrade under a quota": (site) => underQuota(site, () => upgrade(site)),
   "fail an upgrade while a node is drained": (site) =>
-    whileDrained(site, () => failUpgrade(site, `${restart(site)},cluster.waitSeconds=12 --timeout=40s`, /is drained/)),
+    whileDrained(site, () => failUpgrade(site, restart(site), /is drained/)),
 
   async "run helm test"({ terminal }) {
     expect(await terminal.type("helm test synod --logs")).toMatch(/Phase:\s+Succeeded/);
-    // The controller would do this only after ten minutes.
     await terminal.type("kubectl delete pod synod-test");
   },
   async "uninstall and install"(site) {

@@ -68,8 +68,8 @@ export function setBucketKey({ terminal }: Site, key = CREDENTIALS.secretAccessK
 }
 
 export function install({ terminal }: Site): Promise<string> {
-  const [line] = printed(CHART_PAGE, "The Helm chart").split("\n");
-  return terminal.type(`${line} --skip-crds --values values.json`);
+  const [line, wait] = printed(CHART_PAGE, "The Helm chart").split("\n");
+  return terminal.type(`${line} --skip-crds --values values.json\n${wait}`);
 }
 
 /** Resolves once the archive has a write that begins now, and returns its revision. */
@@ -98,7 +98,7 @@ export async function inventory({ cluster }: Site): Promise<string[]> {
       `${kind}/${metadata?.name}`.replace(/^(Pod\/synod-(backup|controller))-.*/, "$1"),
     ),
     ...global.split("\n").filter((name) => name.includes(cluster.namespace)),
-    ...Object.keys(cluster.resource.metadata.annotations ?? {}).map((name) => name.replace(/^(applied[^/]*).*/, "$1")),
+    ...Object.keys(cluster.resource.metadata.annotations ?? {}),
   ]
     .filter((name) => !MAY_STAY.test(name))
     .sort();

@@ -10,15 +10,13 @@ import { Terminal } from "./terminal.ts";
 export const firstNode = (): Promise<string> => kubectl(["get", "nodes", "-ojsonpath={.items[0].metadata.name}"]);
 
 /** A terminal whose chart has other defaults: one node, one storage class, and the images under test. */
-export async function openLaptop(namespace: string, storageClassName: string): Promise<Terminal> {
-  const terminal = await Terminal.open(namespace);
+export async function openLaptop(namespace: string, storageClassName: string, helm = "helm"): Promise<Terminal> {
+  const terminal = await Terminal.open(namespace, helm);
   unlinkSync(join(terminal.folder, "helm"));
   cpSync(CHART, join(terminal.folder, "helm/synod"), { recursive: true });
   const file = join(terminal.folder, "helm/synod/values.yaml");
   const values = JSON.parse(JSON.stringify(load(readFileSync(file, "utf8"))));
   values.image.tag = PREFIX;
-  // The setup has applied the CRD, so each install can save that job.
-  values.crds.upgrade = false;
   values.cluster.storage.storageClassName = storageClassName;
   values.cluster.nodeSelector = values.controller.nodeSelector = { "kubernetes.io/hostname": await firstNode() };
   for (const [part, image] of Object.entries(DEMO_IMAGES)) values.demo[part].image = image;

@@ -243,7 +243,7 @@ export class PaxosUnderTest {
     if (this.condition("Ready")?.status !== "True") return describe("Ready");
     if (this.condition("Quorate")?.status !== "True") return describe("Quorate");
     if (this.condition("Degraded")?.status === "True") return describe("Degraded");
-    if (this.condition("Progressing")?.status === "True") return describe("Progressing");
+    if (spec.paused !== true && this.condition("Reconciling")?.status !== "False") return describe("Reconciling");
     const voters = status.members?.filter(({ role, caughtUp }) => role === "voter" && caughtUp) ?? [];
     return voters.length === spec.replicas && status.members?.length === spec.replicas
       ? null

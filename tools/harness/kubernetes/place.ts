@@ -86,7 +86,7 @@ export class Place {
     const releases = JSON.parse(
       await run("helm", ["list", "-n", this.namespace, "-q", "-o", "json"]),
     ) as readonly string[];
-    for (const release of releases) await run("helm", ["uninstall", "-n", this.namespace, release, "--no-hooks"]);
+    for (const release of releases) await run("helm", ["uninstall", "-n", this.namespace, release]);
     await kubectl(["delete", "namespace", this.namespace, "--wait=false"]);
   }
 }

@@ -35,16 +35,18 @@ export class Release {
     this.controller = new ControllerUnderTest(place.view, place.namespace, name);
   }
 
-  /** Runs `helm install`, which waits until the cluster is ready. */
+  /** Runs `helm install`, and waits for the roll-out. */
   static async install(
     place: Place,
     { name = "synod", image = IMAGE, chart = CHART, values = {}, options = [] }: ReleaseOptions = {},
   ): Promise<Release> {
     await helm(["install", name, chart, "-n", place.namespace, ...options], { ...imageValues(image), ...values });
-    return new Release(place, name, image);
+    const release = new Release(place, name, image);
+    await release.#untilRolledOut();
+    return release;
   }
 
-  /** Runs `helm template … | kubectl apply`. That skips the chart's jobs, but Helm knows no such release. */
+  /** Runs `helm template … | kubectl apply`. It does not wait, and Helm knows no such release. */
   static async apply(place: Place, values: object = {}): Promise<Release> {
     const args = ["template", "synod", CHART, "-n", place.namespace, "--kube-version", KUBE_VERSION, "--skip-tests"];
     const input = await helm(args, { ...imageValues(IMAGE), ...values });
@@ -54,6 +56,15 @@ export class Release {
 
   async upgrade(values: Readonly<Record<string, unknown>>, chart = CHART): Promise<void> {
     await helm(["upgrade", this.name, chart, "-n", this.place.namespace], { ...imageValues(this.image), ...values });
+    await this.#untilRolledOut();
+  }
+
+  async #untilRolledOut(): Promise<void> {
+    const cluster = (
+      await this.place.kubectl("get", "synod", this.cluster.name, "--ignore-not-found", "-oname")
+    ).trim();
+    if (cluster !== "")
+      await this.place.kubectl("wait", "--for=condition=Reconciling=false", cluster, "--timeout=240s");
   }
 
   async rollback(): Promise<void> {

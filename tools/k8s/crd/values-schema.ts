@@ -19,7 +19,7 @@ export function withSpecDefinitions(json: string): string {
 
 /** In `values.yaml`, an empty object or null means that the field is not set. */
 function chartValue(field: Schema): object {
-  if (field.type === "object") return { ...jsonSchema(field), required: undefined };
+  if (field.type === "object") return { ...jsonSchema(field), type: ["object", "null"], required: undefined };
   return { ...jsonSchema(field), type: [field.type, "null"], enum: field.enum && [...field.enum, null] };
 }
 

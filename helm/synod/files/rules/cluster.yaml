@@ -215,7 +215,7 @@ groups:
           group by (namespace, app_kubernetes_io_instance) (
             (
               synod:condition{type="Degraded", status="True", reason=~"NodeDown|PodFailing|MemberFailing|NoLeader|HistoryForked|MajorityLost|AllVolumesLost|ForeignVolume"}
-              or (synod:condition{type=~"Ready|Spread", status="False"} or synod:condition{type="Progressing", status="True"})
+              or (synod:condition{type=~"Ready|Spread", status="False"} or synod:condition{type="Reconciling", status="True"})
                 unless on (namespace, app_kubernetes_io_instance) synod:starting
             ) unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname=~"Synod(Forked|Unavailable|DiskFull|DiskFailing|MemberDown)"}
               # SynodSlow reports these members, and the reason CpuThrottled. Other slowness explains no condition.

@@ -1,8 +1,10 @@
 {{- $values := .Values.controller }}
+{{- /* synod.checkAdoption reads this annotation at the next upgrade. */}}
+{{- $owns := .Values.cluster.enabled | ternary (dict "synod.dev/cluster" (include "synod.clusterName" .)) dict }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "synod.metadata" (dict "root" . "name" (include "synod.controllerName" .) "component" "controller" "annotations" $values.annotations) | nindent 2 }}
+  {{- include "synod.metadata" (dict "root" . "name" (include "synod.controllerName" .) "component" "controller" "annotations" (merge $owns ($values.annotations | default dict))) | nindent 2 }}
 spec:
   {{- if not (kindIs "invalid" $values.replicas) }}
   replicas: {{ $values.replicas }}
@@ -71,4 +73,4 @@ spec:
         - {{ set (deepCopy .) "labelSelector" (.labelSelector | default $selector) | toJson }}
         {{- end }}
       {{- end }}
-      {{- include "synod.placement" (dict "root" . "section" $values) | nindent 6 }}
+      {{- include "synod.placement" . | nindent 6 }}

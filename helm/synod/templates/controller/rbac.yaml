@@ -49,13 +49,6 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, list, watch, create, patch]
-  {{- if and .Values.cluster.enabled (include "synod.hasHooks" .) }}
-  # The job that waits for the cluster has the same ServiceAccount. It makes the changes that Helm 3 has missed.
-  - apiGroups: [synod.dev]
-    resources: [paxosclusters]
-    resourceNames: [{{ include "synod.clusterName" . | quote }}]
-    verbs: [patch]
-  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -38,7 +38,7 @@ spec:
       {{- include "synod.podMetadata" (dict "root" .root "section" dict "fixed" (fromYaml $selector) "annotations" $annotations) | nindent 6 }}
     spec:
       {{- include "synod.pod" (dict "root" .root "section" dict "user" .user) | nindent 6 }}
-      {{- include "synod.placement" (dict "root" .root "section" dict) | nindent 6 }}
+      {{- include "synod.placement" .root | nindent 6 }}
 {{- end }}
 
 {{/* What the containers of Prometheus and Grafana share. They listen on `port`, and are ready when `path` answers. */}}

@@ -90,10 +90,10 @@ export function repeated(
 /** The progress of the new cluster, or null once its status says that it is ready. */
 export function growth({ spec, status }: PaxosCluster, { cluster }: Recovery): string | null {
   if (status?.clusterId !== cluster) return "waiting for the controller";
-  const [ready, degraded, progressing] = ["Ready", "Degraded", "Progressing"].map((type) =>
+  const [ready, degraded, reconciling] = ["Ready", "Degraded", "Reconciling"].map((type) =>
     status.conditions?.find((each) => each.type === type && each.status === "True"),
   );
-  return spec.replicas === 0 || ready ? null : `${status.ready} ready. ${(degraded ?? progressing)?.message ?? ""}`;
+  return spec.replicas === 0 || ready ? null : `${status.ready} ready. ${(degraded ?? reconciling)?.message ?? ""}`;
 }
 
 /** The status outlives a dead controller. So this is null only if each member says now that it serves. */

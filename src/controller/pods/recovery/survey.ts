@@ -31,7 +31,7 @@ export async function survey(target: Target): Promise<Survey> {
   const claims = await Promise.all(
     (await target.claims()).map(async (claim) => ({ ...claim, movable: await isMovable(target, claim.object) })),
   );
-  const nodes = await new NodeReader(client).read(client, { cluster, pods, claims, nowMs: Date.now() }, false);
+  const nodes = await new NodeReader(client).read({ cluster, pods, claims, nowMs: Date.now() });
   const calls = new MemberCalls(keys);
   const answers = await Promise.all(pods.filter(({ running }) => running).map(({ name }) => ask(target, calls, name)));
   return { cluster, pods, claims, nodes, bootstrap, answers: answers.filter((answer) => answer !== null) };

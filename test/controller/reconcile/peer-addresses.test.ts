@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from "vitest";
 import type { FakeMember } from "../../support/fake-member.ts";
-import { Fixture, planOf } from "./fixture.ts";
+import { Fixture } from "./fixture.ts";
 
 it("a pass tells a member the address of each running peer that it has no link to", async () => {
   const fixture = await Fixture.start(3);
@@ -13,7 +13,7 @@ it("a pass tells a member the address of each running peer that it has no link t
     { ...peer, id: missed.memberId, link: "dialing" },
     { ...peer, id: "f".repeat(32), link: "down" },
   ];
-  await fixture.reconciler(planOf()).pass("n/x");
+  await fixture.reconciler().pass("n/x");
   await member.until(() => member.calls.at(-1)?.path === "/v1/peers");
   expect(member.calls.at(-1)?.body).toEqual({ peers: [{ id: missed.memberId, address: new URL(missed.url).host }] });
 });

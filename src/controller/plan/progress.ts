@@ -1,0 +1,40 @@
+// The conditions Reconciling and Stalled, by which Helm 4 and Flux follow a roll-out. They are those of kstatus:
+// https://github.com/kubernetes-sigs/cli-utils/tree/master/pkg/kstatus
+import type { Situation } from "./situation.ts";
+import { inProgress, nameList, type Problem, type Reason, type Verdict } from "./step.ts";
+
+/** The results of a plan that the conditions report. */
+export interface Findings {
+  /** The work in progress or being waited for, or null if there is none. */
+  readonly progress: Reason | null;
+  readonly problems: readonly Problem[];
+  /** Kubernetes has not taken up this generation yet, so a failing pod or job may stem from the previous one. */
+  readonly applying?: boolean;
+}
+
+const ROLLED_OUT: Verdict = { status: "False", reason: "AsExpected", message: "The cluster matches its spec." };
+
+/**
+ * A paused or stopped cluster has neither condition. Any other has exactly one of them: Stalled takes the place of
+ * Reconciling, so that `kubectl wait --for=condition=Reconciling=false` succeeds only after a complete roll-out.
+ */
+export function progressOf(
+  situation: Situation,
+  { progress, problems, applying = false }: Findings,
+  ready: Verdict | null,
+): Partial<Record<"Reconciling" | "Stalled", Verdict>> {
+  const { paused, replicas } = situation.observed.cluster.spec;
+  if (paused === true || replicas === 0) return {};
+  const unfinished =
+    progress ?? outdatedPods(situation) ?? (ready?.status === "False" ? inProgress(ready.message) : null);
+  if (unfinished === null) return { Reconciling: ROLLED_OUT };
+  const stall = applying ? undefined : problems.find(({ stalls }) => stalls);
+  return stall === undefined
+    ? { Reconciling: { status: "True", ...unfinished } }
+    : { Stalled: { status: "True", ...stall } };
+}
+
+function outdatedPods({ observed: { pods, statefulSet } }: Situation): Reason | null {
+  const outdated = pods.filter(({ revision }) => revision !== statefulSet?.updateRevision);
+  return outdated.length === 0 ? null : inProgress(`These pods still run an earlier spec: ${nameList(outdated)}.`);
+}
