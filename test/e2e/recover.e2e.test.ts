@@ -176,6 +176,7 @@ describe("the commands for a disaster", () => {
   test("restore checks the point first, and replaces the state once for two people", async () => {
     await kubectl(["apply", "-n", cluster.namespace, "-f", "-"], { input: JSON.stringify(ARCHIVE) });
     await upgrade("helm4", { backup: { claimName: "archive" } });
+    await cluster.untilFullStrength(BOUND_MS);
     const revision = await archived("treasure", "silver");
     await archived("treasure", "lead");
     const before = podUids();

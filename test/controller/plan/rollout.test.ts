@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Observed, ObservedPod } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import { condition, configuration, member, NOW_MS, observe, planned, pod, replaced, voter } from "./observation.ts";
+import { condition, later, configuration, member, NOW_MS, observe, planned, pod, replaced, voter } from "./observation.ts";
 
 const old = (ordinal: number, changes: Partial<ObservedPod> = {}): ObservedPod =>
   pod(ordinal, { revision: "r0", ...changes });
@@ -102,7 +102,7 @@ describe("a rolling update", () => {
   ])("stops and reports the problem if a replaced member does not come back: %s", (_, how) => {
     const stuck = rolling([old(0), old(1), pod(2, how)]);
     expect(planned(stuck)).toEqual([]);
-    expect(condition(stuck, "Degraded")).toBe("True PodFailing");
+    expect(condition(later(stuck, 30), "Degraded")).toBe("True PodFailing");
   });
 
   it("continues with the broken member once a working revision is set", () => {

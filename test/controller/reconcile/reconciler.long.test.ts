@@ -214,7 +214,7 @@ describe("the reconciler", () => {
   });
 
   it.each([
-    ["Service/x", `${CORE}/services`, "x", { spec: { selector: { shard: "1" } } }],
+    ["Service/x", `${CORE}/services`, "x", { spec: { type: "NodePort" } }],
     ["ConfigMap/x-connect", `${CORE}/configmaps`, "x-connect", { data: {} }],
     ["PersistentVolumeClaim/data-x-0", `${CORE}/persistentvolumeclaims`, "data-x-0", claim("data-x-0")],
   ])(
