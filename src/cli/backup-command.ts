@@ -67,9 +67,10 @@ export function backupCommand(): Command {
   );
   backup.addCommand(
     new Command("choose")
-      .description("record which history of an archive replaces the others; its archiver then prunes them")
+      .description("record which history of an archive replaces the others; it shows them all and asks first")
       .argument("<archive>", "folder or s3:// URL")
       .requiredOption("--cluster <id>", "the history that a restore without options should give", parseHistoryId)
+      .addOption(yesOption())
       .action(chooseInArchive),
   );
   backup.addCommand(

@@ -1,33 +1,84 @@
 import { SynodError } from "../base/errors/synod-error.ts";
-import { printable } from "../base/text/printable.ts";
-import { openStore } from "../backup/archive/backup-location.ts";
-import { type Catalog, type History, problemsOf, readCatalog, relisting } from "../backup/archive/catalog.ts";
-import { chooseHistory, recordChoice } from "../backup/archive/choose-history.ts";
+import { count, printable } from "../base/text/printable.ts";
+import { SILENT } from "../base/text/progress.ts";
+import { openStore, readArchive } from "../backup/archive/backup-location.ts";
+import {
+  type Catalog,
+  type History,
+  problemsOf,
+  readCatalog,
+  relisting,
+  unreadableIn,
+} from "../backup/archive/catalog.ts";
+import {
+  candidatesOf,
+  chooseHistory,
+  describeHistory,
+  noArchive,
+  recordChoice,
+} from "../backup/archive/choose-history.ts";
 import { choosePoint } from "../backup/archive/choose-point.ts";
-import { isBackup, parsePiece, type Piece, timeOf } from "../backup/archive/piece.ts";
+import { idOf, isBackup, parsePiece, type Piece, timeOf } from "../backup/archive/piece.ts";
+import { isUnreadable } from "../backup/files/backup-store.ts";
 import { narrator, withProgress } from "./progress.ts";
+import { confirm } from "./question.ts";
 import { formatTable } from "./table.ts";
 
-/** Prints what an archive can restore. Then throws `SYNOD_ERR_BAD_BACKUP` if it has lost a piece. */
+interface ChooseFlags {
+  readonly cluster: string;
+  readonly yes?: true;
+}
+
+/**
+ * Prints what an archive can restore. Throws `SYNOD_ERR_NO_RESTORE_POINT` if the place has no backup at all, and
+ * `SYNOD_ERR_BAD_BACKUP` after the list if the archive has lost a piece.
+ */
 export async function listArchive(location: string): Promise<void> {
   const catalog = await withProgress("listing the archive", async () => readCatalog(await openStore(location)));
   const { histories, names, store } = catalog;
+  const separate = names.filter((each) => each.endsWith(".backup") && parsePiece(each) === null);
+  if (histories.length === 0 && separate.length === 0) throw noArchive(catalog);
   for (const history of histories)
     narrator.say(`${titleOf(history)}\n${formatTable(["REVISIONS", "FROM", "TO", "FILES"], rowsOf(history))}`);
-  for (const name of names.filter((each) => each.endsWith(".backup") && parsePiece(each) === null))
-    narrator.say(`Separate backup: ${printable(store.locate(name))}`);
+  for (const name of separate) narrator.say(`Separate backup: ${printable(store.locate(name))}`);
+  for (const message of unreadableIn(catalog)) narrator.warn(printable(message));
   narrator.say(printable(await describeDefault(catalog)));
   const problems = histories.flatMap(problemsOf);
   if (problems.length > 0) throw new SynodError("SYNOD_ERR_BAD_BACKUP", problems.join("\n"));
 }
 
-/** Records that one history replaces all others of an archive. */
-export async function chooseInArchive(location: string, { cluster }: { readonly cluster: string }): Promise<void> {
+/** Shows what restores would give and leave out, asks, and then records that one history replaces all others. */
+export async function chooseInArchive(location: string, flags: ChooseFlags): Promise<void> {
   const catalog = await withProgress("listing the archive", async () => readCatalog(await openStore(location)));
-  const chosen = await chooseHistory(catalog, cluster);
+  const chosen = await chooseHistory(catalog, flags.cluster);
+  const others = catalog.histories.filter((each) => each !== chosen);
+  if (others.length === 0)
+    return narrator.say(`The archive has only cluster ${chosen.id}, so there is nothing to choose.`);
+  const candidates = candidatesOf(catalog);
+  const lines = [
+    "After this choice, a restore without options gives:",
+    `- ${await describeHistory(catalog, chosen)}, with ${await keysAtEnd(catalog, chosen)}`,
+    "It leaves out these clusters, and an archiver may prune all but their ends:",
+  ];
+  for (const other of others) {
+    // A history that has a successor is left out already, and a replay takes long.
+    const keys =
+      candidates.includes(other) && (await keysAtEnd(catalog, other).catch(() => "an end that cannot be read"));
+    lines.push(
+      `- ${await describeHistory(catalog, other)}, ${keys === false ? "which has a successor" : `with ${keys}`}`,
+    );
+  }
+  narrator.say(lines.join("\n"));
+  await confirm(`Replace ${count(others.length, "cluster")} with ${chosen.id}?`, flags);
   for (const { id, end } of await recordChoice(catalog, chosen))
     narrator.say(`${chosen.id} replaces ${id} at revision ${end.revision}, unless that cluster changes more keys.`);
   narrator.say(printable(await describeDefault(await readCatalog(catalog.store))));
+}
+
+/** Only a replay can count the keys. A full backup may be a day older than the end. */
+async function keysAtEnd({ store }: Catalog, history: History): Promise<string> {
+  const { facts } = await readArchive(store, { cluster: idOf(history) }, { ...SILENT, progress: withProgress });
+  return count(facts.keys, "key");
 }
 
 function titleOf({ id, facts }: History): string {
@@ -57,7 +108,7 @@ async function describeDefault(catalog: Catalog): Promise<string> {
     const { revision, history } = await relisting(catalog, (each) => choosePoint(each, {}));
     return `A restore chooses revision ${revision} of cluster ${history.id}.`;
   } catch (error) {
-    if (error instanceof SynodError) return error.message.replace(" Nothing was changed.", "");
-    throw error;
+    if (!(error instanceof SynodError) || isUnreadable(error)) throw error;
+    return error.message.replace(" Nothing was changed.", "");
   }
 }

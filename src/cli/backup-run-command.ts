@@ -71,6 +71,10 @@ async function run(archive: string, { endpoint, retention, scratch, ...keyFlags 
 }
 
 async function forget(flags: EndpointFlags & KeyFlags): Promise<void> {
-  await (await connectAdmin(flags)).call((member) => member.forgetArchive());
-  process.stdout.write("The cluster expects no archiver, until one reports again.\n");
+  const admin = await connectAdmin(flags);
+  const { cluster, archives = [] } = await admin.call((member) => member.status());
+  await admin.call((member) => member.forgetArchive());
+  const names = archives.map(({ name }) => printable(name)).join(", ");
+  const outcome = names === "" ? "knew no archive" : `has forgotten ${names}`;
+  process.stdout.write(`Cluster ${cluster} ${outcome}. It expects no archiver, until one reports again.\n`);
 }

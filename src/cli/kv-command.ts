@@ -49,8 +49,10 @@ export function kvCommand(): Command {
       .argument("[prefix]", "export only keys with this prefix", "")
       .action(async (text, flags) => (await import("./kv/export.ts")).exportKeys(text, flags)),
     guardedCommand("import")
-      .description("write the keys of an export; other keys stay")
+      .description("write the keys of an export; other keys stay, and it asks before it overwrites a value")
       .argument("[file]", "a file from `synod kv export`; - stands for standard input", "-")
+      .option("--limit <count>", "show this many of the keys that it overwrites", parsePositive, 10)
+      .addOption(yesOption())
       .action(async (text, flags) => (await import("./kv/import.ts")).importKeys(text, flags)),
     withEndpoint(new Command("history"))
       .description("list the latest and the largest writes to a prefix, to find a mistake")
@@ -64,7 +66,11 @@ export function kvCommand(): Command {
 }
 
 function revertCommand(): Command {
-  return withPoint(guardedCommand("revert"), "see `synod kv history`")
+  return withPoint(
+    guardedCommand("revert"),
+    "see `synod kv history`",
+    "the cluster that the old keys come from (default: the one at the endpoint)",
+  )
     .summary("put the keys of a prefix back as they were")
     .description(
       "put the keys of a prefix back as they were\n\n" +
@@ -76,7 +82,6 @@ function revertCommand(): Command {
       new Option("--undo <file>", "put back what an earlier revert has replaced").conflicts([
         "revision",
         "time",
-        "cluster",
         "archive",
       ]),
     )

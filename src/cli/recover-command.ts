@@ -2,6 +2,8 @@ import { Command, Option } from "commander";
 import { drawClusterId } from "../engine/cluster/cluster-id.ts";
 import { type RecoveryPlan, recoverFolder } from "../backup/restore/recover.ts";
 import { readBackup } from "../backup/archive/backup-location.ts";
+import { withoutClusterOption } from "../backup/archive/choose-history.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { inSocketFolder } from "../etcd/process/socket-folder.ts";
 import { archiveRisks, risksOf } from "../backup/restore/risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
@@ -59,7 +61,7 @@ async function recover({ data, address, peers, machine, archive, ...flags }: Rec
       drawClusterId,
       confirm: async (plan) => {
         report(null);
-        const seen = archive === undefined ? undefined : await readBackup(archive, { cluster: plan.cluster }, narrator);
+        const seen = archive === undefined ? undefined : await readEnd(archive, plan.cluster);
         process.stdout.write(describe(plan, archiveRisks(plan, seen?.facts.revision)));
         await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS));
         await confirm("Create the new cluster?", flags);
@@ -75,6 +77,17 @@ async function recover({ data, address, peers, machine, archive, ...flags }: Rec
       `Start this member as before. ${growth(peers)}` +
       `A backup of the old data is in ${data}/${recovered.kept}. Delete it when you no longer need it.\n`,
   );
+}
+
+/** Reads the last state that an archive has of a cluster. */
+function readEnd(archive: string, cluster: string): ReturnType<typeof readBackup> {
+  return readBackup(archive, { cluster }, narrator).catch((error: unknown) => {
+    if (!(error instanceof SynodError)) throw error;
+    throw new SynodError(
+      error.code,
+      `${withoutClusterOption(error)} To recover without a comparison, leave out --archive.`,
+    );
+  });
 }
 
 /** Explains what is kept and what may be lost. */

@@ -2,7 +2,11 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { parsePositive } from "./value-parsers.ts";
 
 /** Adds the options that choose a point in an archive. */
-export function withPoint(command: Command, hint = "default: the end of the archive"): Command {
+export function withPoint(
+  command: Command,
+  hint = "default: the end of the archive",
+  cluster = "use this cluster of the archive; `synod backup list` shows the ids",
+): Command {
   return command
     .option("--revision <revision>", `use the state at this revision (${hint})`, parsePositive)
     .addOption(
@@ -10,7 +14,7 @@ export function withPoint(command: Command, hint = "default: the end of the arch
         .argParser(parseTime)
         .conflicts("revision"),
     )
-    .option("--cluster <id>", "use this cluster of the archive; `synod backup list` shows the ids", parseHistoryId);
+    .option("--cluster <id>", cluster, parseHistoryId);
 }
 
 function parseTime(text: string): string {

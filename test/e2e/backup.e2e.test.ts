@@ -114,7 +114,9 @@ describe("backups, as their page says", () => {
     await type("kubectl delete synod/found synod/lost --cascade=foreground; kubectl delete pvc data-lost-0");
     const again = await create("lost", { backup: { s3 } });
     await expect.poll(() => again.condition("BackedUp")?.reason).toBe("Contested");
-    await type(/kubectl exec .*/.exec(again.condition("BackedUp")?.message ?? "")?.[0] ?? "false");
+    const choose = /kubectl exec .*/.exec(again.condition("BackedUp")?.message ?? "")?.[0] ?? "false";
+    expect(await type(`! ${choose} < /dev/null`)).toMatch(/gives:\n.*with 0 keys\n.*leaves out.*\n.*with 1 key\n/);
+    await type(`${choose} --yes < /dev/null`);
     await expect.poll(() => again.condition("BackedUp")?.status).toBe("True");
   });
 });

@@ -107,7 +107,7 @@ describe("a cluster whose namespace is deleted", () => {
     const { revision } = cluster.resource.status?.origin ?? {};
     const mend = async (): Promise<void> => {
       await createSecret();
-      await untilDegraded("would leave out the cluster");
+      await untilDegraded("would leave out cluster");
       expect(cluster.pods).toEqual([]);
       await cluster.patchSpec({ restoreFrom: { revision: null } });
     };

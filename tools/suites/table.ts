@@ -43,7 +43,7 @@ export const CI_SUITES: readonly Suite[] = [
     "engine/member/{memory/*,health/member-health,slow-cluster}",
     "simulation/{plants/patches,simulator/{lifetime,full-disk-and-partition,streaming}}",
     "{base/input,client/coordination,controller/backup-jobs,backup/restore,store,store/owners,store/member/watches}/*",
-    "{cli/keys,page/recording,etcd/peer-port/routes}",
+    "{cli/keys,cli/targets,page/recording,etcd/peer-port/routes}",
   ),
   long(
     "faults",

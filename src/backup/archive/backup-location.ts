@@ -6,7 +6,7 @@ import { countBytes, type Narrator, SILENT } from "../../base/text/progress.ts";
 import { BackupFolder } from "../files/backup-folder.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { problemsOf, readCatalog, relisting } from "./catalog.ts";
+import { problemsOf, readCatalog, relisting, unreadableIn } from "./catalog.ts";
 import { endsSeen, noRestorePoint } from "./choose-history.ts";
 import { choosePoint, hasOptions, type Point } from "./choose-point.ts";
 import { readStored, replay } from "./replay.ts";
@@ -53,7 +53,7 @@ export async function readArchive(store: BackupStore, point: Point, narrator = S
   narrator.say(`Chose revision ${revision} of cluster ${history.id}.`);
   if (revision < history.end.revision)
     narrator.say(`This leaves out the changes up to revision ${history.end.revision}.`);
-  for (const problem of problemsOf(history)) narrator.warn(problem);
+  for (const problem of [...problemsOf(history), ...unreadableIn(catalog)]) narrator.warn(problem);
   return {
     ...(await replay(catalog, chosen, narrator)),
     history: history.id,

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { BackupFacts } from "../../api/backup-format.ts";
+import { asSentence, type SynodError } from "../../base/errors/synod-error.ts";
 import { readFactsOnly } from "../files/backup-reader.ts";
-import { type BackupStore, isMissing, type Listing } from "../files/backup-store.ts";
+import { type BackupStore, isMissing, isUnreadable, type Listing } from "../files/backup-store.ts";
 import { type Chain, findContradiction, linkChains } from "./chain.ts";
 import { DAMAGED, orDamage } from "./damage.ts";
 import { type Branch, byEnd, idOf, isBackup, LOG_FOLDER, parsePiece, type Piece } from "./piece.ts";
@@ -21,8 +22,10 @@ export interface History extends Branch {
   readonly damage: ReadonlyMap<string, string>;
   /** The other pieces. */
   readonly chains: readonly Chain[];
-  /** The header of its newest full backup that has a readable one. */
+  /** The header of its newest full backup that has an intact one. Null if there is none, or with `unreadable`. */
   readonly facts: BackupFacts | null;
+  /** Why the store has not delivered that header, for example because the file is in cold storage. */
+  readonly unreadable?: SynodError;
 }
 
 export interface Catalog {
@@ -34,7 +37,8 @@ export interface Catalog {
 }
 
 /**
- * Lists an archive, and reads one header of each history. Throws any error from the store.
+ * Lists an archive, and reads one header of each history. Throws if the store cannot be listed. An unreadable header
+ * fails only those who need it, through `requireFacts`.
  *
  * A listing is no snapshot: a merge may move slots to a place that it has passed. So it counts only if no folder has
  * appeared since, and a problem counts only if two listings show it.
@@ -70,9 +74,9 @@ async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
     const branches = Map.groupBy(ofCluster, (piece) => piece.branch);
     for (const [branch, pieces] of branches) {
       const id = branches.size > 1 ? idOf({ cluster, branch }) : cluster;
-      const { damage, facts } = await examine(store, pieces, files);
-      const chains = linkChains(pieces.filter(({ name }) => !damage.has(name)));
-      histories.push({ id, cluster, branch, pieces, end: pieces.at(-1) as Piece, damage, chains, facts });
+      const found = await examine(store, pieces, files);
+      const chains = linkChains(pieces.filter(({ name }) => !found.damage.has(name)));
+      histories.push({ id, cluster, branch, pieces, end: pieces.at(-1) as Piece, chains, ...found });
     }
   }
   const depth = ({ facts }: History): number => facts?.origin.ancestors.length ?? 0;
@@ -108,11 +112,30 @@ async function examine(store: BackupStore, pieces: readonly Piece[], files: List
     else if (files.has(name + DAMAGED)) damage.set(name, `${store.locate(name)} is marked as damaged.`);
   }
   for (const backup of pieces.filter(isBackup).reverse()) {
-    const facts = await orDamage(store, backup, store.read(backup.name, readFactsOnly));
-    if (typeof facts !== "string") return { facts, damage };
-    damage.set(backup.name, facts);
+    try {
+      const facts = await orDamage(store, backup, store.read(backup.name, readFactsOnly));
+      if (typeof facts !== "string") return { facts, damage };
+      damage.set(backup.name, facts);
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+      // An older header is no substitute, because its access rules may include a revoked permission.
+      return { facts: null, damage, unreadable: error as SynodError };
+    }
   }
   return { facts: null, damage };
+}
+
+/** The header of a history, for a caller that cannot do without it. Throws the store's error if it is unreadable. */
+export function requireFacts({ facts, unreadable }: History): BackupFacts | null {
+  if (unreadable !== undefined) throw unreadable;
+  return facts;
+}
+
+/** One message for each history whose header is unreadable. */
+export function unreadableIn({ histories }: Catalog): string[] {
+  return histories.flatMap(({ id, unreadable }) =>
+    unreadable === undefined ? [] : [`A full backup of cluster ${id} is unreadable. ${asSentence(unreadable.message)}`],
+  );
 }
 
 export function historyOf({ histories }: Catalog, id: Branch): History | undefined {

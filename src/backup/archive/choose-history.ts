@@ -1,13 +1,14 @@
 // Which history does a restore take? Only records answer that, and no clock. Decision 63 has the reasons.
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type ArchivedEnd, MAX_ANCESTORS } from "../../engine/storage/folder/origin.ts";
-import { type Catalog, type History, intactPieces } from "./catalog.ts";
-import { orDamage } from "./damage.ts";
+import { type Catalog, type History, intactPieces, unreadableIn } from "./catalog.ts";
 import { idOf, isBackup, timeOf } from "./piece.ts";
 import { loggedAt, readSegment } from "./segment.ts";
 
 /** A choice is one empty file for each history that it replaces: `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`. */
 const CHOICE = /^(\d{1,15})-([0-9a-f.]{34,39})-replaces-([0-9a-f.]{34,39})-(\d{1,16})\.choice$/;
+
+const CHOOSE_ONE = "Choose one with --cluster";
 
 /** A record that one history succeeds another. It holds until the other changes a key beyond `revision`. */
 interface Succession {
@@ -109,11 +110,8 @@ export async function recordChoice({ store, histories, names }: Catalog, chosen:
 
 /** The history that `id` names, or else the only candidate. Throws `SYNOD_ERR_NO_RESTORE_POINT`. */
 export async function chooseHistory(catalog: Catalog, id?: string): Promise<History> {
-  const { store, histories, names } = catalog;
-  if (histories.length === 0) {
-    const instead = `has nothing that an archiver of this release wrote, but it has ${names[0]}. Name a backup or an archive`;
-    throw noRestorePoint(`${store.locate("")} ${names.length === 0 ? "is empty" : instead}.`);
-  }
+  const { histories } = catalog;
+  if (histories.length === 0) throw noArchive(catalog);
   const named = histories.filter((each) => id === undefined || id === each.cluster || id === idOf(each));
   const candidates = candidatesOf(catalog).filter((each) => named.includes(each));
   const left = candidates.length > 0 ? candidates : named;
@@ -121,15 +119,29 @@ export async function chooseHistory(catalog: Catalog, id?: string): Promise<Hist
   const why = left.length === 0 ? `nothing of cluster ${id}` : "several histories, and none succeeds the others";
   const choices: string[] = [];
   for (const history of left.length === 0 ? histories : left) choices.push(await describeHistory(catalog, history));
-  throw noRestorePoint(`The archive has ${why}. Choose one with --cluster: ${choices.join(", ")}.`);
+  // An unreadable header may hold the record that would decide.
+  const causes = left.length === 0 ? [] : unreadableIn(catalog).slice(0, 1);
+  throw noRestorePoint([`The archive has ${why}. ${CHOOSE_ONE}: ${choices.join(", ")}.`, ...causes].join(" "));
+}
+
+/** Rewords an error of `chooseHistory` for a command that has no option `--cluster`. */
+export function withoutClusterOption({ message }: SynodError): string {
+  return message.replace(CHOOSE_ONE, "Its histories");
+}
+
+/** The error for a place in which no archiver has stored anything. */
+export function noArchive({ store, names }: Catalog): SynodError {
+  const instead = `has nothing that an archiver of this release wrote, but it has ${names[0]}. Name a backup or an archive`;
+  return noRestorePoint(`${store.locate("")} ${names.length === 0 ? "is empty" : instead}.`);
 }
 
 /** Its id and its last write. A full backup does not know when its last key changed. */
-async function describeHistory({ store }: Catalog, history: History): Promise<string> {
+export async function describeHistory({ store }: Catalog, history: History): Promise<string> {
   const { id, end } = history;
   const piece = intactPieces(history).find(({ revision }) => revision === end.revision) ?? end;
-  const entries = isBackup(piece) ? "" : await orDamage(store, piece, readSegment(store, piece));
-  const write = typeof entries === "string" ? undefined : entries.find(({ revision }) => revision === end.revision);
+  // If the segment cannot be read, the time in its name is close enough.
+  const entries = isBackup(piece) ? [] : await readSegment(store, piece).catch(() => []);
+  const write = entries.find(({ revision }) => revision === end.revision);
   const when = write === undefined ? `by ${timeOf(piece)}` : `at ${timeOf({ latestMs: loggedAt(write) })}`;
   return `${id} (last write: revision ${end.revision} ${when})`;
 }

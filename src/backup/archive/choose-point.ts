@@ -1,7 +1,7 @@
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { type Catalog, type History, intactPieces, problemsOf } from "./catalog.ts";
+import { type Catalog, requireFacts, type History, intactPieces, problemsOf } from "./catalog.ts";
 import type { Chain } from "./chain.ts";
 import { chooseHistory, noRestorePoint } from "./choose-history.ts";
 import { orDamage } from "./damage.ts";
@@ -51,12 +51,10 @@ export function hasOptions({ revision, timeMs, cluster }: Point): boolean {
 export async function choosePoint(catalog: Catalog, point: Point): Promise<ChosenPoint> {
   const newest = await chooseHistory(catalog, point.cluster);
   const lineage = lineageOf(catalog, newest);
-  const found: ChosenPoint[] = [];
+  const found: Omit<ChosenPoint, "rules">[] = [];
   for (const [history, lastRevision] of lineage) {
     const goal = await findGoal(catalog, history, point);
-    // The newest rules apply to every point, so that a restore never brings back a revoked right.
-    const rules = newest.facts?.rules ?? history.facts?.rules;
-    if (goal !== null && goal.revision <= lastRevision) found.push({ ...goal, history, rules });
+    if (goal !== null && goal.revision <= lastRevision) found.push({ ...goal, history });
     if ((point.revision ?? point.timeMs) === undefined || (point.cluster && found[0]?.history === newest)) break;
   }
   if (found.length > 1) {
@@ -64,13 +62,14 @@ export async function choosePoint(catalog: Catalog, point: Point): Promise<Chose
     throw noRestorePoint(`Several histories have that point. Choose one with --cluster: ${choices.join(", ")}.`);
   }
   if (found[0] === undefined) throw await unreachable(catalog, [...lineage.keys()], point);
-  return found[0];
+  // The newest rules apply to every point, so that a restore never brings back a revoked permission.
+  return { ...found[0], rules: requireFacts(newest)?.rules ?? requireFacts(found[0].history)?.rules };
 }
 
 /** A history and its ancestors, each with the last revision that it had before its descendant began. */
 function lineageOf({ histories }: Catalog, newest: History): Map<History, number> {
   const lineage = new Map([[newest, Infinity]]);
-  for (const { cluster, revision } of newest.facts?.origin.ancestors ?? []) {
+  for (const { cluster, revision } of requireFacts(newest)?.origin.ancestors ?? []) {
     const sources = [...lineage.keys()].flatMap(({ facts }) => facts?.origin.archive?.ends[0] ?? []);
     const seen = sources.find((end) => end.cluster === cluster);
     const ancestor = histories.find((each) => (seen ? idOf(each) === idOf(seen) : each.id === cluster));

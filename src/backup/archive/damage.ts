@@ -1,7 +1,7 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import { readDigest } from "../files/backup-reader.ts";
-import type { BackupStore } from "../files/backup-store.ts";
-import { fileName, isBackup, type Piece } from "./piece.ts";
+import { type BackupStore, isUnreadable } from "../files/backup-store.ts";
+import { type Branch, fileName, idOf, isBackup, type Piece } from "./piece.ts";
 import { readSealed } from "./segment.ts";
 
 /** An empty file with a piece's name and this ending records its damage for all who list the archive. */
@@ -31,9 +31,20 @@ export async function isIntact(store: BackupStore, piece: Piece): Promise<boolea
 export class Scrubber {
   #lastName = "";
   #notBeforeMs = -Infinity;
+  /** The last piece of another history that the store did not deliver. */
+  #unreadable: { readonly name: string; readonly message: string } | null = null;
 
-  /** `nowMs` is monotonic. A file that cannot be read throws in each step, so that somebody hears of it. */
-  async step(store: BackupStore, pieces: readonly Piece[], nowMs: number): Promise<void> {
+  /** Names a piece of another history that could not be verified. */
+  get warnings(): string[] {
+    return this.#unreadable === null ? [] : [this.#unreadable.message];
+  }
+
+  /**
+   * `nowMs` is monotonic. An unreadable piece of the history `own` throws in each step, because a restore of this
+   * cluster may need it. One of another history is only a warning.
+   */
+  async step(store: BackupStore, pieces: readonly Piece[], own: Branch, nowMs: number): Promise<void> {
+    if (!pieces.some(({ name }) => name === this.#unreadable?.name)) this.#unreadable = null;
     if (nowMs < this.#notBeforeMs) return;
     const total = pieces.reduce((sum, { bytes }) => sum + bytes, 0);
     const rate = Math.min(SCRUB.fastest, Math.max(SCRUB.slowest, total / SCRUB.everyMs));
@@ -41,7 +52,12 @@ export class Scrubber {
     const left = all.filter(({ name }) => name < this.#lastName);
     this.#notBeforeMs = nowMs;
     for (const piece of (left.length > 0 ? left : all).slice(0, SCRUB.filesPerStep)) {
-      if (!(await isIntact(store, piece))) await markDamaged(store, piece);
+      if (piece.name === this.#unreadable?.name) this.#unreadable = null;
+      const isSound = await isIntact(store, piece).catch((error: Error) => {
+        if (!isUnreadable(error) || idOf(piece) === idOf(own)) throw error;
+        this.#unreadable = { name: piece.name, message: asSentence(error.message) };
+      });
+      if (isSound === false) await markDamaged(store, piece);
       this.#lastName = piece.name;
       this.#notBeforeMs += piece.bytes / rate;
       // A full backup may be large, and merges wait for this step.

@@ -1,3 +1,4 @@
+import { isUnreadable } from "../files/backup-store.ts";
 import { type Catalog, type History, intactPieces, removePieces } from "./catalog.ts";
 import { standingOf } from "./choose-history.ts";
 import { isIntact } from "./damage.ts";
@@ -25,7 +26,10 @@ export async function prune(catalog: Catalog, own: History, retention: Retention
   for (const history of standingOf(catalog, own).pruned) {
     for (const base of oldBackups(history, retention).reverse()) {
       leaderMs ??= await retention.leaderMs();
-      if (leaderMs - base.latestMs < retention.retentionMs || !(await isIntact(store, base))) continue;
+      if (leaderMs - base.latestMs < retention.retentionMs) continue;
+      // An unreadable backup cannot take the place of older ones. The scrubber reports it.
+      if (!(await isIntact(store, base).catch((error) => (isUnreadable(error) ? false : Promise.reject(error)))))
+        continue;
       const expired = history.pieces.slice(0, history.pieces.indexOf(base));
       // Full backups go first, from the oldest on. So the archive never offers a point whose log is partly deleted.
       for (const backup of expired.filter(isBackup)) await removePieces(store, history, [backup]);

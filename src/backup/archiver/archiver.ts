@@ -13,6 +13,7 @@ import {
   problemsOf,
   readCatalog,
   relisting,
+  unreadableIn,
 } from "../archive/catalog.ts";
 import { standingOf } from "../archive/choose-history.ts";
 import { Scrubber } from "../archive/damage.ts";
@@ -225,6 +226,8 @@ export class Archiver {
     await store.stage("");
     const catalog = await readCatalog(store);
     const own = historyOf(catalog, chain);
+    // A restore of this cluster needs the header of its newest full backup, so an unreadable one is a failure.
+    if (own?.unreadable !== undefined) throw own.unreadable;
     await this.#leaveIfForked(chain, own?.end);
     // A copy of the cluster may have put its own full backup into this branch.
     const newest = own?.pieces.findLast(isBackup);
@@ -232,7 +235,7 @@ export class Archiver {
     chain.compare(isNew && (await this.#isForeign(newest)) ? undefined : own, Math.max(stored.slot, backup?.slot ?? 0));
     if (backup !== null && chain.backup === null)
       say("The archive has lost pieces, so its end needs a new full backup.");
-    const verdict = own === undefined ? { choose: "", warning: "" } : judge(catalog, own, this.#options);
+    const verdict = judge(catalog, own, this.#scrubber.warnings, this.#options);
     const { choose, warning } = this.#inspection?.verdict ?? {};
     if (verdict.choose && verdict.choose !== choose)
       say(`A restore without options would not give this cluster. If it should, run: ${verdict.choose}`);
@@ -255,7 +258,7 @@ export class Archiver {
       const deleted = await prune(catalog, own, { retentionMs, nowMs: clock.wallMs(), leaderMs });
       if (deleted > 0) say(`Deleted ${count(deleted, "expired piece")}.`);
       await this.#scrubber
-        .step(store, catalog.histories.flatMap(intactPieces), clock.nowMs())
+        .step(store, catalog.histories.flatMap(intactPieces), own, clock.nowMs())
         .finally(() => mergeSegments(store, own));
     });
     if (inspection === this.#untidy) this.#untidy = null;
@@ -278,11 +281,16 @@ export class Archiver {
   }
 }
 
-function judge(catalog: Catalog, own: History, { archive, retentionMs, clock }: ArchiveOptions): Verdict {
+function judge(catalog: Catalog, own: History | undefined, scrubbed: string[], options: ArchiveOptions): Verdict {
+  const { archive, retentionMs, clock } = options;
+  if (own === undefined) return { choose: "", warning: "" };
   const choose = `synod backup choose ${shellWord(archive)} --cluster ${own.id}`;
   const { isChosen, pruned } = standingOf(catalog, own);
   const hasExpired = (each: History): boolean => oldBackups(each, { retentionMs, nowMs: clock.wallMs() }).length > 0;
-  const warnings = [own, ...catalog.histories].flatMap(problemsOf).slice(0, 1);
+  const warnings = [...[own, ...catalog.histories].flatMap(problemsOf), ...unreadableIn(catalog), ...scrubbed].slice(
+    0,
+    1,
+  );
   if (isChosen && catalog.histories.some((each) => !pruned.includes(each) && hasExpired(each)))
     warnings.push(
       `Other histories have expired points. If this cluster has replaced them, "${choose}" frees that room.`,

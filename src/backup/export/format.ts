@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { keyOf, valueOf } from "../../api/bytes.ts";
 import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
-import { anyObject, badRequest, integer, mapped, object } from "../../base/input/checks.ts";
+import { anyObject, badRequest, integer, mapped, object, text } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 import { JSON_NOTATION } from "../../server/http/json-body.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
@@ -18,9 +18,11 @@ export interface Pair {
 
 export type KeyLine = Pick<Pair, "key"> & Partial<Pair>;
 
-interface End {
+export interface End {
   readonly exportedKeys: number;
   readonly revision: number;
+  /** Only in the values that a revert has replaced: the id of the cluster that had them. */
+  readonly cluster?: string | undefined;
 }
 
 export const PAIR_FIELDS = {
@@ -28,7 +30,7 @@ export const PAIR_FIELDS = {
   value: mapped(JSON_NOTATION.bytes, (value) => valueOf(value)),
 };
 const pairCheck = object<Pair>(PAIR_FIELDS, ["key", "value"]);
-const endCheck = object<End>({ exportedKeys: integer, revision: integer });
+const endCheck = object<End>({ exportedKeys: integer, revision: integer, cluster: text });
 
 /** Further fields go into the line as they are. */
 export function pairLine({ key, value, ...more }: KeyLine): string {
@@ -44,15 +46,15 @@ function toJson(bytes: Uint8Array): string | { readonly base64: string } {
 }
 
 /** Yields the keys of an export. Throws `SYNOD_ERR_BAD_REQUEST` at an invalid line, and at the end of a cut file. */
-export function readExport(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Pair, number> {
+export function readExport(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Pair, End> {
   return readLines(parts, (line) => pairCheck(line, "line"));
 }
 
-/** The same for lines with other fields. Returns the revision of the keys. */
+/** The same for lines with other fields. Returns the last line. */
 export async function* readLines<T extends KeyLine>(
   parts: AsyncIterable<Uint8Array>,
   check: (line: object) => T,
-): AsyncGenerator<T, number> {
+): AsyncGenerator<T, End> {
   let keys = 0;
   let number = 0;
   let end: End | null = null;
@@ -69,7 +71,7 @@ export async function* readLines<T extends KeyLine>(
   if (end === null) throw badRequest("The export is incomplete: its last line is missing.");
   if (end.exportedKeys !== keys)
     throw badRequest(`The export has ${count(keys, "key")}, but its last line says ${end.exportedKeys}.`);
-  return end.revision;
+  return end;
 }
 
 function parseLine<T>(line: Buffer, number: number, check: (line: object) => T): T | End {

@@ -8,6 +8,11 @@ export function isMissing(error: unknown): boolean {
   return error instanceof SynodError && error.details?.["missing"] === true;
 }
 
+/** Whether the store has failed to deliver a file that may well exist, for example one in cold storage. */
+export function isUnreadable(error: unknown): boolean {
+  return error instanceof SynodError && error.details?.["missing"] === false;
+}
+
 /** A folder with backups, on a disk or in a bucket. Every method throws `SynodError`. */
 export interface BackupStore {
   /** The path or URL of a backup, for messages. */

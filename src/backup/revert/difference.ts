@@ -12,6 +12,8 @@ interface Sides {
 }
 
 export interface Scope {
+  /** The id of the running cluster. */
+  readonly cluster: string;
   readonly range: KeyRange;
   /** Leave all keys alone that exist now. */
   readonly onlyDeleted: boolean;
@@ -19,8 +21,8 @@ export interface Scope {
   readonly onlyListed: boolean;
 }
 
-/** Walks both lists at once. Returns their revisions. */
-export async function* sideBySide(nowKeys: Keys, pastKeys: Keys): AsyncGenerator<Sides, Preview["revisions"]> {
+/** Walks both lists at once. Returns their sources. */
+export async function* sideBySide(nowKeys: Keys, pastKeys: Keys): AsyncGenerator<Sides, Preview["sources"]> {
   let [now, past] = [await nowKeys.next(), await pastKeys.next()];
   while (now.done !== true || past.done !== true) {
     const order = now.done === true ? 1 : past.done === true ? -1 : compareKeys(now.value.key, past.value.key);
@@ -40,13 +42,14 @@ export async function* keysToReplace(nowKeys: Keys, pastKeys: Keys, scope: Scope
     const { key, now, past } = next.value;
     if (scope.onlyListed && !includesKey(scope.range, key))
       throw badRequest("That revert replaced keys outside this prefix. Give its own prefix. Nothing was changed.");
+    if (includesKey(scope.range, key)) preview.compared += 1;
     const kind = kindOf(next.value, scope);
     if (kind === null) continue;
     preview.add(kind, key, now?.value, past?.value);
     if (kind !== "leased" && kind !== "newer") yield now ?? { key };
   }
-  preview.revisions = next.value;
-  return next.value.now;
+  preview.sources = next.value;
+  return { ...next.value.now, cluster: scope.cluster };
 }
 
 function kindOf({ key, now, past }: Sides, scope: Scope): Kind | null {

@@ -6,7 +6,7 @@ import { rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { badRequest, boolean, integer, object } from "../../base/input/checks.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import { endLine, PAIR_FIELDS, pairLine, readLines } from "../export/format.ts";
+import { type End, endLine, PAIR_FIELDS, pairLine, readLines } from "../export/format.ts";
 import { writeParts, writing } from "../files/local-files.ts";
 import { compareKeys } from "../../store/key-range.ts";
 import { NO_LEASE, type RangeItem } from "../../store/records.ts";
@@ -21,8 +21,11 @@ export interface KeyState {
   readonly leased?: boolean;
 }
 
-/** Yields keys in ascending order, and then returns their revision. */
-export type Keys = AsyncGenerator<KeyState, number>;
+/** Where keys come from: their revision and, in a file that `--undo` accepts, their cluster. */
+export type Source = Pick<End, "revision" | "cluster">;
+
+/** Yields keys in ascending order, and then returns their source. */
+export type Keys = AsyncGenerator<KeyState, Source>;
 
 const stateCheck = object<KeyState>({ ...PAIR_FIELDS, modRevision: integer, leased: boolean }, ["key"]);
 
@@ -35,7 +38,7 @@ export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
   try {
     for (let exportedKeys = 0; ; exportedKeys++) {
       const next = await keys.next();
-      if (next.done === true) return yield Buffer.from(part + endLine({ exportedKeys, revision: next.value }));
+      if (next.done === true) return yield Buffer.from(part + endLine({ exportedKeys, ...next.value }));
       part += pairLine(next.value);
       if (part.length < PART_BYTES) continue;
       yield Buffer.from(part);
@@ -43,7 +46,7 @@ export async function* encodeKeys(keys: Keys): AsyncGenerator<Buffer, void> {
     }
   } finally {
     // The source may have a job to delete.
-    await keys.return(0);
+    await keys.return({ revision: 0 });
   }
 }
 

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { count, printableJson, showBytes } from "../../base/text/printable.ts";
+import type { Source } from "./key-file.ts";
 
 const SHOWN_CHARACTERS = 40;
 /** An excerpt begins this far before the first character that differs. */
@@ -19,7 +20,9 @@ export type Kind = (typeof WRITES)[number] | "leased" | "newer";
 
 /** Counts the keys that differ, and describes up to `limit` of each kind. */
 export class Preview {
-  revisions = { now: 0, past: 0 };
+  sources: Record<"now" | "past", Source> = { now: { revision: 0 }, past: { revision: 0 } };
+  /** The number of keys that exist on either side, whether or not they differ. */
+  compared = 0;
   readonly #limit: number;
   readonly #counts: Record<Kind, number> = { create: 0, change: 0, delete: 0, leased: 0, newer: 0 };
   readonly #examples: { readonly kind: Kind; readonly text: string }[] = [];

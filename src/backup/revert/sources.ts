@@ -24,7 +24,7 @@ export async function* keysInCluster(client: RawClient, range: KeyRange, revisio
     yield* page.items.map(stateOf);
     report(`${(keys += page.items.length)} keys`);
   }
-  return first;
+  return { revision: first };
 }
 
 export async function* keysInState(state: StoreState, range = ALL_KEYS): Keys {
@@ -35,7 +35,15 @@ export async function* keysInState(state: StoreState, range = ALL_KEYS): Keys {
     yield* page.items.map(stateOf);
     after = page.items.at(-1)?.key;
   } while (after !== undefined);
-  return state.revision;
+  return { revision: state.revision };
+}
+
+/** Refuses to put keys of one cluster into another. `step` is how to do that on purpose. */
+export function otherCluster(source: string, target: string, step: string): SynodError {
+  return new SynodError(
+    "SYNOD_ERR_OTHER_CLUSTER",
+    `This revert is meant for cluster ${source}, but the endpoint leads to cluster ${target}. Nothing was changed. To copy the keys on purpose, ${step}.`,
+  );
 }
 
 interface Sources {
@@ -79,7 +87,8 @@ export async function savePast(path: string, sources: Sources, asked: PointFlags
       narrator.say(gone);
     }
   }
-  if (inJob === undefined)
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--time and --cluster need --archive or --kubernetes.");
+  if (inJob === undefined && point.cluster !== cluster)
+    throw otherCluster(point.cluster, cluster, "name that cluster's archive with --archive");
+  if (inJob === undefined) throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--time needs --archive or --kubernetes.");
   await narrator.progress("reading the archive", (report) => saveKeys(path, inJob(point, report))).catch(keepCopy);
 }

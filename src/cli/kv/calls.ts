@@ -1,7 +1,9 @@
 import { bytesOf } from "../../api/bytes.ts";
 import { guardCheck, type LockGuard } from "../../api/conditional-write.ts";
+import type { Status } from "../../api/types.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { WriteOptions } from "../../client/options.ts";
+import type { RawClient } from "../../client/raw-client.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 
 export interface GuardFlags extends EndpointFlags {
@@ -15,7 +17,7 @@ export interface WriteFlags extends GuardFlags {
   readonly prevRevision?: number;
 }
 
-export function guardOf({ lockKey: key, fencingToken: token }: GuardFlags): LockGuard | null {
+function guardOf({ lockKey: key, fencingToken: token }: GuardFlags): LockGuard | null {
   if (key === undefined && token === undefined) return null;
   if (key === undefined || token === undefined)
     throw badRequest("Give both --lock-key and --fencing-token, or neither.");
@@ -25,6 +27,11 @@ export function guardOf({ lockKey: key, fencingToken: token }: GuardFlags): Lock
 export function writeOptionsOf(flags: WriteFlags): WriteOptions & { readonly guards: readonly LockGuard[] } {
   const guard = guardOf(flags);
   return { ...flags, guards: guard === null ? [] : [guard] };
+}
+
+/** The id of the cluster that a client talks to. Call it after a read or a write: a member that waits has no cluster. */
+export async function clusterOf(client: RawClient): Promise<string> {
+  return ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
 }
 
 export const OUTSIDE_THE_POD = "If this is a pod, run the command on your own machine instead, with --kubernetes NAME.";

@@ -6,6 +6,7 @@ import { connectRaw } from "../connect.ts";
 import { withProgress } from "../progress.ts";
 import type { EndpointFlags } from "../shared-options.ts";
 import { formatTable } from "../table.ts";
+import { clusterOf } from "./calls.ts";
 import { revertLine } from "./revert-line.ts";
 
 export async function history(
@@ -17,6 +18,7 @@ export async function history(
   const { oldest, total, shown } = await withProgress("reading the history", (report) =>
     recentChanges(client, rangeOf(prefix), flags.limit, report),
   );
+  const revert = revertLine(command, prefix, "--revision", "BEFORE", "--cluster", await clusterOf(client));
   const rows = shown.map(({ revision, counts: { deleted, changed, created }, firstKey }) =>
     [revision, revision - 1, deleted, changed, created, showBytes(firstKey)].map(String),
   );
@@ -25,8 +27,8 @@ export async function history(
   const notes = [
     `The history begins at revision ${oldest}, and has ${count(total, "write")} to these keys.`,
     total > shown.length && "These are the latest and the largest. For more, raise --limit.",
-    total > 0 && `To undo a write and all later ones: ${revertLine(command, prefix, "--revision", "BEFORE")}`,
-    oldest > 1 && "To go back further, `synod kv revert --time` reads the archive.",
+    total > 0 && `To undo a write and all later ones: ${revert}`,
+    oldest > 1 && "If you have a backup or an archive, `synod kv revert --archive` goes back further.",
   ];
   process.stderr.write(`${notes.filter(Boolean).join("\n")}\n`);
 }

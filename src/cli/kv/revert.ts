@@ -2,16 +2,16 @@ import { rm } from "node:fs/promises";
 import type { Command } from "commander";
 import { rangeOf } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
-import type { Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { badRequest } from "../../base/input/checks.ts";
 import { count, printableJson } from "../../base/text/printable.ts";
 import type { RawClient } from "../../client/raw-client.ts";
 import { orAdvise } from "../../backup/files/local-files.ts";
 import { keysToReplace } from "../../backup/revert/difference.ts";
-import { readKeys, saveKeys } from "../../backup/revert/key-file.ts";
+import { readKeys, saveKeys, type Source } from "../../backup/revert/key-file.ts";
 import { Preview } from "../../backup/revert/preview.ts";
 import { RevertFolder } from "../../backup/revert/revert-folder.ts";
-import { keysInCluster, savePast } from "../../backup/revert/sources.ts";
+import { keysInCluster, otherCluster, savePast } from "../../backup/revert/sources.ts";
 import { type RevertFiles, writeBack } from "../../backup/revert/write-back.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
@@ -21,7 +21,7 @@ import { connectRaw } from "../connect.ts";
 import { reportPartialFailure } from "../exit-codes.ts";
 import { narrator, withProgress } from "../progress.ts";
 import { confirm } from "../question.ts";
-import { type GuardFlags, OUTSIDE_THE_POD, writeOptionsOf } from "./calls.ts";
+import { clusterOf, type GuardFlags, OUTSIDE_THE_POD, writeOptionsOf } from "./calls.ts";
 import { undoLine } from "./revert-line.ts";
 
 const { say } = narrator;
@@ -44,8 +44,8 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   // This read finds a member that serves, and a missing right, before the long work begins.
   await client.read({ ...rangeOf(prefix), type: "range", revision: 0, limit: 1, only: "count" }, {});
   const { clusterLeft } = client;
-  const cluster = ((await client.calls.run({ op: "status" }, {})) as Status).cluster ?? "";
-  const request = [cluster, prefix, revision, time, archive, flags.cluster, undo];
+  const cluster = await clusterOf(client);
+  const request = [cluster, prefix, revision, time, archive, flags.cluster ?? cluster, undo];
   await using folder = await RevertFolder.open(flags.folder, request).catch(orAdvise(OUTSIDE_THE_POD));
   if (undo === undefined) {
     if (archive !== undefined) collectUnderPressure(availableBytes());
@@ -61,10 +61,16 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
     await savePast(folder.past, { client, cluster, range: rangeOf(prefix), archive, inJob }, flags, narrator);
   }
   const past = undo ?? folder.past;
-  const preview = await compare(client, prefix, { past, replaced: folder.preview }, flags);
+  const preview = await compare(client, { cluster, prefix }, { past, replaced: folder.preview }, flags);
+  if (undo !== undefined) requireUndoFile(undo, preview.sources.past, cluster, flags);
+  // A repeated revert may find nothing because its first run has deleted all keys. Otherwise the prefix is wrong.
+  if (preview.compared === 0 && (await folder.replaced()).length === 0)
+    throw badRequest(
+      `No key has the prefix ${printableJson(prefix)} in cluster ${cluster}, and none had at revision ${preview.sources.past.revision}.`,
+    );
   const keys = prefix === "" ? "all keys" : `the keys with the prefix ${printableJson(prefix)}`;
   say(
-    `This puts ${undo === undefined ? keys : "the replaced keys"} back as they were at revision ${preview.revisions.past}, in cluster ${cluster}.`,
+    `This puts ${undo === undefined ? keys : "the replaced keys"} back as they were at revision ${preview.sources.past.revision}, in cluster ${cluster}.`,
   );
   for (const line of preview.lines()) say(line);
   if (preview.writes === 0) say("There is nothing to revert.");
@@ -73,7 +79,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
       `Clients see the keys change in several steps. The folder ${flags.folder} keeps the values that this replaces.`,
     );
     await confirm(`Revert ${count(preview.writes, "key")}?`, flags);
-    const replaced = await folder.keepPreview(preview.revisions.now);
+    const replaced = await folder.keepPreview(preview.sources.now.revision);
     const folderFlag = command.getOptionValueSource("folder") === "cli" ? ["--folder", flags.folder] : [];
     for (const file of await folder.replaced())
       say(
@@ -92,9 +98,24 @@ function checkUsage(prefix: string, { revision, time, undo, allKeys }: RevertFla
     command.error("error: give --revision or --time. `synod kv history PREFIX` finds the revision of a mistake");
 }
 
-async function compare(client: RawClient, prefix: string, files: RevertFiles, flags: RevertFlags): Promise<Preview> {
+/** A pasted `--undo` must not reach another cluster by mistake, for example through a different SYNOD_ENDPOINT. */
+function requireUndoFile(file: string, { cluster: source }: Source, target: string, flags: RevertFlags): void {
+  if (source === undefined)
+    throw badRequest(`${file} has no values that a revert has replaced. For an export, use \`synod kv import\`.`);
+  if (source === (flags.cluster ?? target)) return;
+  if (source === target) throw badRequest(`${file} comes from cluster ${source}. Leave out --cluster.`);
+  throw otherCluster(source, target, `add --cluster ${source}`);
+}
+
+async function compare(
+  client: RawClient,
+  { cluster, prefix }: Record<"cluster" | "prefix", string>,
+  files: RevertFiles,
+  flags: RevertFlags,
+): Promise<Preview> {
   const preview = new Preview(flags.limit);
   const scope = {
+    cluster,
     range: rangeOf(prefix),
     onlyDeleted: flags.onlyDeleted === true,
     onlyListed: flags.undo !== undefined,

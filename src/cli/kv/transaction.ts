@@ -5,6 +5,7 @@ import { anyObject, badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 import { reading } from "../../backup/files/local-files.ts";
 import { transactionCheck } from "../../api/transaction-request.ts";
+import type { RawClient } from "../../client/raw-client.ts";
 import { executeWhole } from "../../client/values/transaction.ts";
 import { JSON_NOTATION } from "../../server/http/json-body.ts";
 import { transactionDocument } from "../../server/http/record-documents.ts";
@@ -25,21 +26,22 @@ export async function txn(file: string, flags: WriteFlags): Promise<void> {
   const bytes = await reading(file, () => readAll(input, MAX_BYTES));
   if (bytes === null) throw badRequest(`The transaction has more than ${MAX_BYTES} bytes.`);
   if (!isUtf8(bytes)) throw badRequest('The transaction is not UTF-8. Write other bytes as {"base64": "…"}.');
-  const outcome = await sendTransaction(anyObject(parseJson(bytes), "The transaction"), flags);
+  const request = anyObject(parseJson(bytes), "The transaction");
+  await using raw = connectRaw(flags.endpoint);
+  const outcome = await sendTransaction(raw, request, flags);
   const document = { ...transactionDocument(outcome, null), repeated: outcome.repeated };
   process.stdout.write(flags.json === true ? `${printableJson(document)}\n` : describe(outcome));
   if (!outcome.succeeded) process.exitCode = CONDITION_FAILED;
 }
 
 /** The request has the form of the HTTP API. */
-export async function sendTransaction(request: object, flags: WriteFlags): Promise<Outcome> {
+export async function sendTransaction(raw: RawClient, request: object, flags: WriteFlags): Promise<Outcome> {
   const options = writeOptionsOf(flags);
   if (options.guards.length > 0 && "guard" in request)
     throw badRequest(
       "The transaction has a guard, and --lock-key or SYNOD_LOCK_KEY gives another. Remove one of them.",
     );
   const { transaction, guard } = transactionCheck(JSON_NOTATION)(request, "");
-  await using raw = connectRaw(flags.endpoint);
   const guards = options.guards.concat(guard ?? []);
   return await executeWhole(raw, transaction, { ...options, guards }, (result, repeated) => ({ ...result, repeated }));
 }

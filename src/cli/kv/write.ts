@@ -8,7 +8,7 @@ import { NO_LEASE } from "../../store/records.ts";
 import { connectRaw } from "../connect.ts";
 import { count } from "../../base/text/printable.ts";
 import { toMs } from "../../base/time/clock.ts";
-import { type WriteFlags, writeOptionsOf } from "./calls.ts";
+import { clusterOf, type WriteFlags, writeOptionsOf } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
 import { undoLine } from "./revert-line.ts";
 import { sendTransaction } from "./transaction.ts";
@@ -50,13 +50,14 @@ export async function del(
 }
 
 async function deletePrefix(prefix: string, flags: WriteFlags, command: Command): Promise<void> {
-  const { results } = await sendTransaction({ then: [{ delete: { prefix } }] }, flags);
+  await using raw = connectRaw(flags.endpoint);
+  const { results } = await sendTransaction(raw, { then: [{ delete: { prefix } }] }, flags);
   const { revision, deleted } = results[0] as Required<Written>;
   print({ revision, deleted }, flags, ` (deleted ${count(deleted, "key")})`);
   if (deleted === 0 || flags.json === true) return;
-  process.stderr.write(
-    `To undo this: ${undoLine(command, prefix, "--revision", String(revision - 1), "--only-deleted")}\n`,
-  );
+  // The revision means something else in any other cluster. If the id is unknown, the delete has still succeeded.
+  const point = ["--revision", String(revision - 1), "--cluster", await clusterOf(raw).catch(() => "ID")];
+  process.stderr.write(`To undo this: ${undoLine(command, prefix, ...point, "--only-deleted")}\n`);
 }
 
 function print(written: Written, { json }: WriteFlags, note = ""): void {

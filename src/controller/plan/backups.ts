@@ -47,7 +47,7 @@ export function backedUp(situation: Situation): Verdict | null {
   if (archive === null) return failing("BackupFailing", `Only other archives have reported to the members. ${see}`);
   // A person pastes this text, so an archiver must not be able to add a command to it.
   const choose = archive.choose?.replaceAll(/[;&|<>`$()!]/g, "?");
-  if (choose) return failing("Contested", chooseAdvice(`kubectl exec ${deployment} -- ${choose}`));
+  if (choose) return failing("Contested", chooseAdvice(`kubectl exec -it ${deployment} -- ${choose}`));
   if (age !== undefined) return failing(archive.revision === null ? "InProgress" : "BackupFailing", see);
   if (!runs) return unknown("InProgress", `The archiver does not run yet. ${see}`);
   if (archive.revision === null) return unknown("InProgress", "The archiver takes the first full backup.");

@@ -12,6 +12,13 @@ export function restoreCommand({ metadata }: PaxosCluster, source?: "restoreFrom
   return `"synod backup restore --kubernetes ${metadata.name} -n ${metadata.namespace}${flag}"`;
 }
 
+/** How to restore a backup, as a sentence. A spec that names no archive needs one more step. */
+export function restoreAdvice(cluster: PaxosCluster): string {
+  const hasArchive = (cluster.spec.backup ?? cluster.spec.restoreFrom) !== undefined;
+  const first = hasArchive ? "To restore a backup," : "If you have a backup, name it in spec.restoreFrom, and";
+  return `${first} run ${restoreCommand(cluster)}.`;
+}
+
 /** Continues an interrupted recovery. */
 export function repeatCommand({ metadata }: PaxosCluster, { command }: Recovery): string {
   return `"synod ${command} --kubernetes ${metadata.name} -n ${metadata.namespace}"`;

@@ -6,7 +6,7 @@ import { claimName, namesOf, podName } from "../resource/names.ts";
 import { repeatedWrites } from "./back-off.ts";
 import { needsRemount } from "./broken-pods.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
-import { recoverCommand, restoreCommand } from "./disaster-commands.ts";
+import { recoverCommand, restoreAdvice } from "./disaster-commands.ts";
 import { doomedVolumes, heldClaims } from "./doomed-volumes.ts";
 import { nodeProblems } from "./lost-nodes.ts";
 import { strandedMembers } from "./nodes.ts";
@@ -118,8 +118,6 @@ function allVolumesLost(situation: Situation): Problem | null {
       member !== undefined && member.cluster === null && member.fence === null && !isInitialMember(situation, member.id)
     );
   });
-  const first =
-    (cluster.spec.backup ?? cluster.spec.restoreFrom) === undefined ? "name it in spec.restoreFrom, and " : "";
   const isLeftOver = bootstrap === null && [...members.values()].some(({ role }) => role === "removed");
   const found = isLeftOver ? "Only the files of removed members are left over from an earlier install. " : "";
   return !lost
@@ -127,9 +125,7 @@ function allVolumesLost(situation: Situation): Problem | null {
     : {
         reason: "AllVolumesLost",
         stalls: true,
-        message:
-          `All volumes of cluster ${clusterId} are empty: its data is gone. ${found}To restore a backup, ${first}` +
-          `run ${restoreCommand(cluster)}. ${startAfresh(cluster)}`,
+        message: `All volumes of cluster ${clusterId} are empty: its data is gone. ${found}${restoreAdvice(cluster)} ${startAfresh(cluster)}`,
       };
 }
 

@@ -108,6 +108,8 @@ function failures(observed: Observed): readonly Problem[] {
   const next = fault.startsWith("SYNOD_ERR_ALREADY_BOOTSTRAPPED")
     ? `To restore it anyway, run ${restoreCommand(cluster, "restoreFrom")}.`
     : `The restore is repeated until it works. ${retry}`;
-  const message = `spec.restoreFrom is not restored, so the cluster does not start. ${withVolumeCure(fault, cluster, cluster.spec.restoreFrom)} ${next}`;
+  // The job's errors name the options of `synod backup restore`. Here, those are fields of the spec.
+  const cause = fault.replaceAll(/--(cluster|revision)\b/g, "spec.restoreFrom.$1");
+  const message = `spec.restoreFrom is not restored, so the cluster does not start. ${withVolumeCure(cause, cluster, cluster.spec.restoreFrom)} ${next}`;
   return [{ reason: "RestoreFailed", message, stalls: FINAL_ERROR.test(fault) }];
 }

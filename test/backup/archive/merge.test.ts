@@ -70,7 +70,7 @@ it.each([0, 1, 2, 3, 4, 5])("finds damage to piece %i by its size, and by its co
   const pieces = await a.archive("BssBss");
   const path = a.damage(pieces[index]);
   const scrubber = new Scrubber();
-  for (let step = 0; step < 3; step++) await scrubber.step(a.store, pieces, step * 10_000);
+  for (let step = 0; step < 3; step++) await scrubber.step(a.store, pieces, a, step * 10_000);
   expect(await a.problems()).toContain(`${path} is marked as damaged.`);
   truncateSync(path, (pieces[index]?.bytes ?? 0) - 1);
   expect((await a.problems())[0]).toContain(`${path} is damaged: it has`);
@@ -89,6 +89,6 @@ it("pauses the scrubber for the bytes that it has read", async () => {
   const a = new ArchivedCluster();
   const pieces = [await a.apply(put("n", "x".repeat(100_000))).backup()];
   const [scrubber, { mock }] = [new Scrubber(), vi.spyOn(a.store, "read")];
-  for (let seconds = 0; seconds < 60; seconds++) await scrubber.step(a.store, pieces, seconds * 1_000);
+  for (let seconds = 0; seconds < 60; seconds++) await scrubber.step(a.store, pieces, a, seconds * 1_000);
   expect(mock.calls).toHaveLength(3);
 });

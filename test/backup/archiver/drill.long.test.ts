@@ -24,7 +24,7 @@ it("shows a drill that archives beside production, refuses to guess, and obeys t
     );
 
     const { output } = await synod(["status", "--endpoint", site.cluster.urls.join()]);
-    const chosen = await synod(/backup choose .*/.exec(output)?.[0].split(" ") ?? []);
+    const chosen = await synod(`${/backup choose .*/.exec(output)?.[0]} --yes`.split(" "));
     expect(chosen.output).toContain(`A restore chooses revision 3 of cluster ${cluster}.`);
     await site.until(({ choose }) => choose === null);
     await site.roundTrip();

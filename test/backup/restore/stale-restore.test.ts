@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import type { Piece } from "../../../src/backup/archive/piece.ts";
 import { refuseStaleRestore } from "../../../src/backup/restore/stale-restore.ts";
 import { ArchivedCluster, hour } from "../archive/archived-cluster.ts";
 
@@ -19,6 +20,36 @@ it.each([{ revision: 3 }, hour(2), { cluster: "a".repeat(32) }])("restores %j on
   await second.choose();
   await expect(refuseStaleRestore(archive, point)).rejects.toMatchObject(refusal(second));
   await refuseStaleRestore(archive, { revision: second.state.revision - 1 });
+});
+
+it.each([
+  ["has written on", (source: ArchivedCluster) => source.archive("s")],
+  [
+    "has gone back in time",
+    async (source: ArchivedCluster) => {
+      const copy = Object.assign(new ArchivedCluster(source.store), { branch: 2 });
+      await copy.archive("Bs");
+    },
+  ],
+  [
+    "has written on, and the successor's header is lost",
+    async (source: ArchivedCluster, backup?: Piece) => {
+      await source.archive("s");
+      source.damage(backup, 0);
+    },
+  ],
+])("names both clusters if the source of an earlier restore %s", async (_, change) => {
+  const first = new ArchivedCluster();
+  await first.archive("Bss");
+  const point = { cluster: first.cluster };
+  const second = await first.successor("b", point);
+  const [backup] = await second.archive("Bss");
+  await change(first, backup);
+  await expect(refuseStaleRestore(first.store.locate(""), point)).rejects.toThrow(
+    new RegExp(
+      `names cluster ${first.cluster}.* leave out cluster ${second.cluster} .* set cluster to ${second.cluster}`,
+    ),
+  );
 });
 
 it.each(["", "s"])("takes production's id after a drill, and the writes '%s'", async (script) => {

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
+import { connectRaw } from "../../../src/cli/connect.ts";
 import { sendTransaction } from "../../../src/cli/kv/transaction.ts";
 import { SynodClient } from "../../../src/index.ts";
 import { startApi } from "../../server/http/fixture.ts";
@@ -40,11 +41,12 @@ it("a misspelled, null or undefined guard is refused on every path, and nothing 
     // In a URL, these words are the names of keys.
     .filter((query) => !/lockKey=(null|undefined)/.test(query));
   const options = spoiled({ prevRevision: 1 });
+  await using raw = connectRaw(endpoint);
   const paths: Record<string, readonly [readonly unknown[], (input: never) => unknown]> = {
     "POST /v1/transactions": [transactions({ inJson: true }), (body) => http("POST", "/v1/transactions", body)],
     "PUT /v1/kv": [queries, (query) => http("PUT", `/v1/kv/a?${query}`)],
     "DELETE /v1/kv": [queries, (query) => http("DELETE", `/v1/kv/a?${query}`)],
-    "synod kv txn": [transactions(), (request) => sendTransaction(request, { endpoint })],
+    "synod kv txn": [transactions(), (request) => sendTransaction(raw, request, {})],
     "client.transaction": [transactions(), (request) => client.transaction(request)],
     "client.put": [options, (given) => client.put("a", "v", given)],
     "client.delete": [options, (given) => client.delete("a", given)],

@@ -46,7 +46,7 @@ describe("the condition BackedUp", () => {
     ["False BackupFailing", "older than 30 seconds", archiving({ name: "", expected: false, unarchivedMs: 31_000 })],
     [
       "False Contested",
-      `run: kubectl exec -n ${resource().metadata.namespace} deployment/demo-backup -- ${choose}`,
+      `run: kubectl exec -it -n ${resource().metadata.namespace} deployment/demo-backup -- ${choose}`,
       archiving({ choose }),
     ],
     ["False Contested", "c.2? id", archiving({ choose: `${choose}; id` })],

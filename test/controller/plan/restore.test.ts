@@ -49,6 +49,14 @@ describe("a new cluster that starts from a backup", () => {
     expect(kinds(plan(created(FROM_VOLUME, { made, status: { succeeded: 1 } })))).toContain("StatefulSet");
   });
 
+  it("names fields of the spec where the job's error names options", () => {
+    const restore = "SYNOD_ERR_NO_RESTORE_POINT: The archive has several histories. Choose one with --cluster: a, b.";
+    const { status } = plan({ ...created(FROM_VOLUME, { made, status: { active: 1 } }), backupFaults: { restore } });
+    expect(status?.conditions?.find(({ type }) => type === "Degraded")?.message).toContain(
+      "with spec.restoreFrom.cluster: a",
+    );
+  });
+
   it("does not start empty if the backup cannot be restored, and tries again with another one", () => {
     const status = { conditions: [{ type: "Failed", status: "True" }] };
     const failed = created(FROM_VOLUME, { made, status });

@@ -116,5 +116,11 @@ export const ROLL_OUTS: readonly (readonly [string, Observed, string, string, st
   ],
   ["the cluster is paused", observe({ spec: { paused: true } }, OLD_OBJECTS), "", "Suspended", ""],
   ["the cluster stops", observe({ spec: { replicas: 0 }, replicas: 3 }), "", "Suspended", ""],
-  ["the cluster is stopped", observe({ spec: { replicas: 0 } }, { configuration: null, claims: [claim(0)] }), "", "Suspended", ""],
+  [
+    "the cluster is stopped",
+    observe({ spec: { replicas: 0 } }, { configuration: null, claims: [claim(0)] }),
+    "",
+    "Suspended",
+    "",
+  ],
 ];

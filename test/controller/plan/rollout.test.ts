@@ -1,7 +1,18 @@
 import { describe, expect, it } from "vitest";
 import type { Observed, ObservedPod } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import { condition, later, configuration, member, NOW_MS, observe, planned, pod, replaced, voter } from "./observation.ts";
+import {
+  condition,
+  later,
+  configuration,
+  member,
+  NOW_MS,
+  observe,
+  planned,
+  pod,
+  replaced,
+  voter,
+} from "./observation.ts";
 
 const old = (ordinal: number, changes: Partial<ObservedPod> = {}): ObservedPod =>
   pod(ordinal, { revision: "r0", ...changes });

@@ -11,7 +11,7 @@ import { type Recovery, recoveryOf } from "../../resource/recovery.ts";
 import { majorityOf } from "../../../paxos/configuration.ts";
 import type { ArchiveReport, FolderReport } from "../../backup-jobs/tasks.ts";
 import type { Answer, Survey, SurveyedClaim } from "./survey.ts";
-import { repeatCommand, restoreCommand } from "../../plan/disaster-commands.ts";
+import { repeatCommand, restoreAdvice } from "../../plan/disaster-commands.ts";
 import { sourceText } from "../../manifests/restore-job.ts";
 
 /** After this time, nobody can tell whether a command repeats an interrupted one, or asks for a new state. */
@@ -185,7 +185,7 @@ export function bestSurvivor(found: Survey, all: readonly Survivor[], from?: str
   if (best !== undefined) return best;
   throw badRequest(
     from === undefined
-      ? `No volume has usable data. Run ${restoreCommand(found.cluster)}.`
+      ? `No volume has usable data. ${restoreAdvice(found.cluster)}`
       : `--from names ${from}, which has no usable data.`,
   );
 }
@@ -193,6 +193,19 @@ export function bestSurvivor(found: Survey, all: readonly Survivor[], from?: str
 /** The id of the cluster that the command ends, if one has started. */
 export function presentCluster({ cluster, bootstrap }: Survey): string | undefined {
   return bootstrap?.cluster ?? cluster.status?.clusterId;
+}
+
+/** Says which writes of the present cluster a restore of `point` loses. */
+export function lostWrites(found: Survey, point: Pick<ArchiveReport, "cluster" | "revision">): string {
+  const present = presentCluster(found);
+  if (present === undefined) return "All writes that this state lacks are lost.";
+  const revisions = found.answers
+    .filter(({ cluster }) => cluster === present)
+    .flatMap(({ revision }) => revision ?? []);
+  const reached = revisions.length === 0 ? "" : ` It has reached revision ${Math.max(...revisions)}.`;
+  return point.cluster.startsWith(present)
+    ? `All writes of this cluster after revision ${point.revision} are lost.${reached}`
+    : `That state comes from another cluster. All writes of the present cluster, ${present}, are lost.${reached}`;
 }
 
 /** The archive and the point to restore. */

@@ -1,3 +1,4 @@
+import { withoutClusterOption } from "../../../backup/archive/choose-history.ts";
 import { KEPT_FOLDERS } from "../../../base/defaults.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { count } from "../../../base/text/printable.ts";
@@ -13,6 +14,7 @@ import {
   commandFor,
   firstOrdinal,
   keptName,
+  lostWrites,
   presentCluster,
   rulesToAdopt,
   type Request,
@@ -123,7 +125,7 @@ async function compareArchive(
     return { risks: end.revision > best.revision ? [newer] : [], ...(end.compared && { compared: end.compared }) };
   } catch (error) {
     if (!(error instanceof SynodError)) throw error;
-    return { risks: [`The archive may be newer, but it could not be read. ${error.message}`] };
+    return { risks: [`The archive may be newer, but it could not be read. ${withoutClusterOption(error)}`] };
   }
 }
 
@@ -139,7 +141,7 @@ async function fromArchive({ target, found, request, id, say, progress }: Previe
   const rules = rulesToAdopt(cluster, point.rules);
   if (rules !== undefined) say("The archive's access rules replace the defaults, until you set spec.security.access.");
   say("At risk:");
-  say("- All writes that this state lacks are lost.");
+  say(`- ${lostWrites(found, point)}`);
   for (const warning of point.warnings) say(`- ${warning}`);
   if (answers.some(({ health }) => health.ready) || found.pods.some(({ ready }) => ready))
     say('- The cluster still serves, and takes writes. "synod kv revert" undoes a mistake without a stop.');

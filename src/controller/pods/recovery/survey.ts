@@ -9,7 +9,10 @@ import { NodeReader } from "../../reconcile/observe-nodes.ts";
 import { observeObjects } from "../../reconcile/observe-objects.ts";
 import type { Target } from "../target.ts";
 
-export type Answer = Pick<Status, "id" | "name" | "cluster" | "role" | "fence" | "chosen" | "health" | "configuration">;
+export type Answer = Pick<
+  Status,
+  "id" | "name" | "cluster" | "role" | "fence" | "chosen" | "revision" | "health" | "configuration"
+>;
 
 export interface SurveyedClaim extends ObservedClaim {
   /** Whether its volume is known to follow a pod to another node. */

@@ -6,6 +6,7 @@ import {
   firstOrdinal,
   isUnchanged,
   keptName,
+  lostWrites,
   repeated,
   type Request,
   requireLostQuorum,
@@ -196,4 +197,18 @@ it("adopts archived rules only in place of defaults that differ", () => {
   expect(rulesToAdopt(resource(), rules)).toEqual(rules);
   expect(rulesToAdopt(resource(), accessRules(resource()))).toBeUndefined();
   expect(rulesToAdopt(resource({ security: { access: [] } }), rules)).toBeUndefined();
+});
+
+it("says which writes a restore loses, and whether its state comes from another cluster", () => {
+  const found = surveyOf([{ revision: 70 }, { revision: 90 }, { ...EMPTY, revision: null }]);
+  expect(lostWrites(found, { cluster: `${CLUSTER}.2`, revision: 41 })).toMatch(/after revision 41 .* revision 90\.$/);
+  expect(lostWrites(found, { cluster: NEW_CLUSTER, revision: 41 })).toMatch(
+    `another cluster. All writes of the present cluster, ${CLUSTER},`,
+  );
+});
+
+it("advises a restore only as far as the spec has an archive", () => {
+  const withArchive = { cluster: resource({ backup: { claimName: "backups" } }) };
+  expect(() => bestSurvivor(surveyOf([]), [])).toThrow("If you have a backup, name it in spec.restoreFrom");
+  expect(() => bestSurvivor(surveyOf([], withArchive), [])).toThrow('To restore a backup, run "synod backup restore');
 });

@@ -76,7 +76,7 @@ const WRITERS: Record<string, (path: string, bytes: Uint8Array) => Promise<void>
   "the keys of a revert": async (path, value) => {
     async function* keys(): Keys {
       yield { key: Uint8Array.of(97), value: value.fill(97) };
-      return 1;
+      return { revision: 1 };
     }
     await clientFiles.makeFolder(path);
     await saveKeys(join(path, "file"), keys());

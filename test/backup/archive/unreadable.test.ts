@@ -1,0 +1,80 @@
+// The store lists a file but does not deliver it, as with cold storage. Only those who need that file may fail.
+import { expect, it } from "vitest";
+import { readArchive } from "../../../src/backup/archive/backup-location.ts";
+import { Scrubber } from "../../../src/backup/archive/damage.ts";
+import type { Piece } from "../../../src/backup/archive/piece.ts";
+import { reading } from "../../../src/backup/files/local-files.ts";
+import { SILENT } from "../../../src/base/text/progress.ts";
+import { ArchivedCluster, HOUR_MS, TestFolder } from "./archived-cluster.ts";
+
+class ColdFolder extends TestFolder {
+  cold: readonly (Piece | undefined)[] = [];
+
+  override read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
+    if (this.cold.every((piece) => piece?.name !== name)) return super.read(name, consume);
+    return reading(name, () => Promise.reject(Object.assign(new Error("cold storage"), { code: "EIO" })));
+  }
+}
+
+async function deadAndLive() {
+  const store = new ColdFolder();
+  const dead = new ArchivedCluster(store);
+  const deadPieces = await dead.archive("BsBs");
+  const live = await dead.successor("b");
+  await live.backup({ rules: [{ token: "revoked", may: "write" }] });
+  await live.archive("s");
+  const livePieces = [await live.backup({ rules: [] }), ...(await live.archive("s"))];
+  return { store, dead, deadPieces, live, livePieces };
+}
+
+it("restores the live cluster with a warning, but no point of the unreadable one", async () => {
+  const { store, dead, deadPieces, live } = await deadAndLive();
+  store.cold = deadPieces;
+  const warnings: string[] = [];
+  const { state } = await readArchive(store, {}, { ...SILENT, warn: (line) => warnings.push(line) });
+  expect([state.revision, warnings]).toEqual([live.state.revision, [expect.stringContaining(dead.cluster)]]);
+  for (const point of [{ cluster: dead.cluster }, { revision: 3 }])
+    await expect(readArchive(store, point)).rejects.toThrow("cold storage");
+});
+
+it("never replaces unreadable access rules with those of an older backup", async () => {
+  const { store, live, livePieces } = await deadAndLive();
+  store.cold = [livePieces[0]];
+  const point = { cluster: live.cluster, revision: live.state.revision - 3 };
+  await expect(readArchive(store, point)).rejects.toThrow("cold storage");
+  await expect(readArchive(store, {})).rejects.toThrow(/several histories.*cold storage/);
+});
+
+it("lists the candidates although their last segments are unreadable", async () => {
+  const { store, dead } = await deadAndLive();
+  store.cold = await dead.archive("s");
+  await expect(readArchive(store, {})).rejects.toThrow(`--cluster: ${dead.cluster} (last write: revision 7 by`);
+});
+
+it("prunes the live cluster, and keeps what an unreadable backup would replace", async () => {
+  const { store, deadPieces, live } = await deadAndLive();
+  await live.choose();
+  live.nowMs += 99 * HOUR_MS;
+  store.cold = deadPieces;
+  expect(await live.keep(0)).toBe(2);
+  store.cold = [];
+  expect(await live.keep(0)).toBe(2);
+});
+
+it("verifies the pieces beyond an unreadable one of another history, and fails for one of its own", async () => {
+  const { store, dead, deadPieces, live } = await deadAndLive();
+  const path = dead.damage(deadPieces[0]);
+  store.cold = [deadPieces[3]];
+  const scrubber = new Scrubber();
+  let nowMs = 0;
+  const pass = async (own: ArchivedCluster): Promise<void> => {
+    for (const _ of deadPieces) await scrubber.step(store, deadPieces, own, (nowMs += HOUR_MS));
+  };
+  await pass(live);
+  expect(scrubber.warnings).toEqual([expect.stringContaining("cold storage")]);
+  expect(await dead.problems()).toContain(`${path} is marked as damaged.`);
+  await expect(pass(dead)).rejects.toThrow("cold storage");
+  store.cold = [];
+  await pass(live);
+  expect(scrubber.warnings).toEqual([]);
+});
