@@ -62,7 +62,7 @@ RUN chmod -R u=rwX,go=rX . && chmod 755 bin/*
 
 FROM ${NODE_IMAGE} AS synod
 LABEL org.opencontainers.image.title="synod" \
-  org.opencontainers.image.description="Paxos you can deploy: member, controller and the jobs of the chart" \
+  org.opencontainers.image.description="Paxos you can deploy: member, controller and command line" \
   org.opencontainers.image.licenses="Apache-2.0"
 # A new named volume gets the owner and the mode of the folder that it is mounted on. Platforms that choose the user id,
 # such as OpenShift, run it in group 0.

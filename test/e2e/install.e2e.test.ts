@@ -92,7 +92,7 @@ describe("helm install, upgrade and rollback", () => {
       printed.push(await run("sh", ["-c", command], { timeoutMs: 120_000 }).catch(String));
     const expected = [
       /condition met/,
-      /The cluster matches its spec/,
+      /All members run the current spec/,
       /^NAME.*3\/3/s,
       /^(?!CommandError)/,
       /^hello/,

@@ -101,7 +101,11 @@ describe.each(HELMS)("%s, with synod as a dependency of an application", (progra
     await deploy({ security: { access }, storage: { whenScaled: "Delete" } });
     await kubectl("patch", "synod", NAME, "--type=merge", '-p={"spec":{"replaceAfterSeconds":600}}');
     await release();
-    await adopt({ storage: { whenDeleted: "Retain" }, annotations: { note: "it's $HOME" } });
+    await adopt({
+      storage: { whenDeleted: "Retain" },
+      resources: { limits: { cpu: null } },
+      annotations: { note: "it's $HOME" },
+    });
     const { spec, metadata } = await resource();
     expect(spec).not.toHaveProperty("security");
     expect(spec).toMatchObject({ storage: { whenScaled: "Retain" }, replaceAfterSeconds: 600 });
@@ -127,6 +131,9 @@ describe.each(HELMS)("%s, with synod as a dependency of an application", (progra
     test("does not wait for a stopped cluster to serve", async () => {
       await deploy({ replicas: 0 }, "--wait");
       await until("the members are gone", 60_000, async () => (await memberUids()) || null);
+      await deploy({ replicas: 0 }, "--wait");
+      // A new PaxosCluster begins with the CRD's default for Ready.
+      await kubectl("delete", "synod", NAME, "--cascade=foreground");
       await deploy({ replicas: 0 }, "--wait");
     });
 

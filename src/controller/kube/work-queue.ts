@@ -14,6 +14,8 @@ export interface WorkQueueOptions {
 }
 
 const BACK_OFF = { firstMs: 250, mostMs: 30_000 };
+/** The longest back-off of a key that was added again during its failed attempt. */
+const RE_ADDED_MS = 1_000;
 
 /**
  * A queue of keys to process. A key is queued at most once and never processed concurrently with itself. If it is added
@@ -102,15 +104,15 @@ export class WorkQueue {
   }
 
   /**
-   * A key that was re-added during a failed attempt also waits for the back-off, because the attempt itself may have
-   * caused the add.
+   * A key that was re-added during a failed attempt also waits, because the attempt itself may have caused the add. But
+   * it waits only briefly, because the add may just as well report an election.
    */
   #retry(key: string): void {
     if (!this.#running) return;
     const { clock } = this.#options;
-    this.#again.delete(key);
+    const mostMs = this.#again.delete(key) ? RE_ADDED_MS : BACK_OFF.mostMs;
     const failures = (this.#failures.get(key) ?? 0) + 1;
     this.#failures.set(key, failures);
-    this.#addLater(key, backOffMs(BACK_OFF, failures, clock.random()));
+    this.#addLater(key, backOffMs({ ...BACK_OFF, mostMs }, failures, clock.random()));
   }
 }

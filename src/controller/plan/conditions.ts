@@ -31,8 +31,10 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   const held = recovering(situation.observed);
   const quorate: Verdict = held === null ? quorateOf(situation) : { status: "False", ...held };
   const [cause] = [...faultsAmong(situation.observed, findings.problems), ...findings.problems];
-  // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true.
-  const ready = situation.desired === 0 && held === null ? null : readyOf(situation, quorate);
+  // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true. Server-side apply can remove the
+  // CRD's default for it only after the controller has written that condition once.
+  const isStopped = situation.desired === 0 && held === null && previousOf("Ready")?.reason !== "NoController";
+  const ready = isStopped ? null : readyOf(situation, quorate);
   const { Reconciling = null, Stalled = null } = progressOf(situation, findings, ready);
   const aspects = {
     Secure: secureOf(situation),

@@ -107,6 +107,8 @@ function reportOnly(situation: Situation): Plan {
 /** Whether nothing is expected to change: no member is down, nothing is in progress, and no problem may clear. */
 function isIdle({ members = [], conditions = [] }: PaxosClusterStatus = {}): boolean {
   const lasting = ["AsExpected", "Stopped", "CannotTell", "PoorlySpread", "PlainClientsAccepted"];
+  // The next pass removes Ready from a stopped cluster.
+  if (conditions.some(({ type, status }) => type === "Ready" && status !== "True")) return false;
   return members.every(({ downSince }) => !downSince) && conditions.every(({ reason }) => lasting.includes(reason));
 }
 

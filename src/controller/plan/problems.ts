@@ -61,11 +61,12 @@ export function problemsOf(situation: Situation): readonly Problem[] {
     ...refusalsOf(situation.observed),
     lostCluster(situation),
     ...foreignVolumes(situation),
+    // The CRD needs its reason VolumesCannotGrow for a rollback, so no failing pod may hide it.
+    rejectedObject(situation),
     ...nodeProblems(situation),
     ...failingMembers(situation),
     ...missingPods(situation),
     ...failingPods(situation),
-    rejectedObject(situation),
     invalidRules(situation),
     skippedRestore(situation),
     ...unmetFields(situation.observed),

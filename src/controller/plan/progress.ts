@@ -12,11 +12,16 @@ export interface Findings {
   readonly applying?: boolean;
 }
 
-const ROLLED_OUT: Verdict = { status: "False", reason: "AsExpected", message: "The cluster matches its spec." };
+const ROLLED_OUT: Verdict = {
+  status: "False",
+  reason: "AsExpected",
+  message: "All members run the current spec, and are ready.",
+};
 
 /**
- * A paused or stopped cluster has neither condition. Any other has exactly one of them: Stalled takes the place of
- * Reconciling, so that `kubectl wait --for=condition=Reconciling=false` succeeds only after a complete roll-out.
+ * A paused or stopped cluster has neither condition, unless its stop is refused. Any other has exactly one of them:
+ * Stalled takes the place of Reconciling, so that `kubectl wait --for=condition=Reconciling=false` succeeds only after
+ * a complete roll-out.
  */
 export function progressOf(
   situation: Situation,
@@ -24,11 +29,15 @@ export function progressOf(
   ready: Verdict | null,
 ): Partial<Record<"Reconciling" | "Stalled", Verdict>> {
   const { paused, replicas } = situation.observed.cluster.spec;
-  if (paused === true || replicas === 0) return {};
+  if (paused === true) return {};
+  const stall = applying ? undefined : problems.find(({ stalls }) => stalls);
+  if (replicas === 0) {
+    const isRefused = stall !== undefined && (situation.observed.statefulSet?.replicas ?? 0) > 0;
+    return isRefused ? { Stalled: { status: "True", ...stall } } : {};
+  }
   const unfinished =
     progress ?? outdatedPods(situation) ?? (ready?.status === "False" ? inProgress(ready.message) : null);
   if (unfinished === null) return { Reconciling: ROLLED_OUT };
-  const stall = applying ? undefined : problems.find(({ stalls }) => stalls);
   return stall === undefined
     ? { Reconciling: { status: "True", ...unfinished } }
     : { Stalled: { status: "True", ...stall } };

@@ -72,7 +72,7 @@ async function runActions(options: CarryOutOptions, observed: Observed, actions:
         // The namespace of a client often does not exist yet. That is no failure of the cluster.
         outcome.notices.push(cannotShare(observed.cluster, action.namespace, asSentence(error.serverMessage)));
       } else if (error instanceof KubeError && isOutcome(error, "invalid", "forbidden", "webhookFailed")) {
-        outcome.rejection = rejection = { message: error.serverMessage, permanent: error.outcome !== "webhookFailed" };
+        outcome.rejection = rejection = { message: error.serverMessage, permanent: !mayClear(error) };
         outcome.errors.push(error);
       } else {
         reportFailure(options, action, error);
@@ -81,6 +81,14 @@ async function runActions(options: CarryOutOptions, observed: Observed, actions:
     }
   }
   outcome.rejection = rejection;
+}
+
+/**
+ * Whether a rejection can end without a person: a webhook restarts, quota becomes free, or a token is renewed. The API
+ * server names a quota only in its message.
+ */
+function mayClear({ outcome, serverMessage }: KubeError): boolean {
+  return outcome === "webhookFailed" || (outcome === "forbidden" && /\bquota: |Unauthorized/.test(serverMessage));
 }
 
 function reportFailure({ onEvent }: CarryOutOptions, { type }: Action, error: unknown): void {

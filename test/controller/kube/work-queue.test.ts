@@ -106,6 +106,17 @@ describe("the work queue", () => {
     expect(keys()).toEqual(["a", "a"]);
   });
 
+  it("delays a key that was added during a failed attempt by at most a second, however often it has failed", async () => {
+    queue.add("a");
+    for (let attempt = 0; attempt < 10; attempt++) {
+      queue.add("a");
+      jobs[attempt]?.fail();
+      await settled();
+      clock.advance(1_000);
+      expect(jobs).toHaveLength(attempt + 2);
+    }
+  });
+
   it("stops once the keys in progress are done, and forgets the waiting ones", async () => {
     for (const key of ["a", "b", "c"]) queue.add(key);
     let stopped = false;

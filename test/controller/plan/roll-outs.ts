@@ -89,6 +89,13 @@ export const ROLL_OUTS: readonly (readonly [string, Observed, string, string, st
     "InvalidImageName",
   ],
   ["Kubernetes rejects the spec", rejected(true), "Stalled=True", "Degraded", "no way"],
+  [
+    "Kubernetes rejects the spec while a member crashes",
+    { ...stuckAt(CRASHES), rejection: rejected(true).rejection },
+    "Stalled=True",
+    "Degraded",
+    "no way",
+  ],
   ["an admission webhook is down", rejected(false), "Reconciling=True", "Degraded", "no way"],
   ["a privilege is refused", observe({ spec: PRIVILEGED }), "Stalled=True", "Degraded", "controller.allow"],
   ["a name is taken", observe({}, { objects: FOREIGN_SERVICE }), "Stalled=True", "Degraded", "Service/demo"],
@@ -115,6 +122,13 @@ export const ROLL_OUTS: readonly (readonly [string, Observed, string, string, st
     "data is gone",
   ],
   ["the cluster is paused", observe({ spec: { paused: true } }, OLD_OBJECTS), "", "Suspended", ""],
+  [
+    "a stop is refused",
+    observe({ spec: { ...PRIVILEGED, replicas: 0 }, replicas: 3 }),
+    "Stalled=True",
+    "Degraded",
+    "controller.allow",
+  ],
   ["the cluster stops", observe({ spec: { replicas: 0 }, replicas: 3 }), "", "Suspended", ""],
   [
     "the cluster is stopped",

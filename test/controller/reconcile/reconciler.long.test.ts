@@ -245,23 +245,22 @@ describe("the reconciler", () => {
     },
   );
 
-  it("reports an admission webhook that does not answer", async () => {
+  it.each([
+    ["Reconciling", 500, 'Internal error occurred: failed calling webhook "policy.test": connection refused'],
+    ["Reconciling", 403, 'services "x" is forbidden: exceeded quota: small, requested: services=1'],
+    ["Reconciling", 403, 'services "x" is forbidden: status unknown for quota: small, resources: services'],
+    ["Reconciling", 401, "Unauthorized"],
+    ["Stalled", 403, 'admission webhook "policy.test" denied the request: no Services'],
+  ])("is %s if the API server answers an apply with %i %s", async (type, status, message) => {
     const reconciler = await fixture.settle();
-    const message = 'Internal error occurred: failed calling webhook "policy.test": connection refused';
     fixture.server.fault = ({ method, path }) =>
-      method === "PATCH" && path.endsWith("/services/x")
-        ? { status: 500, body: { kind: "Status", reason: "InternalError", message } }
-        : null;
+      method === "PATCH" && path.endsWith("/services/x") ? { status, body: { kind: "Status", message } } : null;
     fixture.server.remove(`${CORE}/services`, "x");
-    await expect(reconciler.pass("n/x")).rejects.toMatchObject({ outcome: "webhookFailed" });
-    await expect(reconciler.pass("n/x")).rejects.toMatchObject({ outcome: "webhookFailed" });
-    expect(fixture.cluster.status?.conditions).toContainEqual(
-      expect.objectContaining({
-        type: "Degraded",
-        reason: "SpecRefused",
-        message: expect.stringContaining(message),
-      }),
-    );
+    await expect(reconciler.pass("n/x")).rejects.toThrow(message);
+    await expect(reconciler.pass("n/x")).rejects.toThrow(message);
+    const said = { status: "True", message: expect.stringContaining(message) };
+    for (const expected of [{ type }, { type: "Degraded", reason: "SpecRefused" }])
+      expect(fixture.cluster.status?.conditions).toContainEqual(expect.objectContaining({ ...expected, ...said }));
   });
 
   it.each([

@@ -24,8 +24,16 @@ The spec of the PaxosCluster, as JSON. Values that are not set are left out, so 
 {{- end -}}
 {{- $_ = set $values "podAnnotations" (mergeOverwrite $annotations ($values.podAnnotations | default dict)) -}}
 
+{{- include "synod.removeNulls" $values -}}
 {{- range $key, $value := $values -}}
-{{- if has (toJson $value) (list "null" `""` "{}" "[]") }}{{ $_ = unset $values $key }}{{ end -}}
+{{- if has (toJson $value) (list `""` "{}" "[]") }}{{ $_ = unset $values $key }}{{ end -}}
 {{- end -}}
 {{ toJson $values }}
+{{- end }}
+
+{{/* Removes nulls from a map at any depth, as in `limits: {cpu: null}`. The API server would drop them, so the live object would always differ. */}}
+{{- define "synod.removeNulls" -}}
+{{- range $key, $value := . -}}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $ $key }}{{ else if kindIs "map" $value }}{{ include "synod.removeNulls" $value }}{{ end -}}
+{{- end -}}
 {{- end }}
