@@ -176,9 +176,11 @@ async function restore(file: string, member: RestoreFlags): Promise<void> {
   const keepRules = (rules: readonly unknown[]) => installRules(member.keyFolder, rules).then(narrator.say);
   const restored = await restoreMember(file, { ...member, point: member, keepRules }, narrator);
   if (restored === null) return void process.stdout.write(nextSteps(member));
-  const { facts, state, made, highestRevision } = restored;
-  if (highestRevision !== undefined && member.peers !== undefined && member.revision === undefined)
-    narrator.say(`The archive may still grow, so restore the other members with --revision ${facts.revision}.`);
+  const { facts, state, made, history } = restored;
+  if (history !== undefined && member.peers !== undefined && member.revision === undefined)
+    narrator.say(
+      `The archive may still grow, so restore the other members with --cluster ${history} --revision ${facts.revision}.`,
+    );
   const steps = nextSteps(member, facts.rules === undefined ? "" : " --secure");
   if (made === null) return void process.stdout.write(steps);
   process.stdout.write(

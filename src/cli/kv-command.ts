@@ -85,6 +85,7 @@ function revertCommand(): Command {
         "archive",
       ]),
     )
+    .option("--if-cluster <id>", "fail unless the endpoint leads to this cluster; printed commands have this option")
     .option("--only-deleted", "only bring back keys that are missing now")
     .option("--all-keys", "allow the empty prefix")
     .option("--limit <count>", "show this many keys for each kind of difference", parsePositive, 10)

@@ -61,8 +61,9 @@ async function recover({ data, address, peers, machine, archive, ...flags }: Rec
       drawClusterId,
       confirm: async (plan) => {
         report(null);
-        const seen = archive === undefined ? undefined : await readEnd(archive, plan.cluster);
-        process.stdout.write(describe(plan, archiveRisks(plan, seen?.facts.revision)));
+        const warnings: string[] = [];
+        const seen = archive === undefined ? undefined : await readEnd(archive, plan.cluster, warnings);
+        process.stdout.write(describe(plan, [...archiveRisks(plan, seen?.facts.revision), ...warnings]));
         await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS));
         await confirm("Create the new cluster?", flags);
         report("writing the data folder");
@@ -79,9 +80,10 @@ async function recover({ data, address, peers, machine, archive, ...flags }: Rec
   );
 }
 
-/** Reads the last state that an archive has of a cluster. */
-function readEnd(archive: string, cluster: string): ReturnType<typeof readBackup> {
-  return readBackup(archive, { cluster }, narrator).catch((error: unknown) => {
+/** Reads the last state that an archive has of a cluster. It adds to `warnings`, for example if a later cluster exists. */
+function readEnd(archive: string, cluster: string, warnings: string[]): ReturnType<typeof readBackup> {
+  const warn = (line: string): void => void warnings.push(line);
+  return readBackup(archive, { cluster }, { ...narrator, warn }).catch((error: unknown) => {
     if (!(error instanceof SynodError)) throw error;
     throw new SynodError(
       error.code,

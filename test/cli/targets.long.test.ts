@@ -146,6 +146,8 @@ describe("a line that staging has printed", () => {
     const person = await atWork();
     const [line, before] = [await print(person), await pairsOf(production)];
     const refusal = await person.run(`env ${PRODUCTION} ${line}`, 1);
+    if (!line?.includes("--undo"))
+      expect(await person.run(`env ${PRODUCTION} ${line} --archive empty`, 1)).toBe(refusal);
     expect(refusal).toMatch(new RegExp(`^SYNOD_ERR_OTHER_CLUSTER.*${ids.staging}.*${ids.production}`));
     expectOwnOptions("kv revert", refusal);
     expect(await pairsOf(production)).toEqual(before);
@@ -181,6 +183,18 @@ it("recovers no folder against the archive of other clusters, and advises only i
   const refusal = await person.run(`synod recover --data new --archive ${archive} --yes`, 1);
   expect(refusal).toMatch(/nothing of cluster .* leave out --archive/);
   expectOwnOptions("recover", refusal);
+});
+
+it("names the later cluster that a restore or a recovery of an earlier one leaves out", async () => {
+  const [person, { archive, lost, fresh }] = [await atWork(), await reinstalled()];
+  await fresh.choose();
+  const restored = await person.run(`synod backup restore ${archive} --cluster ${lost.cluster} ${NEW_MEMBER}`);
+  expect(restored).toContain(`Warning: This leaves out cluster ${fresh.cluster} (last write: revision 3 `);
+  const cluster = /Created cluster (\w+)/.exec(restored)?.[1];
+  await Object.assign(new ArchivedCluster(lost.store), { cluster }).archive("Bs");
+  expect(await person.run(`synod recover --data new --archive ${archive}`, 1)).toMatch(
+    new RegExp(`At risk:[^]*- This leaves out cluster ${fresh.cluster}`),
+  );
 });
 
 it("works with a warning while the files of a dead cluster are unreadable", async () => {

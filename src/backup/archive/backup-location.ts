@@ -7,8 +7,8 @@ import { BackupFolder } from "../files/backup-folder.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { problemsOf, readCatalog, relisting, unreadableIn } from "./catalog.ts";
-import { endsSeen, noRestorePoint } from "./choose-history.ts";
-import { choosePoint, hasOptions, type Point } from "./choose-point.ts";
+import { CHOOSE_ONE, describeHistory, endsSeen, leftOutBy, noRestorePoint } from "./choose-history.ts";
+import { choosePoint, type Point } from "./choose-point.ts";
 import { readStored, replay } from "./replay.ts";
 import { reading } from "../files/local-files.ts";
 
@@ -53,12 +53,14 @@ export async function readArchive(store: BackupStore, point: Point, narrator = S
   narrator.say(`Chose revision ${revision} of cluster ${history.id}.`);
   if (revision < history.end.revision)
     narrator.say(`This leaves out the changes up to revision ${history.end.revision}.`);
+  for (const other of leftOutBy(catalog, history))
+    narrator.warn(`This leaves out cluster ${await describeHistory(catalog, other)}, which has no successor.`);
   for (const problem of [...problemsOf(history), ...unreadableIn(catalog)]) narrator.warn(problem);
   return {
     ...(await replay(catalog, chosen, narrator)),
     history: history.id,
     highestRevision: Math.max(...catalog.histories.map(({ end }) => end.revision)),
-    archive: { ends: endsSeen(catalog, history), withOptions: hasOptions(point) },
+    archive: { ends: endsSeen(catalog, history), byClusterId: point.cluster !== undefined },
   };
 }
 
@@ -88,8 +90,9 @@ async function readFile(location: string, narrator: Narrator): Promise<ReadBacku
 
 function requirePoint(backup: ReadBackup, point: Point): ReadBackup {
   const { revision, cluster } = backup.facts;
-  if ((point.revision ?? revision) === revision && (point.cluster ?? cluster) === cluster && point.timeMs === undefined)
-    return backup;
+  if ((point.cluster ?? cluster) !== cluster)
+    throw noRestorePoint(`This backup has nothing of cluster ${point.cluster}. ${CHOOSE_ONE}: ${cluster}.`);
+  if ((point.revision ?? revision) === revision && point.timeMs === undefined) return backup;
   throw noRestorePoint(
     `This backup has only revision ${revision} of cluster ${cluster}. Other points need an archive.`,
   );

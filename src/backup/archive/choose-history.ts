@@ -8,7 +8,7 @@ import { loggedAt, readSegment } from "./segment.ts";
 /** A choice is one empty file for each history that it replaces: `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`. */
 const CHOICE = /^(\d{1,15})-([0-9a-f.]{34,39})-replaces-([0-9a-f.]{34,39})-(\d{1,16})\.choice$/;
 
-const CHOOSE_ONE = "Choose one with --cluster";
+export const CHOOSE_ONE = "Choose one with --cluster";
 
 /** A record that one history succeeds another. It holds until the other changes a key beyond `revision`. */
 interface Succession {
@@ -32,6 +32,11 @@ export function candidatesOf(catalog: Catalog, records = validRecords(catalog)):
   const reached = new Set(left.map(idOf));
   for (const id of reached) for (const { successor, other } of records) if (successor === id) reached.add(other);
   return used.filter((each) => left.includes(each) || !reached.has(idOf(each)));
+}
+
+/** The histories whose writes a restore of `source` would lose, and that nobody has decided against. */
+export function leftOutBy(catalog: Catalog, source: History | null): History[] {
+  return candidatesOf(catalog).filter((each) => each !== source && !isUnused(each));
 }
 
 /** Judges one history by the records. */

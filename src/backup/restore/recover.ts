@@ -119,7 +119,7 @@ async function prepare(options: RecoverOptions, old: FolderContents): Promise<Re
 
 /** A person compares a folder with one history of an archive, and so chooses against no other. */
 export function comparedIn({ ends }: SeenArchive): SeenArchive {
-  return { ends: ends.slice(0, 1), withOptions: false };
+  return { ends: ends.slice(0, 1), byClusterId: false };
 }
 
 /** Writes a complete data folder with an old member's state. Its ballots start above every round that it has seen. */

@@ -38,14 +38,6 @@ export async function* keysInState(state: StoreState, range = ALL_KEYS): Keys {
   return { revision: state.revision };
 }
 
-/** Refuses to put keys of one cluster into another. `step` is how to do that on purpose. */
-export function otherCluster(source: string, target: string, step: string): SynodError {
-  return new SynodError(
-    "SYNOD_ERR_OTHER_CLUSTER",
-    `This revert is meant for cluster ${source}, but the endpoint leads to cluster ${target}. Nothing was changed. To copy the keys on purpose, ${step}.`,
-  );
-}
-
 interface Sources {
   readonly client: RawClient;
   /** The id of the running cluster. */
@@ -87,8 +79,7 @@ export async function savePast(path: string, sources: Sources, asked: PointFlags
       narrator.say(gone);
     }
   }
-  if (inJob === undefined && point.cluster !== cluster)
-    throw otherCluster(point.cluster, cluster, "name that cluster's archive with --archive");
-  if (inJob === undefined) throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--time needs --archive or --kubernetes.");
+  if (inJob === undefined)
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--time and --cluster need --archive or --kubernetes.");
   await narrator.progress("reading the archive", (report) => saveKeys(path, inJob(point, report))).catch(keepCopy);
 }

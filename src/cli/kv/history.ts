@@ -18,7 +18,7 @@ export async function history(
   const { oldest, total, shown } = await withProgress("reading the history", (report) =>
     recentChanges(client, rangeOf(prefix), flags.limit, report),
   );
-  const revert = revertLine(command, prefix, "--revision", "BEFORE", "--cluster", await clusterOf(client));
+  const revert = revertLine(command, prefix, "--revision", "BEFORE", "--if-cluster", await clusterOf(client));
   const rows = shown.map(({ revision, counts: { deleted, changed, created }, firstKey }) =>
     [revision, revision - 1, deleted, changed, created, showBytes(firstKey)].map(String),
   );

@@ -11,7 +11,7 @@ import { keysToReplace } from "../../backup/revert/difference.ts";
 import { readKeys, saveKeys, type Source } from "../../backup/revert/key-file.ts";
 import { Preview } from "../../backup/revert/preview.ts";
 import { RevertFolder } from "../../backup/revert/revert-folder.ts";
-import { keysInCluster, otherCluster, savePast } from "../../backup/revert/sources.ts";
+import { keysInCluster, savePast } from "../../backup/revert/sources.ts";
 import { type RevertFiles, writeBack } from "../../backup/revert/write-back.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
 import type { KubernetesFlags } from "../../controller/pods/connect-to-pods.ts";
@@ -29,6 +29,7 @@ const { say } = narrator;
 interface RevertFlags extends GuardFlags, PointFlags, Partial<KubernetesFlags> {
   readonly archive?: string;
   readonly undo?: string;
+  readonly ifCluster?: string;
   readonly onlyDeleted?: true;
   readonly allKeys?: true;
   readonly limit: number;
@@ -45,7 +46,9 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   await client.read({ ...rangeOf(prefix), type: "range", revision: 0, limit: 1, only: "count" }, {});
   const { clusterLeft } = client;
   const cluster = await clusterOf(client);
-  const request = [cluster, prefix, revision, time, archive, flags.cluster ?? cluster, undo];
+  if ((flags.ifCluster ?? cluster) !== cluster)
+    throw otherCluster(flags.ifCluster, cluster, "Check --endpoint, SYNOD_ENDPOINT and your Kubernetes context.");
+  const request = [cluster, prefix, revision, time, archive, flags.cluster, undo];
   await using folder = await RevertFolder.open(flags.folder, request).catch(orAdvise(OUTSIDE_THE_POD));
   if (undo === undefined) {
     if (archive !== undefined) collectUnderPressure(availableBytes());
@@ -72,6 +75,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   say(
     `This puts ${undo === undefined ? keys : "the replaced keys"} back as they were at revision ${preview.sources.past.revision}, in cluster ${cluster}.`,
   );
+  if (flags.cluster?.startsWith(cluster) === false) say(`The keys come from another cluster, ${flags.cluster}.`);
   for (const line of preview.lines()) say(line);
   if (preview.writes === 0) say("There is nothing to revert.");
   else {
@@ -104,7 +108,14 @@ function requireUndoFile(file: string, { cluster: source }: Source, target: stri
     throw badRequest(`${file} has no values that a revert has replaced. For an export, use \`synod kv import\`.`);
   if (source === (flags.cluster ?? target)) return;
   if (source === target) throw badRequest(`${file} comes from cluster ${source}. Leave out --cluster.`);
-  throw otherCluster(source, target, `add --cluster ${source}`);
+  throw otherCluster(source, target, `To copy the keys on purpose, add --cluster ${source}.`);
+}
+
+function otherCluster(meant: string | undefined, target: string, advice: string): SynodError {
+  return new SynodError(
+    "SYNOD_ERR_OTHER_CLUSTER",
+    `This revert is meant for cluster ${meant}, but the endpoint leads to cluster ${target}. Nothing was changed. ${advice}`,
+  );
 }
 
 async function compare(

@@ -56,7 +56,7 @@ async function deletePrefix(prefix: string, flags: WriteFlags, command: Command)
   print({ revision, deleted }, flags, ` (deleted ${count(deleted, "key")})`);
   if (deleted === 0 || flags.json === true) return;
   // The revision means something else in any other cluster. If the id is unknown, the delete has still succeeded.
-  const point = ["--revision", String(revision - 1), "--cluster", await clusterOf(raw).catch(() => "ID")];
+  const point = ["--revision", String(revision - 1), "--if-cluster", await clusterOf(raw).catch(() => "ID")];
   process.stderr.write(`To undo this: ${undoLine(command, prefix, ...point, "--only-deleted")}\n`);
 }
 

@@ -106,7 +106,7 @@ function failures(observed: Observed): readonly Problem[] {
   if (fault === undefined) return [];
   const retry = `"kubectl delete job -n ${cluster.metadata.namespace} ${metadata?.name}" tries again at once.`;
   const next = fault.startsWith("SYNOD_ERR_ALREADY_BOOTSTRAPPED")
-    ? `To restore it anyway, run ${restoreCommand(cluster, "restoreFrom")}.`
+    ? `To restore spec.restoreFrom anyway, run ${restoreCommand(cluster, "restoreFrom")}.`
     : `The restore is repeated until it works. ${retry}`;
   // The job's errors name the options of `synod backup restore`. Here, those are fields of the spec.
   const cause = fault.replaceAll(/--(cluster|revision)\b/g, "spec.restoreFrom.$1");

@@ -117,8 +117,11 @@ describe("the points of one cluster", () => {
     const a = new ArchivedCluster();
     const file = a.store.locate((await a.write(2).backup()).name);
     await readBackup(file, { revision: 3, cluster: a.cluster });
-    for (const point of [{ revision: 2 }, hour(9), { cluster: "b".repeat(32) }])
+    for (const point of [{ revision: 2 }, hour(9)])
       await expect(readBackup(file, point)).rejects.toMatchObject(refusal("only revision 3"));
+    await expect(readBackup(file, { cluster: "b".repeat(32) })).rejects.toMatchObject(
+      refusal("nothing of cluster b+. Choose one with --cluster: a"),
+    );
   });
 });
 

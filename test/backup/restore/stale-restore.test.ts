@@ -68,9 +68,23 @@ it("refuses a revision of an ancestor that no id names", async () => {
   await expect(refuseStaleRestore(first.store.locate(""), { revision: 3 })).rejects.toMatchObject(refusal(second));
 });
 
-it("restores another source only while the cluster's own archive is empty", async () => {
+it("takes production's id after a drill of an earlier point, until a person replaces production", async () => {
+  const production = new ArchivedCluster();
+  await production.archive("Bs");
+  const drill = await production.successor("b", { revision: 2 });
+  await drill.archive("Bs");
+  await production.archive("s");
+  const check = () => refuseStaleRestore(production.store.locate(""), { cluster: production.cluster });
+  await check();
+  await drill.choose();
+  await expect(check()).rejects.toMatchObject(refusal(drill));
+});
+
+it("restores another source only while no cluster in its own archive has had a key", async () => {
   const own = new ArchivedCluster();
   await refuseStaleRestore(own.store.locate(""), {});
   await own.archive("B");
+  await refuseStaleRestore(own.store.locate(""), {});
+  await own.archive("s");
   await expect(refuseStaleRestore(own.store.locate(""), {})).rejects.toMatchObject(refusal(own));
 });

@@ -19,7 +19,7 @@ it("reverts to a time in the archive, and refuses the archive of another cluster
     await site.roundTrip();
     const line = "synod kv revert p/ --yes";
     expect(await person.run(`${line} --revision ${revision - 1}`, 1)).toMatch(/^SYNOD_ERR_COMPACTED.*--archive/);
-    expect(await person.run(`${line} --time ${time}`, 1)).toContain("needs --archive");
+    expect(await person.run(`${line} --time ${time}`, 1)).toContain("need --archive");
     expect(await person.run(`${line} --time ${time} --archive ${archive}`)).toContain(
       `Chose revision ${revision - 1} `,
     );

@@ -122,7 +122,8 @@ async function compareArchive(
     );
     const newer = `The archive is newer than ${best.member}: it has ${describe(end)}. ${restoreCommand(cluster)} would lose less.`;
     // The revisions of a successor lie above those of its ancestors.
-    return { risks: end.revision > best.revision ? [newer] : [], ...(end.compared && { compared: end.compared }) };
+    const risks = [...(end.revision > best.revision ? [newer] : []), ...end.warnings];
+    return { risks, ...(end.compared && { compared: end.compared }) };
   } catch (error) {
     if (!(error instanceof SynodError)) throw error;
     return { risks: [`The archive may be newer, but it could not be read. ${withoutClusterOption(error)}`] };

@@ -33,8 +33,8 @@ export interface ArchivedEnd {
 export interface SeenArchive {
   /** The new cluster succeeds these. The history that its state came from is the first. */
   readonly ends: readonly ArchivedEnd[];
-  /** Whether somebody named a revision, a time or a cluster. */
-  readonly withOptions: boolean;
+  /** Whether the restore was given a cluster id, as with `--cluster`. */
+  readonly byClusterId: boolean;
   /** The cluster that a person has stopped and replaced with the new one. */
   readonly replaces?: string;
 }
@@ -78,8 +78,8 @@ const end = object<ArchivedEnd>({ cluster: readId, branch: integer, revision: in
   "revision",
 ]);
 export const readSeenArchive = object<SeenArchive>(
-  { ends: listOf(end, MAX_ANCESTORS), withOptions: boolean, replaces: readId },
-  ["ends", "withOptions"],
+  { ends: listOf(end, MAX_ANCESTORS), byClusterId: boolean, replaces: readId },
+  ["ends", "byClusterId"],
 );
 
 export const readOrigin = titled(
