@@ -3,7 +3,7 @@ import { DEFAULT_RANGE_LIMIT } from "../base/defaults.ts";
 import { EXIT_CODES_HELP } from "./exit-codes.ts";
 import { get } from "./kv/get.ts";
 import { yesOption } from "./question.ts";
-import { withPoint } from "./restore-point.ts";
+import { parseClusterId, withPoint } from "./restore-point.ts";
 import { withEndpoint } from "./shared-options.ts";
 import { parseCount, parseIdempotencyKey, parseLease, parsePeriod, parsePositive } from "./value-parsers.ts";
 
@@ -85,7 +85,11 @@ function revertCommand(): Command {
         "archive",
       ]),
     )
-    .option("--if-cluster <id>", "fail unless the endpoint leads to this cluster; printed commands have this option")
+    .option(
+      "--if-cluster <id>",
+      "fail unless the endpoint leads to this cluster; printed commands have this option",
+      parseClusterId,
+    )
     .option("--only-deleted", "only bring back keys that are missing now")
     .option("--all-keys", "allow the empty prefix")
     .option("--limit <count>", "show this many keys for each kind of difference", parsePositive, 10)

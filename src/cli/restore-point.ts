@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { ID_PATTERN } from "../paxos/ids.ts";
 import { parsePositive } from "./value-parsers.ts";
 
 /** Adds the options that choose a point in an archive. */
@@ -27,4 +28,9 @@ function parseTime(text: string): string {
 export function parseHistoryId(text: string): string {
   if (/^[0-9a-f]{32}(\.[1-9]\d{0,5})?$/.test(text)) return text;
   throw new InvalidArgumentError("Give an id that `synod backup list` shows.");
+}
+
+export function parseClusterId(text: string): string {
+  if (ID_PATTERN.test(text)) return text;
+  throw new InvalidArgumentError("Give the id that `synod status` shows.");
 }
