@@ -35,12 +35,12 @@ it("gets the status of a member that is 300 ms away, which takes four round trip
   expect(await new MemberCalls(KEYS).status(member.url)).toMatchObject({ name: "x-0" });
 });
 
-it("gives up on a frozen member after a second", async () => {
+it("gives up on a frozen member after two seconds", async () => {
   const frozen = createServer((socket) => void socket.on("error", () => {}).resume()).listen(0, "127.0.0.1");
   onTestFinished(() => void frozen.close());
   await once(frozen, "listening");
   const elapse = holdTimeouts();
-  frozen.on("connection", () => elapse(1_000));
+  frozen.on("connection", () => elapse(2_000));
   const status = new MemberCalls(KEYS).status(`http://127.0.0.1:${(frozen.address() as AddressInfo).port}`);
   await expect(status).rejects.toMatchObject({ code: "SYNOD_ERR_UNREACHABLE" });
 });
