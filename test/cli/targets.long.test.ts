@@ -230,6 +230,16 @@ it("works with a warning while the files of a dead cluster are unreadable", asyn
   await person.run(`${unprivileged} backup choose ${archive} --cluster ${cluster} --yes`);
   expect(await person.run(`${unprivileged} backup check ${archive} --cluster ${lost.cluster}`, 1)).toContain("EACCES");
   expect(await person.run(`${unprivileged} backup forget`)).toContain(`has forgotten ${archive}`);
+
+  // The cluster does need its own full backup.
+  const [own = ""] = globSync(`${archive}/${cluster}*.backup`);
+  chmodSync(own, 0);
+  const failing = person.start(`${unprivileged} backup run ${archive}`);
+  await failing.says(/Cannot|would not give/);
+  await end(failing, "SIGKILL");
+  expect(failing.output).toMatch(/Cannot keep a full backup.*EACCES/);
+  await person.run(`${unprivileged} backup check ${archive}`, 1);
+  chmodSync(own, 0o600);
   await end(member);
   await person.run(`${unprivileged} recover --data live --archive ${archive} --yes`);
 });

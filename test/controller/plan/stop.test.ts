@@ -34,6 +34,20 @@ describe("spec.replicas: 0", () => {
     expect(message(stopped, "Ready")).toBeUndefined();
   });
 
+  it("overwrites the CRD's default for Ready once, because server-side apply could not remove it otherwise", () => {
+    const unseen = {
+      type: "Ready",
+      status: "Unknown",
+      reason: "NoController",
+      message: "",
+      lastTransitionTime: "",
+    } as const;
+    const created = observe({ spec: STOP, status: { conditions: [unseen] } }, { claims, configuration: null });
+    expect(condition(created, "Ready")).toBe("False Stopped");
+    expect(plan(created).againMs).not.toBeNull();
+    expect(message(later(created, 0), "Ready")).toBeUndefined();
+  });
+
   it("bootstraps nothing", () => {
     expect(planned(observe({ spec: STOP }, { bootstrap: null, configuration: null }))).toEqual([]);
   });
