@@ -16,7 +16,7 @@ export interface CarryOutOptions extends ActorOptions {
   readonly onCondition: (condition: Condition) => void;
 }
 
-/** What became of a plan. */
+/** The results of carrying out a plan. */
 export interface Outcome {
   readonly done: Action[];
   readonly notices: Notice[];
