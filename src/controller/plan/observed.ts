@@ -246,7 +246,7 @@ export interface Observed {
   readonly sharedConnect?: SharedConnect | null;
   /**
    * The API server's message for the last action that it rejected for this generation; null once a pass has succeeded.
-   * A rejection is not `permanent` if an admission webhook only failed to answer.
+   * A rejection is not `permanent` if it can end without a person, as with a silent webhook or a full quota.
    */
   readonly rejection: { readonly message: string; readonly permanent: boolean } | null;
   readonly recentWrites?: RecentWrites;
