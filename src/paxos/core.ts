@@ -56,7 +56,7 @@ export interface CoreOptions {
   readonly applied?: AppliedPrefix;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
-  /** Whether a leader sends new entries at once only to a quorum. See `Thrift`. Default: false. */
+  /** Whether a leader sends new entries at once only to a quorum. See `Thrift`. Members always do; lessons do not. */
   readonly thrifty?: boolean;
   /**
    * The first nonce of this boot. It is random, so a late response to a message from the previous boot matches nothing.

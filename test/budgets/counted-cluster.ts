@@ -8,7 +8,6 @@ import type { FileHandle, FileSystem } from "../../src/engine/storage/interface.
 import { twoStepWriter } from "../../src/engine/storage/disk/two-step-writer.ts";
 import { drainPromises } from "../../src/simulation/simulator/drain-promises.ts";
 import { Network } from "../../src/simulation/simulator/network.ts";
-import type { ProcessClock } from "../../src/simulation/simulator/process-clock.ts";
 import { type StoreComputer, storeProgram } from "../../src/simulation/simulator/store-program.ts";
 import { World } from "../../src/simulation/simulator/world.ts";
 import type { StoreState } from "../../src/store/store-state.ts";
@@ -101,26 +100,14 @@ export class CountedCluster {
       this.#counts.sent += bytes.length;
       return links.send(to, bytes, ...rest);
     };
-    this.#countTimers(parts.clock as ProcessClock);
-    return { ...parts, links: { ...links, send }, passesIdleTicks: true };
+    this.#countTimers(parts.clock);
+    return { ...parts, links: { ...links, send } };
   }
 
-  /**
-   * Gives the clock plain timers, as in a real process, so that only the member decides which ticks it leaves out. The
-   * storage has this clock already, so it is changed in place.
-   */
-  #countTimers(clock: ProcessClock): void {
-    const after = clock.after.bind(clock);
-    clock.after = (ms, task) => after(ms, this.#counted("timers", task));
-    clock.every = (ms, task) => {
-      const fire = (): void => {
-        cancel = clock.after(ms, fire);
-        task();
-      };
-      let cancel = clock.after(ms, fire);
-      return () => cancel();
-    };
-    Object.assign(clock, { schedule: clock.after });
+  /** The storage has this clock already, so it is changed in place. Its periodic timers are made of single ones. */
+  #countTimers(clock: Clock): void {
+    const schedule = clock.schedule.bind(clock);
+    clock.schedule = (ms, task) => schedule(ms, this.#counted("timers", task));
   }
 
   #countedFiles(files: FileSystem): FileSystem {

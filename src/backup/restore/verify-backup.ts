@@ -8,13 +8,12 @@ import { StoreMember } from "../../store/member/store-member.ts";
 import type { Result } from "../../store/results.ts";
 import { STORE, type StoreState } from "../../store/store-state.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import { replay } from "../../engine/member/apply/replay.ts";
 import type { MemberObserver, PeerLinks } from "../../engine/member/member-parts.ts";
 import { restoreBackup } from "./restore-backup.ts";
 import { openIdle } from "./sole-member.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { drawNonceSeed } from "../../server/process/nonce-seed.ts";
-import { DiskRelay } from "../../engine/member/disk/disk-relay.ts";
+import { bootMember, DiskRelay } from "../../engine/member/boot.ts";
 
 const NAME = "scratch";
 /** The member writes only a few entries, so it need not reserve much space for its log. */
@@ -86,16 +85,17 @@ async function withMember(
   try {
     const { bootstrap } = storage;
     assert(bootstrap !== null, "a restored folder belongs to a cluster");
-    const member = new StoreMember({
+    const parts = {
       storage,
       bootstrap,
-      applier: await replay(storage, STORE, systemClock),
+      machine: STORE,
+      relay: disk,
       links: NO_LINKS,
       clock: systemClock,
       nonceSeed: drawNonceSeed(),
       observer: NO_OBSERVER,
-    });
-    disk.attach(member);
+    };
+    const member = await bootMember<StoreMember>(parts, (all) => new StoreMember(all));
     await use(member).finally(() => member.stop());
   } finally {
     await storage.close();

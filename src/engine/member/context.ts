@@ -61,7 +61,7 @@ export class Context {
   readonly #turn: () => void;
 
   constructor(parts: MemberParts, turn: () => void) {
-    const { storage, bootstrap, applier, clock, nonceSeed, thrifty = false, memory = LARGE_MEMORY } = parts;
+    const { storage, bootstrap, applier, clock, nonceSeed, memory = LARGE_MEMORY } = parts;
     const { machine } = applier.state;
     const { codec = peerCodec(machine) } = parts;
     const { recovered } = storage;
@@ -74,8 +74,7 @@ export class Context {
     this.commands = withEngineCommands(machine.commands);
     this.clock = clock;
     this.tickMs = timings.tickMs;
-    this.restMs =
-      parts.passesIdleTicks === true ? Math.min(timings.electionTimeoutMs * REST_SHARE, MAX_STEP_MS) : this.tickMs;
+    this.restMs = Math.min(timings.electionTimeoutMs * REST_SHARE, MAX_STEP_MS);
     this.plan = memory;
     this.core = new PaxosCore({
       self,
@@ -85,7 +84,7 @@ export class Context {
       applied: applier.handle(),
       timings,
       limits,
-      thrifty,
+      thrifty: true,
       nonceSeed,
       boot: nonceSeed,
     });

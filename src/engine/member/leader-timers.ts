@@ -5,7 +5,7 @@ const RELEASE_MS = 5;
 /** Node may fire a timer up to a millisecond early. With less, it would often beat the next write of a busy client. */
 const ANNOUNCE_MS = 2;
 
-/** The two timers of a leader that are shorter than a tick. Without them, the next tick does their work. */
+/** The two timers of a leader that are shorter than a tick. */
 export class LeaderTimers {
   readonly #context: Context;
   #releasing = false;
@@ -22,17 +22,10 @@ export class LeaderTimers {
     this.#announceSoon();
   }
 
-  /** Call this before each tick. */
-  tick(): void {
-    if (this.#context.clock.schedule === undefined && this.#context.core.holdsBack)
-      this.#context.stepNow({ type: "release" });
-  }
-
   #releaseSoon(): void {
-    const { schedule } = this.#context.clock;
-    if (this.#releasing || !this.#context.core.holdsBack || schedule === undefined) return;
+    if (this.#releasing || !this.#context.core.holdsBack) return;
     this.#releasing = true;
-    schedule(RELEASE_MS, () => {
+    this.#context.clock.schedule(RELEASE_MS, () => {
       this.#releasing = false;
       this.#context.stepNow({ type: "release" });
     });
@@ -46,9 +39,7 @@ export class LeaderTimers {
   #announceSoon(): void {
     const { unannounced, unchosenBytes } = this.#context.core;
     const { revision, hasDeadlines } = this.#context.state;
-    const { schedule } = this.#context.clock;
-    if (unannounced === null || revision === this.#announcedRevision || this.#announcing || schedule === undefined)
-      return;
+    if (unannounced === null || revision === this.#announcedRevision || this.#announcing) return;
     this.#announcing = true;
     const announce = (): void => {
       this.#announcing = false;
@@ -57,6 +48,6 @@ export class LeaderTimers {
       this.#context.stepNow(this.#context.tickAt(this.#context.clock.nowMs()));
     };
     if (hasDeadlines && unchosenBytes === 0) this.#context.clock.defer(announce);
-    else schedule(ANNOUNCE_MS, announce);
+    else this.#context.clock.schedule(ANNOUNCE_MS, announce);
   }
 }

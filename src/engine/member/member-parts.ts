@@ -13,8 +13,8 @@ import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { Clock, EventLoop } from "../../base/time/clock.ts";
 import type { WriteEnd } from "./writes/write.ts";
 
-/** A member's time and randomness. Without `schedule`, work that is due before the next tick waits for that tick. */
-export type MemberClock = EventLoop & Pick<Clock, "nowMs" | "wallMs" | "random"> & Partial<Pick<Clock, "schedule">>;
+/** A member's time and randomness. */
+export type MemberClock = Clock & EventLoop;
 
 /** A member's interface to its peer links. src/engine/transport implements it. */
 export interface PeerLinks {
@@ -101,10 +101,6 @@ export interface MemberParts<S extends ReplicatedState = ReplicatedState> {
   readonly observer: MemberObserver<ResultOf<S>>;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
-  /** As in `CoreOptions`. */
-  readonly thrifty?: boolean;
-  /** The member sleeps until `quietUntilMs`. The simulator's tests show that this changes nothing. */
-  readonly passesIdleTicks?: boolean;
   /** Default: the plan for a large machine. */
   readonly memory?: MemoryPlan;
   /** The space for this member's log and snapshots. Default: no limit. */

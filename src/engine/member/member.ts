@@ -67,7 +67,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#ticker = new Ticker(context.clock, {
       tickMs: context.tickMs,
       restMs: context.restMs,
-      quietUntilMs: () => this.quietUntilMs,
+      quietUntilMs: () => this.#quietUntilMs,
       tick: (nowMs, lateMs) => this.#tick(nowMs, lateMs),
       pass: (atMs) => this.passTick(atMs),
     });
@@ -361,18 +361,14 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#context.logClock.tick(nowMs);
     // Defer the tick until waiting messages are handled, so that a heartbeat that has already arrived beats the
     // election timer.
-    this.#context.clock.defer(() => {
-      this.#leaderTimers.tick();
-      if (!this.#context.stopped) this.#context.stepNow(this.#context.tickAt(nowMs));
-    });
+    this.#context.clock.defer(() => this.#context.stepNow(this.#context.tickAt(nowMs)));
     this.#sweeper.tick(nowMs);
   }
 
   /**
-   * The next time at which a tick can have an effect, if no other input arrives first. A clock can skip the ticks
-   * before it, but must call `passTick` for each of them before the next input.
+   * The next time at which a tick can have an effect, if no other input arrives first.
    */
-  get quietUntilMs(): number {
+  get #quietUntilMs(): number {
     if (this.#context.scheduled || this.#components.writes.routable || this.#components.reads.routable)
       return -Infinity;
     const { lastMs, awakeMs } = this.#context.awake;
@@ -556,10 +552,14 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   /** The length of each bounded queue, by its name in the metrics. */
   queues(): Record<string, number> {
     const { held, waiting } = this.#components.writes.sizes;
+    const { batches, proposals } = this.#components.writes.inFlight;
     return {
       writes: held,
       writesWaiting: waiting,
+      writeBatches: batches,
+      proposals,
       reads: this.#components.reads.held,
+      memberRequests: this.#components.membership.held,
       apply: this.#context.applier.waiting,
       heldMessages: this.#held.size,
     };

@@ -35,13 +35,9 @@ export class Ticker {
     this.#setTimer(this.#lastMs + options.tickMs, options.tickMs);
   }
 
-  get #rests(): boolean {
-    return this.#cancel !== null && this.#options.restMs > this.#options.tickMs;
-  }
-
   /** Passes the ticks that were left out so far. Call this before an input, which must not get an old time. */
   catchUp(): void {
-    if (!this.#rests || this.#dueMs === Infinity) return;
+    if (this.#cancel === null || this.#dueMs === Infinity) return;
     const { tickMs, pass } = this.#options;
     const untilMs = Math.min(this.#clock.nowMs(), this.#dueMs - 2 * EARLY_MS);
     while (this.#lastMs + tickMs <= untilMs) pass((this.#lastMs += tickMs));
@@ -49,7 +45,7 @@ export class Ticker {
 
   /** Call this after each turn. The next tick may now be needed earlier or later. */
   plan(): void {
-    if (!this.#rests) return;
+    if (this.#cancel === null) return;
     const { tickMs, restMs, quietUntilMs } = this.#options;
     const nowMs = this.#clock.nowMs();
     // A tick that is near stays, so a busy member neither moves its timer in each turn nor puts it off forever.
@@ -75,7 +71,7 @@ export class Ticker {
     const nowMs = (this.#lastMs = this.#clock.nowMs());
     const lateMs = Math.max(0, nowMs - this.#dueMs);
     // The turn that follows this tick plans the next one.
-    this.#dueMs = this.#rests ? Infinity : nowMs + this.#options.tickMs;
+    this.#dueMs = Infinity;
     this.#options.tick(nowMs, lateMs);
   }
 }

@@ -52,6 +52,7 @@ export async function run(
     faults.heal();
     await world.run(world.nowMs + bounds.steadyMs);
     await cluster.expectConvergence();
+    await cluster.expectEmptyQueues();
     replicas.checkRefused();
   } catch (thrown) {
     // A failed check rejects a command on one member, so the engine may complain in the same event.

@@ -53,7 +53,7 @@ export const MEMBER_ROWS: readonly Sampled<MemberSample & { readonly longestTurn
   ],
   [
     "synod_queue_depth",
-    "The length of each queue: writes, writesWaiting, reads, apply, heldMessages.",
+    "The length of each queue: writes, writesWaiting, writeBatches, proposals, reads, memberRequests, apply, heldMessages.",
     labelled(["queue"], ({ queues }) => Object.entries(queues).map(([queue, items]) => [{ queue }, items])),
   ],
   [

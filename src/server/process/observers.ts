@@ -2,7 +2,7 @@ import type { Logger } from "pino";
 import { allMembers } from "../../paxos/configuration.ts";
 import type { MemberObserver } from "../../engine/member/member-parts.ts";
 import type { MemberService } from "../service/member-service.ts";
-import type { SyncObserver } from "../../engine/member/disk/disk-relay.ts";
+import type { SyncObserver } from "../../engine/member/boot.ts";
 
 /** Reports the member's events to the log, the metrics and the event stream. */
 export function memberObserver(service: MemberService, log: Logger): Omit<MemberObserver, "fenced"> {

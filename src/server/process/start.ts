@@ -20,7 +20,6 @@ import { PEER_PATH } from "../../engine/transport/address.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import { NameLookup } from "../../net/name-lookup.ts";
 import type { Transport } from "../../engine/transport/transport.ts";
-import { replay } from "../../engine/member/apply/replay.ts";
 import type { Member } from "../../engine/member/member.ts";
 import { collectUnderPressure } from "./collect-under-pressure.ts";
 import { fetchMembers } from "../../engine/membership/reset.ts";
@@ -52,7 +51,7 @@ import type { HelloFrame } from "../../engine/transport/hello.ts";
 import type { MemberOptions } from "./options.ts";
 import type { AttachedPlugin, FolderParts, Plugin, PluginHost } from "./plugin.ts";
 import type { Cancel } from "../../base/time/clock.ts";
-import { DiskRelay } from "../../engine/member/disk/disk-relay.ts";
+import { bootMember, type BootParts, DiskRelay } from "../../engine/member/boot.ts";
 
 /** How long a stopping process waits until its last log lines are written. */
 const LOG_FLUSH_MS = 500;
@@ -385,10 +384,13 @@ class MemberProcess<S extends MemberService> {
   async #beginMember(bootstrap: BootstrapRecord): Promise<{ member: Member; links(): LinkStatus[] }> {
     const { folder: storage, disk, settings, options } = this.#parts;
     assert(!("fence" in storage), "a member never runs on a fenced folder");
-    const member = this.#service.createMember({
+    const parts: BootParts<Member> = {
       storage,
       bootstrap,
-      applier: await replay(storage, this.#parts.machine, systemClock, options.signal),
+      machine: this.#parts.machine,
+      signal: options.signal,
+      relay: disk,
+      syncObserver: syncObserver(this.#service, this.#log),
       disk: this.#service.disk,
       links: {
         send: (to, message, lane, decoded) => {
@@ -417,12 +419,10 @@ class MemberProcess<S extends MemberService> {
       },
       timings: settings.timings,
       ...(options.limits === undefined ? {} : { limits: options.limits }),
-      thrifty: true,
-      passesIdleTicks: true,
       memory: settings.memory,
       ...(options.snapshotBytes === undefined ? {} : { snapshotBytes: options.snapshotBytes }),
-    });
-    disk.attach(member, syncObserver(this.#service, this.#log));
+    };
+    const member = await bootMember(parts, (all) => this.#service.createMember(all));
     const transport = createTransport({
       storage,
       bootstrap,

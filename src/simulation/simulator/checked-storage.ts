@@ -13,8 +13,8 @@ export interface CheckedStorageDeps {
   readonly number: number;
   readonly disk: ComputerDisk;
   readonly member: () => Member | null;
-  /** Passes the skipped ticks to the member, before it acts on the result of a call. */
-  readonly makeUp: () => void;
+  /** Resolves when a job such as the load of a snapshot has taken its time. */
+  readonly takeTime: () => Promise<void>;
 }
 
 /** Everything that a storage has recovered. It reads the chosen entries from the disk, and adds them as learned. */
@@ -27,9 +27,17 @@ export async function readAllRecovered(storage: Storage): Promise<RecoveredState
   return { ...recovered, entries: [...chosen, ...recovered.entries] };
 }
 
-/** The real storage, with the checker informed of every write. */
+/** The real storage, with the checker informed of every write. Everything but an append can take long. */
 export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Storage {
-  const { world, checker, number, disk, makeUp } = deps;
+  const { world, checker, number, disk, takeTime } = deps;
+  const slowly = <T>(job: Promise<T>): Promise<T> => {
+    world.expectPromises();
+    return job.finally(takeTime);
+  };
+  async function* slowChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    yield* chunks;
+    await takeTime();
+  }
   return {
     identity: storage.identity,
     bootstrap: storage.bootstrap,
@@ -41,10 +49,7 @@ export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Stor
     get stateVersion() {
       return storage.stateVersion;
     },
-    allowVersion: (version) => {
-      world.expectPromises();
-      return storage.allowVersion(version);
-    },
+    allowVersion: (version) => slowly(storage.allowVersion(version)),
     append: (records, firstRecord) => {
       world.expectPromises();
       // Records on a restored volume count only once a peer hears from this member.
@@ -54,9 +59,8 @@ export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Stor
       storage.append(records, firstRecord);
     },
     readValues: (fromSlot, throughSlot, maxBytes) => {
-      world.expectPromises();
-      checker.countEffect("logRead");
-      return storage.readValues(fromSlot, throughSlot, maxBytes);
+      if (deps.member() !== null) checker.countEffect("logRead");
+      return slowly(storage.readValues(fromSlot, throughSlot, maxBytes));
     },
     keepLog: (above) => {
       world.expectPromises();
@@ -64,14 +68,10 @@ export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Stor
     },
     writeSnapshot: async (handle, chunks) => {
       world.expectPromises();
-      await storage.writeSnapshot(handle, chunks);
-      makeUp();
+      await storage.writeSnapshot(handle, slowChunks(chunks));
       if (!disk.wasRestored) checker.snapshot(number, handle);
     },
-    openSnapshot: () => {
-      world.expectPromises();
-      return storage.openSnapshot();
-    },
+    openSnapshot: () => slowly(storage.openSnapshot()),
     get progress() {
       world.expectPromises();
       return storage.progress;
@@ -80,14 +80,7 @@ export function checkedStorage(storage: Storage, deps: CheckedStorageDeps): Stor
       world.expectPromises();
       return storage.scrub();
     },
-    beginRepair: async () => {
-      world.expectPromises();
-      await storage.beginRepair();
-      makeUp();
-    },
-    rewriteLog: (slot, records) => {
-      world.expectPromises();
-      return storage.rewriteLog(slot, records);
-    },
+    beginRepair: () => slowly(storage.beginRepair()),
+    rewriteLog: (slot, records) => slowly(storage.rewriteLog(slot, records)),
   };
 }

@@ -19,7 +19,7 @@ export class ComputerClock {
   }
 
   get nowMs(): number {
-    return this.at(this.#world.nowMs);
+    return this.#offsetMs + this.#world.nowMs * this.#rate;
   }
 
   /** Nothing may depend on it, so it is always wrong. The offset makes each computer jump at other moments. */
@@ -27,16 +27,6 @@ export class ComputerClock {
     const { nowMs } = this;
     const year = WALL_YEARS[Math.floor(nowMs / WALL_JUMP_EVERY_MS) % WALL_YEARS.length] as number;
     return (year - 1970) * YEAR_MS + nowMs;
-  }
-
-  /** The reading of this clock at a given simulated time. */
-  at(worldMs: number): number {
-    return this.#offsetMs + worldMs * this.#rate;
-  }
-
-  /** The simulated time at which the clock shows `ms`. */
-  worldMsAt(ms: number): number {
-    return (ms - this.#offsetMs) / this.#rate;
   }
 
   /** How much simulated time passes until the clock advances by `ms`. */

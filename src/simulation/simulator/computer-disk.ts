@@ -152,7 +152,7 @@ export class ComputerDisk {
       return true;
     }
     const ms = this.#deps.callMs();
-    if (ms > 0) this.#sleep(ms, proceed);
+    if (ms > 0) this.sleep(ms, proceed);
     else if (this.#deps.pause.paused) this.#onceAwake(proceed);
     else return false;
     return true;
@@ -161,10 +161,11 @@ export class ComputerDisk {
   #sync(proceed: () => void): void {
     const ms = this.#deps.syncMs();
     if (ms === Infinity) this.#deps.world.after(HUNG_LOOK_MS, () => this.#sync(proceed));
-    else this.#sleep(ms, proceed);
+    else this.sleep(ms, proceed);
   }
 
-  #sleep(ms: number, proceed: () => void): void {
+  /** Calls `proceed` after `ms`, or sooner if the disk recovers, but not during a pause. */
+  sleep(ms: number, proceed: () => void): void {
     const { world } = this.#deps;
     const end = (): void => {
       if (this.#sleeping.delete(end)) this.#onceAwake(proceed);

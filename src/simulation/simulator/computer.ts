@@ -15,7 +15,6 @@ import {
   PAXOS,
   type PeerMessage,
 } from "../../engine/member/peers/peer-messages.ts";
-import { replay } from "../../engine/member/apply/replay.ts";
 import { SNAPSHOT_PART_BYTES } from "../../engine/member/snapshots/snapshot-server.ts";
 import { type MemberId, memberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 import type { Limits } from "../../paxos/interface.ts";
@@ -37,7 +36,7 @@ import { ProcessClock } from "./process-clock.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
 import type { ComputerChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
-import { DiskRelay } from "../../engine/member/disk/disk-relay.ts";
+import { bootMember, type BootParts, DiskRelay } from "../../engine/member/boot.ts";
 
 /** Runs a computer in a simulated lifetime, and decides what becomes of a fenced member. */
 export interface ComputerOwner {
@@ -59,9 +58,6 @@ export interface ComputerOptions<M extends Member = Member> {
   readonly network: () => Network;
   readonly checker: ComputerChecker;
   readonly limits: Partial<Limits>;
-  readonly thrifty?: boolean;
-  /** Members set all their timers themselves, as in a real process. That is slower to simulate than `Ticks`. */
-  readonly ownTimers?: boolean;
   readonly segmentBytes: number;
   readonly snapshotBytes: number;
   readonly snapshotPartBytes?: number;
@@ -70,12 +66,12 @@ export interface ComputerOptions<M extends Member = Member> {
   readonly syncMs: (computer: number) => number;
   /** How long any other disk call takes. Usually 0. */
   readonly callMs: (computer: number) => number;
+  /** How long the next load or write of a snapshot, read of the log, or step of a repair takes. Default: no time. */
+  readonly jobMs?: (computer: number) => number;
   /** The message codec of a process that starts on this computer now. */
   readonly codec: (computer: number) => PeerCodec;
   /** Whether every peer that the computer can reach remembers it as having more than this many durable records. */
   readonly isRemembered: (computer: number, records: number) => boolean;
-  /** See `SimulationOptions`. Default: true. */
-  readonly skipIdleTicks?: boolean;
 }
 
 export const FOLDER = "data";
@@ -127,8 +123,6 @@ export class Computer<M extends Member = Member> {
   #member: M | null = null;
   /** The applied slot at which the checker last saw this member's state. */
   #checkedSlot = -1;
-  /** The clock of the current boot. */
-  #processClock: ProcessClock | null = null;
   #starting = false;
   #refusesFolder = false;
 
@@ -238,7 +232,6 @@ export class Computer<M extends Member = Member> {
 
   async #begin(boot: number): Promise<void> {
     const {
-      world,
       checker,
       segmentBytes,
       limits,
@@ -248,7 +241,7 @@ export class Computer<M extends Member = Member> {
     } = this.#options;
     const bootstrap = this.#bootstrap;
     assert(bootstrap !== null, "only a computer that was asked to join runs a process");
-    const clock = (this.#processClock = this.#clockOf(boot));
+    const clock = this.#clockOf(boot);
     const machine = program.loadMachine();
     const relay = new DiskRelay();
     const storage = await openStorage({
@@ -268,7 +261,7 @@ export class Computer<M extends Member = Member> {
       options: {
         segmentBytes,
         drawMemberId: () => diskMemberId(this.number, this.#disk.replacements),
-        timers: { nowMs: () => clock.nowMs(), schedule: (ms, task) => clock.after(ms, task) },
+        timers: clock,
       },
     });
     if (storage.stateVersion > this.#codec.newest) return this.#refuseFolder(storage);
@@ -278,23 +271,15 @@ export class Computer<M extends Member = Member> {
       await storage.saveBootstrap(bootstrap);
     }
     const recovered = await readAllRecovered(storage);
-    const applier = await replay(storage, machine, { nowMs: () => clock.nowMs(), defer: (task) => task() });
     if (boot !== this.#boot) return;
-    if (this.#disk.wasRestored) {
-      if (!this.#options.isRemembered(this.number, storage.stats().records)) return this.#retireNow();
-      world.after(UNMET_MS, () => boot === this.#boot && this.#retireNow());
-    }
     this.#recovered = recovered;
     if (!this.#disk.wasRestored) checker.recovered(this.number, recovered);
-    this.#storage = storage;
-    this.#starting = false;
-    this.#member = program.createMember({
-      storage: this.#checkedStorage(storage),
+    const parts: BootParts<M> = {
+      storage: this.#checkedStorage(storage, boot),
       bootstrap,
-      applier,
+      machine,
+      relay,
       limits,
-      thrifty: this.#options.thrifty ?? false,
-      passesIdleTicks: this.#options.ownTimers ?? false,
       snapshotBytes,
       snapshotPartBytes,
       memory: this.#options.memory ?? LARGE_MEMORY,
@@ -308,8 +293,21 @@ export class Computer<M extends Member = Member> {
       codec: this.#codec,
       nonceSeed: this.#random.below(2 ** 40),
       observer: this.#observer(),
-    });
-    relay.attach(this.#member);
+    };
+    const member = await bootMember(parts, (all) => program.createMember(all));
+    if (boot === this.#boot) this.#run(member, storage);
+  }
+
+  #run(member: M, storage: Storage): void {
+    const { world, isRemembered } = this.#options;
+    const boot = this.#boot;
+    if (this.#disk.wasRestored) {
+      if (!isRemembered(this.number, storage.stats().records)) return this.#retireNow();
+      world.after(UNMET_MS, () => boot === this.#boot && this.#retireNow());
+    }
+    this.#storage = storage;
+    this.#starting = false;
+    this.#member = member;
     this.#options.network().open(this.number);
     world.expectPromises();
   }
@@ -335,13 +333,18 @@ export class Computer<M extends Member = Member> {
     this.#retired = true;
   }
 
-  #checkedStorage(storage: Storage): Storage {
+  #checkedStorage(storage: Storage, boot: number): Storage {
     return checkedStorage(storage, {
       ...this.#options,
       number: this.number,
       disk: this.#disk,
       member: () => this.#member,
-      makeUp: () => this.#processClock?.makeUp(),
+      takeTime: () => {
+        const ms = this.#options.jobMs?.(this.number) ?? 0;
+        return new Promise((resolve) =>
+          ms === 0 ? resolve() : this.#disk.sleep(ms, () => this.whenAwake(boot, resolve)),
+        );
+      },
     });
   }
 
@@ -396,8 +399,6 @@ export class Computer<M extends Member = Member> {
     if (this.#disk.wasRestored && this.#member !== null) this.#retired = true;
     this.#boot += 1;
     this.#storage = null;
-    this.#processClock?.end();
-    this.#processClock = null;
     this.#member = null;
     this.#starting = false;
     this.#disk.kill();
@@ -411,7 +412,6 @@ export class Computer<M extends Member = Member> {
   /** Stops the member and closes its folder. The caller then ends the process. */
   async close(): Promise<void> {
     const storage = this.#storage;
-    this.#processClock?.makeUp();
     await this.#member?.stop();
     await storage?.close();
   }
@@ -455,14 +455,11 @@ export class Computer<M extends Member = Member> {
 
   /** Corrupts something on the disk. */
   damageDisk(): void {
-    // Ticks draw from the same random numbers as the disk.
-    if (!this.paused) this.#processClock?.makeUp();
     this.#disk.damage(this.running);
   }
 
   /** The computer was suspended: its clock jumps ahead. */
   stepClock(ms: number): void {
-    this.#processClock?.planNext();
     this.#clock.step(ms);
   }
 
@@ -474,7 +471,6 @@ export class Computer<M extends Member = Member> {
 
   pause(): void {
     this.#pause.begin();
-    this.#processClock?.planNext();
   }
 
   /** Everything that was delayed by the pause happens now, in order. */
@@ -533,7 +529,8 @@ export class Computer<M extends Member = Member> {
   whenAwake(boot: number, task: () => void): void {
     if (boot !== this.#boot) return;
     if (this.#pause.paused) return this.#pause.waitFor(() => this.#whenResumed(boot, task));
-    this.#processClock?.makeUp();
+    // The start of a process is a chain of promises.
+    if (this.#starting) this.#options.world.expectPromises();
     try {
       task();
     } catch (error) {
@@ -559,17 +556,11 @@ export class Computer<M extends Member = Member> {
   }
 
   #clockOf(boot: number): ProcessClock {
-    const { world, skipIdleTicks, ownTimers = false } = this.#options;
     return new ProcessClock({
-      world,
+      world: this.#options.world,
       clock: this.#clock,
-      pause: this.#pause,
       random: this.#random,
-      skipIdleTicks: skipIdleTicks !== false,
-      ownTimers,
-      ended: () => boot !== this.#boot,
       run: (task) => this.whenAwake(boot, task),
-      member: () => this.#member,
     });
   }
 }

@@ -8,8 +8,6 @@ const INITIAL_PLACES = 256;
  * per event would cost more than the rest of the queue.
  */
 export class EventQueue {
-  /** Events with an order at or above this value run after all other events at the same time. */
-  static readonly LAST = 2 ** 52;
   /** The heap. `#tasks.length` is its size. */
   readonly #tasks: Task[] = [];
   #times = new Float64Array(INITIAL_PLACES);
@@ -36,7 +34,8 @@ export class EventQueue {
   }
 
   /** Adds an event at `atMs`, which must not be before the most recently dequeued event. */
-  add(atMs: number, task: Task, order = this.#added++): void {
+  add(atMs: number, task: Task): void {
+    const order = this.#added++;
     if (atMs !== this.#nowMs) return this.#push(atMs, order, task);
     this.#due.push(task);
     this.#dueOrders.push(order);

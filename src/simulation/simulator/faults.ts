@@ -44,6 +44,8 @@ const TAKE_ROOM_MS = 20;
 const LULL_MS = 1_500;
 /** The longest pause of all clients. It may extend into the healed phase, where writes must succeed in time. */
 const MAX_LULL_MS = 5_000;
+/** The mean time of a slow job, such as the load of a snapshot. */
+const SLOW_JOB_MS = 700;
 const HEALTHY_SYNC_MS = 0.5;
 const SLOW = 300;
 
@@ -64,6 +66,8 @@ export class Faults {
   readonly #slow = new Set<Computer>();
   /** The computers whose disks hang, and since when. */
   readonly #hung = new Map<Computer, number>();
+  /** How many `slowJobs` faults are in force. */
+  #slowJobs = 0;
   #healed = false;
   #unhealedPaths: readonly Path[] = [];
   /** The computer whose disk stays broken while only a quorum is healed. */
@@ -99,6 +103,26 @@ export class Faults {
   /** How long any other disk call takes. Usually 0, which keeps runs short. */
   callMs(): number {
     return this.#healed || !this.#random.chance(0.05) ? 0 : this.#parts.plan.syncMs * 2 * this.#random.next();
+  }
+
+  /**
+   * How long a job takes now: the load or write of a snapshot, a read of the log in a replay, or a step of a repair.
+   */
+  jobMs(number: number): number {
+    const random = this.#randoms.slowJobs;
+    if (this.#healed || this.#slowJobs === 0) return 0;
+    if (this.#computers[number - 1]?.member?.problem === "loading")
+      this.#world.after(0, () => this.#moveLeader(random));
+    else if (random.chance(0.7)) return 0;
+    return random.exponential(SLOW_JOB_MS);
+  }
+
+  /** A member that loads a snapshot meets another leader meanwhile, which may still have the log that it replaces. */
+  #moveLeader(random: SeededRandom): void {
+    const leader = this.#active().find(({ member }) => member?.leads === true);
+    const others = this.#active().filter((computer) => computer !== leader && computer.member?.problem === null);
+    const target = random.pickIfAny(others)?.member?.self ?? null;
+    leader?.whenAwake(leader.boot, () => leader.member?.transferLeadership(target));
   }
 
   /** No sync of this computer returns until its disk is healed. */
@@ -327,6 +351,9 @@ export class Faults {
         return this.#parts.burst(computer);
       case "lull":
         return this.#parts.lull(Math.min(MAX_LULL_MS, random.exponential(LULL_MS)));
+      case "slowJobs":
+        this.#slowJobs += 1;
+        return this.#endLater(random, () => (this.#slowJobs -= 1));
       case "change":
         return this.#parts.administrator.change();
       case "changeTwice":

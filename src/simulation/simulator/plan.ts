@@ -34,9 +34,17 @@ export const FAULTS = [
   "replace",
   "restoredDisk",
   "lull",
+  "slowJobs",
 ] as const;
 /** Faults added later. They draw from their own random streams, so that runs without them stay the same. */
-export const LATER_FAULTS: ReadonlySet<Fault> = new Set(["flap", "changeTwice", "replace", "restoredDisk", "lull"]);
+export const LATER_FAULTS: ReadonlySet<Fault> = new Set([
+  "flap",
+  "changeTwice",
+  "replace",
+  "restoredDisk",
+  "lull",
+  "slowJobs",
+]);
 export type Fault = (typeof FAULTS)[number];
 
 /**
@@ -99,9 +107,6 @@ export interface Plan {
   readonly limits: Limits;
   /** Whether some internal bounds are tiny. See `drawBound`. */
   readonly tinyBounds: boolean;
-  readonly thrifty: boolean;
-  /** As in `ComputerOptions`. */
-  readonly ownTimers: boolean;
   /**
    * Limits on sessions and their results. Idempotency keys keep the production limits, because an expired key may
    * legitimately execute again.
@@ -109,6 +114,8 @@ export interface Plan {
   readonly stateLimits: StateLimits;
   readonly segmentBytes: number;
   readonly snapshotBytes: number;
+  /** Multiplies `snapshotBytes` for each computer, so that some still have the log that others have deleted. */
+  readonly snapshotFactors: readonly number[];
   /** Size of the parts in which a snapshot is sent. */
   readonly snapshotPartBytes: number;
 }
@@ -229,10 +236,9 @@ function drawFastPlan(seed: number): FastPlan {
       maxChosenBytes: new SeededRandom(seed ^ 0x9b05688c).pick([0, 0, 2_000, DEFAULT_LIMITS.maxChosenBytes]),
       maxAheadBytes: seed % 2 === 0 ? 2_000 : DEFAULT_LIMITS.maxAheadBytes,
     },
-    ownTimers: new SeededRandom(seed ^ 0x7131c3e5).below(4) === 0,
-    thrifty: new SeededRandom(seed ^ 0x32440304).pick([false, true]),
     stateLimits: drawStateLimits(seed),
     snapshotPartBytes: new SeededRandom(seed ^ 0x510e527f).pick([SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES, 2_000, 300]),
+    snapshotFactors: drawSnapshotFactors(seed),
     segmentBytes: random.pick([8_192, 65_536]),
     snapshotBytes: perSecond * random.pick([25, 100, 1_000, 50_000]),
   };
@@ -303,7 +309,14 @@ function drawFaults(random: SeededRandom): Plan["faults"] {
     replace: 0,
     restoredDisk: 0,
     lull: 0,
+    slowJobs: 0,
   };
+}
+
+function drawSnapshotFactors(seed: number): number[] {
+  const random = new SeededRandom(seed ^ 0x32440304);
+  const factors = random.pick([[1], [1, 100]]);
+  return Array.from({ length: MAX_SCENARIO_MEMBERS }, () => random.pick(factors));
 }
 
 function drawCoordinators(seed: number): number {
@@ -313,7 +326,7 @@ function drawCoordinators(seed: number): number {
 /** Drawn from a separate stream, so that the rest of the plan does not shift. */
 function drawLaterFaults(
   seed: number,
-): Pick<Plan["faults"], "flap" | "changeTwice" | "replace" | "restoredDisk" | "lull"> {
+): Pick<Plan["faults"], "flap" | "changeTwice" | "replace" | "restoredDisk" | "lull" | "slowJobs"> {
   const random = new SeededRandom(seed ^ 0x3c6ef372);
   return {
     flap: random.pick([0, 0, 0.1, 0.5]),
@@ -321,6 +334,7 @@ function drawLaterFaults(
     replace: random.pick([0, 1]),
     restoredDisk: random.pick([0, 0, 0.2]),
     lull: random.pick([0, 0, 0, 0.1]),
+    slowJobs: random.pick([0, 0, 0.3, 1]),
   };
 }
 

@@ -29,7 +29,7 @@ export interface Workload<M extends Member = Member> {
   stop(): void;
 }
 
-export interface ClusterOptions<M extends Member, W> extends Partial<Pick<ComputerOptions, "codec" | "skipIdleTicks">> {
+export interface ClusterOptions<M extends Member, W> extends Partial<Pick<ComputerOptions, "codec">> {
   readonly seed: number;
   readonly world: World;
   readonly plan: Plan;
@@ -69,17 +69,15 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
         network: () => this.network,
         checker: this.checker,
         limits,
-        thrifty: plan.thrifty,
-        ownTimers: plan.ownTimers,
         program,
         segmentBytes,
-        snapshotBytes,
+        snapshotBytes: snapshotBytes * (plan.snapshotFactors[index] ?? 1),
         snapshotPartBytes,
         syncMs: (computer) => this.faults.syncMs(computer),
         callMs: () => this.faults.callMs(),
+        jobMs: (computer) => this.faults.jobMs(computer),
         codec: options.codec ?? (() => peerCodec(machine)),
         isRemembered: (computer, records) => this.#isRemembered(computer, records),
-        skipIdleTicks: options.skipIdleTicks ?? true,
       });
     });
     const { cluster } = bootstrap;
@@ -154,6 +152,20 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
       throw new NoProgress(
         `the state did not get the version that all members understand within ${this.bounds.recoveryMs} ms after everything had healed`,
       );
+  }
+
+  /** Without clients and faults, every write, batch, proposal, read and request must come to its end. */
+  async expectEmptyQueues(): Promise<void> {
+    const { recoveryMs } = this.bounds;
+    const waiting = (): string[] =>
+      this.members.flatMap(({ number, member }) =>
+        Object.entries(member?.fenceNow === null ? member.queues() : {}).flatMap(([queue, length]) =>
+          length === 0 ? [] : `member ${number} has ${length} in ${queue}`,
+        ),
+      );
+    await this.#world.run(this.#world.nowMs + recoveryMs, () => waiting().length === 0);
+    if (waiting().length > 0)
+      throw new NoProgress(`queues did not empty within ${recoveryMs} ms without clients: ${waiting().join(", ")}`);
   }
 
   /** The computers of all members, including those that are gone for good. */

@@ -5,6 +5,7 @@ import { type PeerCodec, peerCodec } from "../../engine/member/peers/peer-codec.
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
+import { encodeCommand, NO_RETRY } from "../../store/commands.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
 import type { Bounds } from "./bounds.ts";
 import { clientTrace } from "./client-trace.ts";
@@ -23,6 +24,10 @@ import { countCommands } from "./decided-commands.ts";
 import { SimulatedCluster } from "./simulated-cluster.ts";
 import { storeProgram } from "./store-program.ts";
 
+/** The TTL of the leases at the end of a run. The simulation waits for each to expire, so it is short. */
+const LAST_TTL_MS = 300;
+const RETRY_MS = 50;
+
 export interface SimulationOptions {
   readonly seed: number;
   readonly drainPromises: DrainPromises;
@@ -33,11 +38,6 @@ export interface SimulationOptions {
    * Some roll back in between.
    */
   readonly update?: { readonly from: PeerCodec; readonly to: PeerCodec };
-  /**
-   * Whether to skip ticks that have no effect, which is much faster. Otherwise each tick of each member is an event.
-   * Default: true.
-   */
-  readonly skipIdleTicks?: boolean;
   /** Receives the trace of the run, line by line. */
   readonly log?: (line: string) => void;
 }
@@ -65,8 +65,8 @@ export interface SimulationReport {
 
 /**
  * Runs one cluster from one seed. During the fault phase faults are injected at random, and nothing unsafe may happen.
- * Then a quorum heals, and later everything, and each time the cluster must make progress within a bound. Some runs end
- * with a spell. Throws the violation that it finds.
+ * Then a quorum heals, and later everything, and each time the cluster must make progress within a bound. Each voter
+ * then leads once, and nothing may be left waiting. Some runs end with a spell. Throws the violation that it finds.
  */
 export async function simulateStore(options: SimulationOptions): Promise<SimulationReport> {
   const { seed, overrides, log } = options;
@@ -105,7 +105,6 @@ class Simulation {
       program: storeProgram(plan.stateLimits),
       workload: (computers) => new Clients({ world, computers, plan }),
       codec: (computer) => this.#codecOf(computer),
-      skipIdleTicks: options.skipIdleTicks ?? true,
     });
     ({ bounds: this.#bounds, faults: this.#faults, checker: this.#checker, workload: this.#clients } = this.#cluster);
     this.#sessionRandom = world.random.fork();
@@ -174,6 +173,8 @@ class Simulation {
     const jumpMs = MAX_STEP_MS * (this.#faults.counts["clockStep"] ?? 0);
     const state = new StoreState(this.#plan.stateLimits);
     checkJournal(this.#clients.journal, this.#checker, state, { drift, jumpMs });
+    await this.#expectEachVoterEndsLease();
+    await this.#cluster.expectEmptyQueues();
     await runSpell({
       world: this.#world,
       plan: this.#plan,
@@ -272,6 +273,41 @@ class Simulation {
       this.#bounds.lateLeaseMs;
     await this.#world.run(this.#world.nowMs + boundMs, () => !hasDeadlines());
     if (hasDeadlines()) throw new NoProgress(`a lease that nobody renews did not end within ${boundMs} ms`);
+  }
+
+  /** A member may have kept something from the faults that shows only when it leads, such as a batch without outcome. */
+  async #expectEachVoterEndsLease(): Promise<void> {
+    for (const voter of this.#cluster.computersOf(this.#checker.configuration.voters)) {
+      const { member, number } = voter;
+      if (member === null || !member.health().works) continue;
+      this.#log(`${number} is asked to lead, and to end a lease`);
+      await this.#retry(voter, `member ${number} did not become the leader`, () => {
+        if (!member.leads) member.requestMembers({ type: "transfer", target: member.self }, () => {});
+        return member.leads;
+      });
+      const lease = { id: BigInt(number), ttlMs: LAST_TTL_MS, nonce: number, retry: NO_RETRY };
+      let isGranted = false;
+      await this.#retry(voter, `member ${number} granted no lease`, () => {
+        if (!isGranted)
+          member.write(encodeCommand({ type: "grantLease", ...lease }), (outcome) => {
+            isGranted ||= "type" in outcome && outcome.type === "leaseGranted";
+          });
+        return isGranted;
+      });
+      await this.#expectLeasesEnd();
+    }
+  }
+
+  /** Runs `attempt` in the computer's process until it returns true. Throws `NoProgress` after the time of a recovery. */
+  async #retry(computer: Computer, failure: string, attempt: () => boolean): Promise<void> {
+    const { recoveryMs } = this.#bounds;
+    const untilMs = this.#world.nowMs + recoveryMs;
+    for (let isDone = false; ;) {
+      computer.whenAwake(computer.boot, () => (isDone = attempt()));
+      if (isDone) return;
+      if (this.#world.nowMs >= untilMs) throw new NoProgress(`${failure} within ${recoveryMs} ms`);
+      await this.#world.run(this.#world.nowMs + RETRY_MS + this.#plan.stepMs);
+    }
   }
 
   #checkHistory(): void {

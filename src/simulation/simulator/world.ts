@@ -35,7 +35,6 @@ export class World {
   #nowMs = 0;
   #events = 0;
   #atOnce = 0;
-  #lasts = 0;
   #pending = false;
   #failure: unknown = null;
 
@@ -62,19 +61,6 @@ export class World {
   /** Runs `task` after `delayMs`, which may be 0 or a fraction. */
   after(delayMs: number, task: () => void): void {
     this.#queue.add(this.#nowMs + delayMs, task);
-  }
-
-  /**
-   * Runs `task` at `atMs`, which must not be in the past. Simultaneous events run in ascending `order`; events
-   * scheduled with `after` come first.
-   */
-  runAt(atMs: number, task: () => void, order: number): void {
-    this.#queue.add(atMs, task, order);
-  }
-
-  /** The next `order` for `runAt`, higher than all previous ones. */
-  lateOrder(): number {
-    return EventQueue.LAST + this.#lasts++;
   }
 
   /** Declares that the current event may settle promises. Their continuations run before the next event. */

@@ -14,7 +14,6 @@ export const LOSSLESS = { jitterMs: 0, loss: 0, repetition: 0, reordering: 0, la
 const DEFAULTS = {
   checker: new Proxy({}, { get: () => () => {} }) as SafetyChecker,
   limits: {},
-  thrifty: true,
   snapshotBytes: 64 * 1024 * 1024,
   syncMs: () => 0.5,
   callMs: () => 0,

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { slot } from "../../../src/paxos/ids.ts";
+import { DEFAULT_TIMINGS } from "../../../src/paxos/interface.ts";
 import { put } from "../../store/helpers.ts";
 import { follow, startLeader } from "./lone-leader.ts";
 import { LEADER, LoneMember } from "./lone-member.ts";
@@ -7,8 +8,8 @@ import { LEADER, LoneMember } from "./lone-member.ts";
 const HEARTBEAT = { type: "heartbeat", ballot: { round: 1, memberId: LEADER }, chosenThrough: slot(0) } as const;
 
 /** A follower hears its leader for two seconds, and then nothing for two. Its process stands still for `pauseMs`. */
-async function failover(passesIdleTicks: boolean, pauseMs: number) {
-  const lone = new LoneMember({}, { passesIdleTicks });
+async function failover(pauseMs: number) {
+  const lone = new LoneMember();
   const sent: { atMs: number; type: string }[] = [];
   let durable = 0;
   for (let tick = 0; tick < 400; tick++) {
@@ -24,22 +25,23 @@ async function failover(passesIdleTicks: boolean, pauseMs: number) {
 const timeOf = (type: string, { sent }: Awaited<ReturnType<typeof failover>>): number =>
   sent.find((each) => each.type === type)?.atMs ?? Number.NaN;
 
-it("a member that rests between ticks does the same in far fewer turns", async () => {
-  const [resting, plain] = [await failover(true, 0), await failover(false, 0)];
-  const types = ({ sent }: typeof plain) => new Set(sent.map(({ type }) => type));
-  expect(types(resting)).toEqual(types(plain));
+/** The last heartbeat arrives at 1,920 ms, and the random part of the election timeout is one half. */
+const TIMEOUT_AT_MS = 1_920 + 1.5 * DEFAULT_TIMINGS.electionTimeoutMs;
+
+it("a member that rests between ticks campaigns on time, and needs far fewer turns than ticks", async () => {
+  const resting = await failover(0);
   // Its timer is a millisecond late, and this clock moves in steps of 10 ms.
-  expect(timeOf("preVote", resting) - timeOf("preVote", plain)).toBeOneOf([0, 10]);
-  expect(resting.turns).toBeLessThan(plain.turns / 5);
+  expect(timeOf("preVote", resting) - TIMEOUT_AT_MS).toBeOneOf([0, 10]);
+  expect(resting.turns).toBeLessThan(400 / 4);
 });
 
 it.each([100, 5_000])("a pause of %i ms counts toward the election timeout as one rest at most", async (pauseMs) => {
-  const [resting, plain] = [await failover(true, pauseMs), await failover(false, pauseMs)];
-  expect(Math.abs(timeOf("preVote", plain) - timeOf("preVote", resting))).toBeLessThanOrEqual(120);
+  const resting = await failover(pauseMs);
+  expect(Math.abs(timeOf("preVote", resting) - pauseMs - TIMEOUT_AT_MS)).toBeLessThanOrEqual(120);
 });
 
 it("a pause between a tick and its turn does not count as awake time", async () => {
-  const lone = new LoneMember({}, { passesIdleTicks: true });
+  const lone = new LoneMember();
   await lone.receive({ type: "paxos", message: { ...HEARTBEAT, nonce: 1 } });
   const turn = lone.passes(120);
   lone.nowMs += 5_000;
@@ -58,7 +60,7 @@ const INPUTS: Record<string, (lone: LoneMember) => unknown> = {
 };
 
 it.each(Object.entries(INPUTS))("%s that ends a rest gets the present time", async (_, input) => {
-  const lone = new LoneMember({}, { passesIdleTicks: true });
+  const lone = new LoneMember();
   await lone.receive({ type: "paxos", message: { ...HEARTBEAT, nonce: 1 } });
   await lone.passes(10);
   await lone.passes(95);
@@ -68,7 +70,7 @@ it.each(Object.entries(INPUTS))("%s that ends a rest gets the present time", asy
 });
 
 it("a leader that is short of room does not rest until it compacts", async () => {
-  const lone = await startLeader({ passesIdleTicks: true, disk: { usableBytes: 300_000 } });
+  const lone = await startLeader({ disk: { usableBytes: 300_000 } });
   for (let round = 0; round < 5; round++) {
     const before = lone.member.state.compactRevision;
     for (let count = 0; count < 5; count++) lone.member.write(put("key", "v".repeat(30_000)), () => {});

@@ -12,14 +12,14 @@ it("tells an idle cluster within two milliseconds that a change is chosen, witho
   await lone.soon();
   const heard = await follow(lone);
   expect(accept).toBeDefined();
-  expect(heard).toContainEqual(
-    expect.objectContaining({ type: "heartbeat", chosenThrough: accept?.type === "accept" ? accept.firstSlot : null }),
-  );
+  // A thrifty leader announces it with an empty accept.
+  const chosenThrough = accept?.type === "accept" ? accept.firstSlot : null;
+  expect(heard).toContainEqual(expect.objectContaining({ type: "accept", values: [], chosenThrough }));
 });
 
 it("holds an accept and a second write back only until its timer fires, even if its disk hangs", async () => {
   const disk = { hangs: false };
-  const lone = await startLeader({ thrifty: true }, disk);
+  const lone = await startLeader({}, disk);
   await lone.soon();
   await follow(lone);
   disk.hangs = true;

@@ -62,10 +62,7 @@ export class LoneMember {
   readonly #timers = new Set<{ readonly task: () => void; readonly dueMs: number }>();
   readonly #soon: (() => void)[] = [];
 
-  constructor(
-    storage: Partial<Storage> = {},
-    options: Pick<MemberParts, "thrifty" | "limits" | "passesIdleTicks" | "disk"> = {},
-  ) {
+  constructor(storage: Partial<Storage> = {}, options: Pick<MemberParts, "limits" | "disk"> = {}) {
     this.member = new StoreMember({
       ...options,
       storage: this.#storage(storage),
@@ -107,8 +104,7 @@ export class LoneMember {
           return () => {};
         },
         every: (periodMs, task) => {
-          // A member that rests sets a new timer for each tick.
-          const timer = { task, dueMs: options.passesIdleTicks === true ? this.nowMs + periodMs : 0 };
+          const timer = { task, dueMs: this.nowMs + periodMs };
           this.#timers.add(timer);
           return () => void this.#timers.delete(timer);
         },
@@ -143,7 +139,7 @@ export class LoneMember {
     };
   }
 
-  /** Moves the clock, then runs every periodic task once. */
+  /** Moves the clock, then runs each periodic task that is due, once. */
   async passes(ms: number): Promise<void> {
     this.nowMs += ms;
     for (const { task, dueMs } of [...this.#timers]) if (dueMs <= this.nowMs) task();

@@ -3,9 +3,9 @@ import { search } from "../../../src/simulation/simulator/command/search.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { simulateStore, type SimulationReport } from "../../../src/simulation/simulator/simulation.ts";
 
-async function trace(seed: number, skipIdleTicks = true): Promise<{ report: SimulationReport; lines: string[] }> {
+async function trace(seed: number): Promise<{ report: SimulationReport; lines: string[] }> {
   const lines: string[] = [];
-  const report = await simulateStore({ seed, drainPromises, skipIdleTicks, log: (line) => lines.push(line) });
+  const report = await simulateStore({ seed, drainPromises, log: (line) => lines.push(line) });
   return { report, lines };
 }
 
@@ -15,18 +15,6 @@ describe("a simulated cluster", () => {
     expect(again.lines).toEqual(first.lines);
     expect(again.report).toEqual(first.report);
   });
-
-  // None of these seeds has `ownTimers`, with which a member skips its ticks itself.
-  it.each([11, 107, 108, 109, 112, 113, 114])(
-    "gives the same run in fewer events if it skips ticks without effect (%i)",
-    async (seed) => {
-      const [all, fewer] = [await trace(seed, false), await trace(seed)];
-      expect(fewer.lines).toEqual(all.lines);
-      expect(fewer.report.fingerprint).toBe(all.report.fingerprint);
-      expect(fewer.report.messages).toBe(all.report.messages);
-      expect(fewer.report.events).toBeLessThan(all.report.events * 0.9);
-    },
-  );
 
   it("gives the same run in a worker thread", async () => {
     const { tally, failure } = await search({

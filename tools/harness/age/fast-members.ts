@@ -5,7 +5,6 @@ import { drawClusterId } from "../../../src/engine/cluster/cluster-id.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../../../src/base/defaults.ts";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import type { Cancel } from "../../../src/base/time/clock.ts";
-import { replay } from "../../../src/engine/member/apply/replay.ts";
 import type { MemberParts, PeerLinks } from "../../../src/engine/member/member-parts.ts";
 import { planHeap, planMemory } from "../../../src/engine/member/memory/memory-plan.ts";
 import { peerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
@@ -18,10 +17,11 @@ import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import type { MemberInfo } from "../../../src/paxos/configuration.ts";
 import { drawNonceSeed } from "../../../src/server/process/nonce-seed.ts";
 import { memberObserver, syncObserver } from "../../../src/server/process/observers.ts";
-import { DiskRelay } from "../../../src/engine/member/disk/disk-relay.ts";
+import { bootMember, type BootParts, DiskRelay } from "../../../src/engine/member/boot.ts";
 import { VERSION } from "../../../src/server/process/version.ts";
 import type { ServiceParts } from "../../../src/server/service/member-service.ts";
 import { StoreService } from "../../../src/server/service/store-service.ts";
+import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import type { FastClock } from "./fast-clock.ts";
 import { instantFiles } from "./instant-files.ts";
@@ -76,18 +76,19 @@ async function openMember(
     setPeers() {},
   };
   const begin: ServiceParts["begin"] = async (bootstrap) => {
-    const member = service.createMember({
+    const parts: BootParts<StoreMember> = {
       storage,
       bootstrap,
       links,
       ...rareTicks(clock, slowdown, (nowMs) => service.member?.passTick(nowMs)),
-      applier: await replay(storage, STORE, clock),
+      machine: STORE,
+      relay: listener,
+      syncObserver: syncObserver(service, log),
       nonceSeed: drawNonceSeed(),
       observer: { ...memberObserver(service, log), fenced: ({ reason }) => log.error(reason) },
-      thrifty: true,
       memory: MEMORY,
-    });
-    listener.attach(member, syncObserver(service, log));
+    };
+    const member = await bootMember(parts, (all) => service.createMember(all));
     return { member, links: () => member.peers.filter(({ id }) => id !== member.self).map(linkTo) };
   };
   const service = new StoreService({ ...WITHOUT_PROCESS, storage, files, begin }, { ms: DEFAULT_KEEP_HISTORY_MS });

@@ -72,6 +72,8 @@ export class WriteRouter {
   /** Whether `#waiting` must be sorted, because writes were put back into it. */
   #disordered = false;
   readonly #batches = new Map<number, Batch>();
+  /** The ids of the proposals without an outcome. A batch ends earlier if all its writes expire. */
+  readonly #proposals = new Set<number>();
   /** By `Batch.leader`, so that writes to a leader that hangs do not hold up those to the next one. */
   readonly #pacers = new Map<MemberId | null, WritePacer>();
   #nextId: number;
@@ -99,6 +101,11 @@ export class WriteRouter {
   /** The number of unanswered writes, and how many of them wait for a leader. */
   get sizes(): { readonly held: number; readonly waiting: number } {
     return { held: this.#held, waiting: this.#waiting.length };
+  }
+
+  /** The numbers of batches that wait for an outcome, and of proposals that have had none. */
+  get inFlight(): { readonly batches: number; readonly proposals: number } {
+    return { batches: this.#batches.size, proposals: this.#proposals.size };
   }
 
   /** Whether writes wait for earlier ones to end. Expensive ones are first in the queue, as others pass them. */
@@ -377,6 +384,7 @@ export class WriteRouter {
     assert(leader !== null || this.#context.mayPropose, "only a leader with a loaded state proposes");
     const id = this.#nextId;
     this.#nextId += 1;
+    if (leader === null) this.#proposals.add(id);
     this.#batches.set(id, {
       writes: [...writes],
       answered: 0,
@@ -423,6 +431,7 @@ export class WriteRouter {
 
   /** The batch was applied, with one result per command. */
   applied(proposalId: number, resultsOfCommands: readonly Result[]): void {
+    this.#proposals.delete(proposalId);
     const batch = this.#close(proposalId);
     if (batch === undefined) return;
     assert(batch.leader === null, "only a batch that was proposed here has a proposal id");
@@ -438,6 +447,7 @@ export class WriteRouter {
 
   /** The core reports that the batch was not chosen, or that its outcome is unknown. */
   failed(proposalId: number, failure: ProposalFailure): void {
+    this.#proposals.delete(proposalId);
     const batch = this.#batches.get(proposalId);
     if (batch === undefined) return;
     this.#context.parts.observer.proposalsEnded(failure, batch.writes.length);

@@ -369,7 +369,8 @@ it("a dispute does not fence at once, outlasts its link, and ends when the peer 
   await cluster.passes(3_000);
   expect(b.member.problem).toBe("forked");
   b.filter = (message) => message;
-  await cluster.start(a, c);
+  await cluster.start(a);
+  await cluster.start(c);
   expect(cluster.verdicts).toEqual(["ready", "ready", "ready"]);
 });
 

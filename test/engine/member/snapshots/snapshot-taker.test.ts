@@ -6,6 +6,8 @@ import { follow, startLeader } from "../lone-leader.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
 
 const MIB = 1024 * 1024;
+/** Even an idle member has a tick within this time. */
+const REST_MS = 250;
 const ballot = { round: 1, memberId: LEADER };
 
 it.each([
@@ -28,7 +30,7 @@ it.each([
   });
   const snapshotsAt = async (bytesSinceSnapshot: number): Promise<number> => {
     lone.stats = { ...lone.stats, snapshotBytes: snapshotMib * MIB, recordsSinceSnapshot: records, bytesSinceSnapshot };
-    await lone.passes(100);
+    await lone.passes(REST_MS);
     return snapshots;
   };
   expect([await snapshotsAt(dueMib * MIB - 1), await snapshotsAt(dueMib * MIB)]).toEqual([0, 1]);

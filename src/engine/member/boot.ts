@@ -1,5 +1,30 @@
-import type { StorageListener } from "../../storage/interface.ts";
-import type { Member } from "../member.ts";
+import type { StateMachine } from "../state-machine.ts";
+import type { StorageListener } from "../storage/interface.ts";
+import { replay } from "./apply/replay.ts";
+import type { MemberParts } from "./member-parts.ts";
+import type { Member } from "./member.ts";
+
+export interface BootParts<M extends Member> extends Omit<MemberParts<M["state"]>, "applier"> {
+  readonly machine: StateMachine<M["state"]>;
+  /** The listener with which `storage` was opened. */
+  readonly relay: DiskRelay;
+  readonly syncObserver?: SyncObserver;
+  /** Cancels the replay. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Starts a member on an open storage, in a server and in the simulator alike: replays the log, creates the member, and
+ * connects it to its disk. The caller then brings the links up. Throws the errors of `replay`.
+ */
+export async function bootMember<M extends Member>(
+  { machine, relay, syncObserver, signal, ...parts }: BootParts<M>,
+  create: (parts: MemberParts<M["state"]>) => M,
+): Promise<M> {
+  const member = create({ ...parts, applier: await replay(parts.storage, machine, parts.clock, signal) });
+  relay.attach(member, syncObserver);
+  return member;
+}
 
 /** Hears of syncs, for logs and metrics. */
 export type SyncObserver = Partial<Pick<StorageListener, "onSync" | "onSyncRetry" | "onSyncFailed">>;
