@@ -170,4 +170,11 @@ export const COORDINATION: readonly Plant[] = [
     ],
     test: "engine/member/membership/version-upgrade.test.ts",
   },
+  {
+    name: "snapshot-swallows-proposals",
+    rule: "25",
+    mistake: "A snapshot replaces chosen entries that wait to be applied, and nobody tells their proposers.",
+    patches: [{ file: "engine/member/apply/applier.ts", replace: "return covered;", by: "return [];" }],
+    test: "engine/member/snapshots/replaced-state.test.ts",
+  },
 ];

@@ -388,6 +388,12 @@ export const TRACES: readonly Trace[] = [
   },
   {
     rule: "25",
+    trace:
+      "A former leader loads a snapshot that covers its last entry of log time. When it leads again, no lease ends.",
+    plants: ["snapshot-swallows-proposals"],
+  },
+  {
+    rule: "25",
     trace: "A client holds a lock while its cluster is recovered or restored.",
     plants: ["new-cluster-ends-leases", "inherited-lease-runs-on"],
   },

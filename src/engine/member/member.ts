@@ -347,7 +347,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   #install(handle: SnapshotHandle, state: ReplicatedState): void {
     // Effects that are still pending refer to the old state, so carry them out first.
     this.#carryOut(this.#context.core.takeEffects());
-    this.#context.applier.install(handle, state);
+    for (const { proposalId } of this.#context.applier.install(handle, state))
+      if (proposalId !== null) this.#components.writes.failed(proposalId, "unknown");
     this.#context.core.step({ type: "snapshotInstalled", handle });
     this.#components.forks.chosen();
     this.#components.states?.replaced();

@@ -240,11 +240,15 @@ export class Applier {
     this.#replacing = true;
   }
 
-  /** Replaces the state with a snapshot's. Drops queued entries up to the snapshot's slot and keeps the later ones. */
-  install(handle: SnapshotHandle, state: ReplicatedState): void {
+  /**
+   * Replaces the state with a snapshot's. Returns the queued entries that the snapshot covers. They are never applied
+   * here, so the caller must tell their proposers.
+   */
+  install(handle: SnapshotHandle, state: ReplicatedState): ChosenEntry[] {
     assert(handle.slot >= this.slot, "installing a snapshot never moves the state to an earlier slot");
     assert(state.checksum === handle.checksum, "a restored state has the checksum of its snapshot");
-    this.#queue = this.#queue.slice(this.#done).filter((entry) => entry.slot > handle.slot);
+    const covered = this.#queue.slice(this.#done).filter((entry) => entry.slot <= handle.slot);
+    this.#queue = this.#queue.slice(this.#done + covered.length);
     this.#done = 0;
     this.#waitingBytes = this.#queue.reduce((sum, { value }) => sum + value.length, 0);
     this.#partial = null;
@@ -254,5 +258,6 @@ export class Applier {
     this.#epochs = this.#queue.reduce(extendEpochs, epochs);
     this.#positions = new RecentPositions(slot, state);
     this.#replacing = false;
+    return covered;
   }
 }

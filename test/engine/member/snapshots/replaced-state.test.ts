@@ -6,7 +6,9 @@ import type { SnapshotHandle } from "../../../../src/paxos/records.ts";
 import { scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
 import type { StoreState } from "../../../../src/store/store-state.ts";
 import { corrupt } from "../../../../src/engine/storage/errors.ts";
+import type { Storage } from "../../../../src/engine/storage/interface.ts";
 import { bytesOfSnapshot, del, Machine, put } from "../../../store/helpers.ts";
+import { startLeader } from "../lone-leader.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
 
 const machine = new Machine();
@@ -25,14 +27,14 @@ const HANDLE: SnapshotHandle = {
 };
 
 /** A member that lags and gets a snapshot. Its disk answers when the test calls `readable`. */
-async function replacing(): Promise<{
+async function replacing(start = async (disk: Partial<Storage>) => new LoneMember(disk)): Promise<{
   lone: LoneMember;
   old: WeakRef<StoreState>;
   readable: (error?: Error) => Promise<void>;
 }> {
   const read = Promise.withResolvers<Uint8Array>();
   const reader = { handle: HANDLE, size: BYTES.length, read: () => read.promise, close: async () => {} };
-  const lone = new LoneMember({
+  const lone = await start({
     openSnapshot: async () => reader,
     writeSnapshot: async (_handle, chunks) => {
       for await (const _ of chunks);
@@ -85,4 +87,26 @@ it("a member that stops while it restores a snapshot leaves its log as it is", a
   await lone.member.stop();
   await readable();
   expect(lone.warnings).toEqual([]);
+});
+
+it("a proposal that is chosen while a snapshot loads gets its outcome, although the snapshot covers its entry", async () => {
+  const answers: unknown[] = [];
+  const { lone, readable } = await replacing(async (disk) => {
+    const leader = await startLeader({}, disk);
+    leader.member.write(put("k", "v"), (outcome) => answers.push(outcome));
+    await leader.passes(0);
+    const ballot = { round: 9, memberId: LEADER };
+    await leader.receive({ type: "paxos", message: { type: "heartbeat", ballot, chosenThrough: slot(10), nonce: 1 } });
+    return leader;
+  });
+  // A peer that still has the log says that the member's own entry was chosen. Slot 1 holds its barrier.
+  const values = lone.sent.flatMap((sent) =>
+    sent.type === "paxos" && sent.message.type === "accept" ? sent.message.values : [],
+  );
+  const chosen = { promised: ZERO_BALLOT, fromSlot: slot(2), values: values.slice(-1), chosenThrough: slot(10) };
+  await lone.receive({ type: "paxos", message: { type: "chosenEntries", ...chosen } });
+  expect([answers, lone.member.queues()]).toMatchObject([[], { proposals: 1, apply: 1 }]);
+  await readable();
+  expect(answers).toMatchObject([{ code: "SYNOD_ERR_OUTCOME_UNKNOWN" }]);
+  expect(lone.member.queues()).toMatchObject({ proposals: 0, writeBatches: 0, apply: 0 });
 });
