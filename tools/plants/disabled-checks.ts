@@ -5,13 +5,13 @@ import type { Patch } from "./plant.ts";
 // does.
 
 /**
- * Disables the check that a leader has the promises of the voters that govern a slot (rule 2, exact ballot; rule 3,
- * adopt per slot; rule 16, configuration in the log).
+ * Disables the check that a leader has the promises of the voters that govern a slot, and adopts their value (rule 2,
+ * exact ballot; rule 3, adopt per slot; rule 16, configuration in the log).
  */
 export const NO_PROMISE_CHECK: Patch = {
   file: "simulation/scenario/checker.ts",
-  replace: "    if (!isMajority(configuration, (voter) => voter === member || promised?.has(voter) === true)) {",
-  by: "    if (member < 0 && !isMajority(configuration, (voter) => promised?.has(voter) === true)) {",
+  replace: "this.#checkPhaseOne(member, record);",
+  by: "if (member < 0) this.#checkPhaseOne(member, record);",
 };
 
 /**

@@ -22,6 +22,8 @@ import { Violation } from "./violation.ts";
 
 export { Violation } from "./violation.ts";
 
+type AcceptedRecord = Extract<LogRecord, { type: "accepted" }>;
+
 /** A member's commitments to others, across all its boots. It must never go back on them. */
 interface Commitment {
   promised: Ballot;
@@ -127,11 +129,12 @@ export class Checker {
   }
 
   /**
-   * A leader may propose in a slot only if a majority of the voters that govern it have promised, and only once that
-   * set of voters is decided. So it proposes nothing above an undecided configuration of its own ballot (rule 16,
-   * configuration in the log).
+   * A leader may propose in a slot only after phase 1 with the voters that govern it, and only once that set of voters
+   * is decided. So it proposes nothing above an undecided configuration of its own ballot (rule 16, configuration in
+   * the log).
    */
-  #checkProposal(member: number, { slot, ballot, value }: Extract<LogRecord, { type: "accepted" }>): void {
+  #checkProposal(member: number, record: AcceptedRecord): void {
+    const { slot, ballot, value } = record;
     const number = ballotNumber(ballot);
     const last = this.#configurationProposed.get(number) ?? 0;
     if (slot > last && last > this.decidedThrough) {
@@ -139,19 +142,39 @@ export class Checker {
         `member ${member} proposed slot ${slot} at ${ballotName(ballot)} above the undecided configuration in slot ${last}`,
       );
     }
-    const { configuration } = this.#governingAt(slot, ballot);
-    const promised = this.#promisedBy.get(number);
-    if (!isMajority(configuration, (voter) => voter === member || promised?.has(voter) === true)) {
-      throw new Violation(
-        `member ${member} proposed slot ${slot} at ${ballotName(ballot)} without the promises of ${configurationName(configuration)}`,
-      );
-    }
+    this.#checkPhaseOne(member, record);
     this.#propose(slot, ballot, value);
     const control = decodeControlValue(value);
     if (control?.kind !== "configuration") return;
     this.#configurationProposed.set(number, Math.max(last, slot));
     this.#lastConfigurationIn = Math.max(this.#lastConfigurationIn, slot);
     this.#configurationsIn.set(slot, [...(this.#configurationsIn.get(slot) ?? []), control.configuration]);
+  }
+
+  /**
+   * P2c of Paxos Made Simple (rule 3, adopt per slot): a majority has promised, and has accepted no other value since
+   * the highest earlier ballot that proposed this one. So a wrong value is found when it is proposed, even if it is
+   * never decided. This reads the votes on the disks, and not what the promises reported.
+   */
+  #checkPhaseOne(member: number, { slot, ballot, value }: AcceptedRecord): void {
+    const number = ballotNumber(ballot);
+    const { configuration } = this.#governingAt(slot, ballot);
+    const promised = (voter: number): boolean => voter === member || this.#promisedBy.get(number)?.has(voter) === true;
+    if (!isMajority(configuration, promised)) {
+      throw new Violation(
+        `member ${member} proposed slot ${slot} at ${ballotName(ballot)} without the promises of ${configurationName(configuration)}`,
+      );
+    }
+    let since = 0;
+    for (const [earlier, proposed] of this.#proposed.get(slot) ?? [])
+      if (since < earlier && earlier < number && bytesEqual(proposed, value)) since = earlier;
+    if (
+      isMajority(configuration, (voter) => promised(voter) && !this.#decisions.votedBetween(voter, slot, since, number))
+    )
+      return;
+    throw new Violation(
+      `member ${member} proposed ${valueDigest(value)} in ${slot}@${ballotName(ballot)}, but had to adopt another value`,
+    );
   }
 
   /**

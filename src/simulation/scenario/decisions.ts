@@ -66,6 +66,13 @@ export class Decisions {
     return this.#votes.get(slot)?.get(ballotNumber(ballot))?.members.has(member) === true;
   }
 
+  /** Whether the disk of `member` ever held `slot` at a ballot strictly between two results of `ballotNumber`. */
+  votedBetween(member: number, slot: number, above: number, below: number): boolean {
+    for (const [number, { members }] of this.#votes.get(slot) ?? [])
+      if (above < number && number < below && members.has(member)) return true;
+    return false;
+  }
+
   /** The disk of `member` holds `value` in `slot` at `ballot`. Returns the entries that this decides. */
   vote(member: number, { slot, ballot, value }: { slot: number; ballot: Ballot; value: ValueBytes }): DecidedEntry[] {
     if (slot <= this.#inherited) throw new Violation(`member ${member} voted in the inherited slot ${slot}`);

@@ -201,6 +201,49 @@ describe("the checker", () => {
   });
 });
 
+describe("the checker's test of P2c", () => {
+  /** Member 1 of five proposes in slot 1 at ballot 4.1. A vote such as "2a3" says that 2 accepted a in round 3. */
+  function propose(text: string, promising: readonly number[], votes: readonly string[]): void {
+    const checker = new Checker(scenarioConfiguration(5));
+    for (const [member, value = "", round] of votes) checker.durable(Number(member), accepted(value, Number(round), 5));
+    for (const member of promising) promise(checker, member, 4);
+    checker.recorded(1, accepted(text, 4, 1));
+  }
+
+  it.each([
+    ["a new value although a promising member has voted", "x", [2, 3], ["2a1"]],
+    ["a new value although the leader itself has voted", "x", [2, 3], ["1a1"]],
+    ["the value of a lower ballot", "a", [2, 3], ["1a1", "2b2"]],
+    ["a value that is the newest only at a higher ballot than its own", "a", [2, 3], ["2b2", "4a5"]],
+    ["a new value if each majority of the promising members has a vote", "x", [2, 3, 4], ["2a1", "3a1"]],
+  ])("rejects %s", (_what, text, promising, votes) => {
+    expect(() => propose(text, promising, votes)).toThrow(`proposed ${text} in 1@4.1, but had to adopt another value`);
+  });
+
+  it.each([
+    ["the value of the highest ballot", "b", [2, 3], ["1a1", "2b2"]],
+    ["a value that was proposed again after another one", "a", [2, 3], ["3a3", "1a1", "2b2"]],
+    ["a new value if only members without a promise have voted", "x", [2, 3], ["4a1", "5b2"]],
+    ["a new value if some majority of the promising members has not voted", "x", [2, 3, 4], ["2a1"]],
+    ["a new value if a member voted only after it promised a higher ballot", "x", [2, 3], ["2a5"]],
+    ["a value that the leader only learned to be chosen", "b", [2, 3], ["1a1", "3b2", "4b2", "5b2"]],
+  ])("allows %s", (_what, text, promising, votes) => {
+    expect(() => propose(text, promising, votes)).not.toThrow();
+  });
+
+  it("asks the new voters about the slots above a configuration", () => {
+    const proposeAfterVoteOf = (voter: number) => (): void => {
+      const checker = new Checker(members([1, 2, 3]));
+      for (const member of [1, 2]) checker.durable(member, configured(1, members([1, 4], [], [2, 3])));
+      checker.durable(voter, accepted("a", 1, 1, 2));
+      for (const member of [2, 3, 4]) promise(checker, member, 2);
+      checker.recorded(1, accepted("x", 2, 1, 2));
+    };
+    expect(proposeAfterVoteOf(4)).toThrow("proposed x in 2@2.1, but had to adopt another value");
+    expect(proposeAfterVoteOf(2)).not.toThrow();
+  });
+});
+
 function configured(at: number, configuration: Configuration): LogRecord {
   return {
     type: "accepted",
