@@ -47,6 +47,7 @@ const SENTENCES: Readonly<Partial<Record<string, Tell>>> = {
   promote: (member) => `An operator asks the cluster to make member ${member} a voter.`,
   join: (members) => `${namesOf(members)} ${isOne(members) ? "starts" : "start"} for the first time.`,
   transfer: (member) => `An operator asks member ${member} to hand over leadership.`,
+  resign: (member) => `Member ${member} is about to stop, so it resigns.`,
   install: (member, _, words) => `Member ${member} receives a snapshot from member ${words.at(-1)}.`,
   syncfail: (member) => `Member ${member}'s disk fails.`,
   diskfull: (member) => `Member ${member}'s disk is full.`,

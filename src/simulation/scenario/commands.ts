@@ -23,7 +23,8 @@ export const COMMANDS: Readonly<Record<string, Action>> = {
   campaign: (stage, words) => words.members().forEach((member) => stage.cluster.input(member, { type: "campaign" })),
   propose: (stage, words) => void stage.cluster.propose(words.member(), words.rest()),
   read: (stage, words) => void stage.cluster.read(words.member()),
-  transfer,
+  transfer: (stage, words) => transfer(stage, words, false),
+  resign: (stage, words) => transfer(stage, words, true),
   tick,
   draw,
 
@@ -147,11 +148,14 @@ function kill(stage: Stage, words: Words): void {
   for (const member of words.members()) stage.cluster.crash(member, stage.cluster.member(member).disk.unsynced.length);
 }
 
-/** `transfer 1 2`: member 1 hands over to member 2. Without a second member it picks one. */
-function transfer(stage: Stage, words: Words): void {
+/**
+ * `transfer 1 2`: member 1 hands over to member 2. Without a second member it picks one. `resign 1 2` is the same for a
+ * leader that is about to stop.
+ */
+function transfer(stage: Stage, words: Words, stopping: boolean): void {
   const from = words.member();
   const target = words.more ? memberIdOf(words.member()) : null;
-  stage.cluster.input(from, { type: "transferLeadership", target });
+  stage.cluster.input(from, { type: "transferLeadership", target, stopping });
 }
 
 /**
