@@ -1,29 +1,11 @@
 import { basename } from "node:path";
-import { decodePeerMessage, type PeerMessage } from "../../src/engine/member/peers/peer-messages.ts";
-import { ballotsEqual } from "../../src/paxos/ballot.ts";
-import type { MemberId } from "../../src/paxos/ids.ts";
-import type { Message } from "../../src/paxos/messages.ts";
-import { DEFAULT_LIMITS } from "../../src/engine/transport/limits.ts";
-import { MessageAssembler } from "../../src/engine/transport/message-assembler.ts";
 import { SWAP_FILE } from "../../src/engine/storage/folder/folder-layout.ts";
 import { entrySlot } from "../../src/engine/storage/log/log-summary.ts";
-import { STORE } from "../../src/store/store-state.ts";
-import { type DurableRecord, durableRecords, promises } from "./durable-records.ts";
-import { answeredRevisions, type Sent, sentStreams, webSocketMessages } from "./sent-stream.ts";
+import { type DurableRecord, durableRecords } from "./durable-records.ts";
+import { answeredRevisions, sentStreams, sentToPeers } from "./sent-stream.ts";
 import type { SystemCall } from "./strace.ts";
 import { isBatchWrite, TracedDisk } from "./traced-disk.ts";
-
-/** The system calls of one process, from its start to its orderly end. */
-export interface Traced {
-  readonly calls: readonly SystemCall[];
-  /** Null for a command. The boots of a member share one object. */
-  readonly member: TracedMember | null;
-}
-
-export interface TracedMember {
-  readonly folder: string;
-  readonly memberId: MemberId;
-}
+import type { Traced } from "./traced-run.ts";
 
 /** A moment at which a process relies on its disk, and whether a power loss just before it would have been harmless. */
 export interface Reliance {
@@ -36,19 +18,6 @@ export interface Reliance {
 interface Stored {
   readonly records: readonly DurableRecord[];
   readonly snapshots: readonly { readonly slot: number; readonly durableAt: number }[];
-}
-
-const HELLOS = 1;
-
-export function sentToPeers(calls: readonly SystemCall[]): Sent<PeerMessage>[] {
-  return sentStreams(calls).flatMap((stream) => {
-    const assembler = new MessageAssembler(DEFAULT_LIMITS.messageBytes);
-    return webSocketMessages(stream)
-      .slice(HELLOS)
-      .flatMap(({ what, first }) =>
-        assembler.read(what).map((bytes) => ({ what: decodePeerMessage(bytes, STORE.results), first })),
-      );
-  });
 }
 
 /**
@@ -68,7 +37,7 @@ export function reliances(root: string, processes: readonly Traced[], values: Re
   });
   return [
     ...processes.flatMap(({ calls }) => [...onFiles(calls, disk), ...inAnswers(calls, members, values)]),
-    ...members.flatMap((member) => [...inMessages(member.calls, member), ...inDeletions(member.calls, member)]),
+    ...members.flatMap((member) => [...inHeartbeatReplies(member.calls, member), ...inDeletions(member.calls, member)]),
   ];
 }
 
@@ -110,37 +79,16 @@ function* inAnswers(
   }
 }
 
-function* inMessages(calls: readonly SystemCall[], stored: Stored): Iterable<Reliance> {
+/** A member reports only durable slots as such (rule 16a, change done). `replay` checks the other messages. */
+function* inHeartbeatReplies(calls: readonly SystemCall[], stored: Stored): Iterable<Reliance> {
   for (const { what, first } of sentToPeers(calls)) {
-    if (what.type !== "paxos") continue;
-    const holds = isCovered(what.message, first, stored);
-    if (holds !== null) yield { kind: what.message.type, what: `sent at ${first.beganAt}`, holds };
-  }
-}
-
-/** Whether all that a message acknowledges was durable before its first byte left. Null if it acknowledges nothing. */
-function isCovered(message: Message, first: SystemCall, stored: Stored): boolean | null {
-  const records = before(stored.records, first).map(({ record }) => record);
-  switch (message.type) {
-    case "accepted": {
-      const atBallot = records.filter((one) => one.type === "accepted" && ballotsEqual(one.ballot, message.ballot));
-      const slots = new Set(atBallot.map(entrySlot));
-      for (let slot = message.from; slot <= message.through; slot++) if (!slots.has(slot)) return false;
-      return true;
-    }
-    case "promise":
-    case "promiseNeedsSnapshot":
-      return records.some((record) => promises(record, message.ballot));
-    case "prepare":
-      return records.some((record) => record.type === "campaign" && ballotsEqual(record.ballot, message.ballot));
-    case "heartbeatReply":
-      if (message.durableThrough === 0) return null;
-      return (
-        records.some((record) => record.type === "chosen" && record.through >= message.durableThrough) ||
-        snapshotSlot(stored, first) >= message.durableThrough
-      );
-    default:
-      return null;
+    if (what.type !== "paxos" || what.message.type !== "heartbeatReply" || what.message.durableThrough === 0) continue;
+    const { type, durableThrough } = what.message;
+    const holds =
+      before(stored.records, first).some(
+        ({ record }) => record.type === "chosen" && record.through >= durableThrough,
+      ) || snapshotSlot(stored, first) >= durableThrough;
+    yield { kind: type, what: `sent at ${first.beganAt}`, holds };
   }
 }
 

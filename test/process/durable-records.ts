@@ -1,6 +1,5 @@
 import { basename } from "node:path";
 import { ByteReader } from "../../src/base/codec/byte-reader.ts";
-import { type Ballot, compareBallots } from "../../src/paxos/ballot.ts";
 import type { MemberId } from "../../src/paxos/ids.ts";
 import type { LogRecord } from "../../src/paxos/records.ts";
 import { readBatch } from "../../src/engine/storage/log/batch-codec.ts";
@@ -44,11 +43,4 @@ function recordsOf({ target, bytes, offset }: SystemCall, memberId: MemberId): L
   const records: LogRecord[] = [];
   while (reader.remaining > 0) records.push(readRecord(reader));
   return records;
-}
-
-/** Whether this record makes the promise of `ballot` durable. Accepting at a ballot also promises it. */
-export function promises(record: LogRecord, ballot: Ballot): boolean {
-  const promised =
-    record.type === "promised" || record.type === "campaign" || record.type === "accepted" ? record.ballot : null;
-  return promised !== null && compareBallots(promised, ballot) >= 0;
 }

@@ -1,3 +1,7 @@
+import { decodePeerMessage, type PeerMessage } from "../../src/engine/member/peers/peer-messages.ts";
+import { DEFAULT_LIMITS } from "../../src/engine/transport/limits.ts";
+import { MessageAssembler } from "../../src/engine/transport/message-assembler.ts";
+import { STORE } from "../../src/store/store-state.ts";
 import type { SystemCall } from "./strace.ts";
 
 /** Something that a process sent over a connection. `first` is the system call that sent its first byte. */
@@ -58,10 +62,23 @@ export function answeredRevisions(stream: SentStream): Sent<number>[] {
   return [...answers].map((match) => ({ what: Number(match[1]), first: stream.callAt(match.index) }));
 }
 
+const HELLOS = 1;
+
+export function sentToPeers(calls: readonly SystemCall[]): Sent<PeerMessage>[] {
+  return sentStreams(calls).flatMap((stream) => {
+    const assembler = new MessageAssembler(DEFAULT_LIMITS.messageBytes);
+    return webSocketMessages(stream)
+      .slice(HELLOS)
+      .flatMap(({ what, first }) =>
+        assembler.read(what).map((bytes) => ({ what: decodePeerMessage(bytes, STORE.results), first })),
+      );
+  });
+}
+
 const BINARY = 2;
 
 /** The binary WebSocket messages sent over this connection; empty if it is not a WebSocket. */
-export function webSocketMessages(stream: SentStream): Sent<Uint8Array>[] {
+function webSocketMessages(stream: SentStream): Sent<Uint8Array>[] {
   const { bytes } = stream;
   if (!beginsWebSocket(bytes)) return [];
   const messages: Sent<Uint8Array>[] = [];

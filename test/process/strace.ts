@@ -21,11 +21,14 @@ const CALLS = "'/^(p?write|send|f(data)?sync$|ftruncate|open(at)?$|mkdir|rename|
 
 /**
  * Runs the command that follows under strace. With `-D` the command stays a direct child of its parent. The trace goes
- * to `<pid>.trace` in the folder that SYNOD_TEST_FOLDER names. It has the first `bytes` of each write.
+ * to `<pid>.trace` in the folder that SYNOD_TEST_FOLDER names. It has the first `bytes` of each write. Each `fdatasync`
+ * of the member `slow` takes longer.
  */
-export function straceWrapper(bytes: number): string[] {
+export function straceWrapper(bytes: number, slow?: { readonly name: string; readonly syncMs: number }): string[] {
   const flags = `-D -f --seccomp-bpf -ttt -T -yy -xx -s ${bytes} -e signal=none -e trace=${CALLS}`;
-  return ["sh", "-c", `exec strace ${flags} -o "$SYNOD_TEST_FOLDER/$$.trace" -- "$@"`, "sh"];
+  const delay = slow && `*" --name ${slow.name} "*) delay=--inject=fdatasync:delay_enter=${slow.syncMs}ms;;`;
+  const run = `exec strace ${flags} $delay -o "$SYNOD_TEST_FOLDER/$$.trace" -- "$@"`;
+  return ["sh", "-c", `delay=; case "$*" in ${delay ?? ""} esac; ${run}`, "sh"];
 }
 
 /** Why strace does not work on this machine; null if it does. */

@@ -1,34 +1,23 @@
 import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
-import type { MemberId } from "../../src/paxos/ids.ts";
 import { DiskThread } from "../../src/engine/storage/disk/disk-thread.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
-import { fileWith, type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
-import { reliances, sentToPeers, type Traced, type TracedMember } from "./durability-check.ts";
+import { withCluster } from "../../tools/harness/process/cluster.ts";
 import { call, put } from "../../tools/harness/process/http.ts";
-import { isComplete, parseTrace, straceWrapper, type SystemCall, whyNoStrace } from "./strace.ts";
+import { reliances } from "./durability-check.ts";
+import { replay, violations } from "./replay.ts";
+import { sentToPeers } from "./sent-stream.ts";
+import { straceWrapper, type SystemCall, whyNoStrace } from "./strace.ts";
 import { dirtiedBy, isBatchWrite, isSync, TracedDisk } from "./traced-disk.ts";
+import { type Traced, TracedRun } from "./traced-run.ts";
 
 // The simulator replaces the real disk. These tests check the real one, from the system calls of real processes.
 
 const SMALL = { segmentBytes: 16 * 1024, snapshotBytes: 16 * 1024, retainedBytes: 1024, chosenBytes: 1024 };
 
-/** A cluster under strace, with the traces of the processes that have ended. */
-class TracedRun {
-  readonly cluster: TestCluster;
-  readonly processes: Traced[] = [];
+/** A run that knows its acknowledged writes. */
+class WritingRun extends TracedRun {
   /** The acknowledged writes by revision. The values are unique, so the traces show where they went. */
   readonly values = new Map<number, string>();
-  readonly #members = new Map<string, TracedMember>();
-
-  constructor(cluster: TestCluster) {
-    this.cluster = cluster;
-  }
-
-  get calls(): SystemCall[] {
-    return this.processes.flatMap(({ calls }) => calls);
-  }
 
   /** Writes concurrently through every running member. */
   async write(part: string): Promise<void> {
@@ -44,29 +33,6 @@ class TracedRun {
         }),
       ),
     );
-  }
-
-  async stop(name: string): Promise<void> {
-    const { pid } = this.cluster.node(name);
-    const { id } = await this.cluster.status(name);
-    const member = this.#members.get(name) ?? { folder: this.cluster.dataFolder(name), memberId: id as MemberId };
-    this.#members.set(name, member);
-    await this.cluster.stop(name);
-    await this.#read(pid, member);
-  }
-
-  async synod(...args: string[]): Promise<void> {
-    const program = new Program([...straceWrapper(16), process.execPath, MAIN, ...args], {
-      SYNOD_TEST_FOLDER: this.cluster.folder,
-    });
-    expect(await program.ended, program.output).toBe(0);
-    await this.#read(program.child.pid, null);
-  }
-
-  async #read(pid: number | null | undefined, member: TracedMember | null): Promise<void> {
-    const path = join(this.cluster.folder, `${pid}.trace`);
-    const trace = await fileWith(path, "the end of the trace", (text) => isComplete(text, pid ?? 0));
-    this.processes.push({ calls: parseTrace(trace), member });
   }
 
   /** Expects that each of these kinds of reliance occurred, and that all of any kind held. */
@@ -94,14 +60,23 @@ class TracedRun {
     }
   }
 
+  /** Expects that `Checker` accepts the run. If no sync returns in time, it must reject each message of these types. */
+  expectSafe(types: readonly string[]): void {
+    const { folder } = this.cluster;
+    expect(violations(replay(folder, this.processes))).toEqual([]);
+    const unsynced = replay(folder, this.#without(isSync)).filter(({ sent }) => types.includes(sent?.type ?? ""));
+    expect(new Set(unsynced.map(({ sent }) => sent?.type))).toEqual(new Set(types));
+    expect(unsynced.filter(({ violation }) => violation === null)).toEqual([]);
+  }
+
   #without(isOmitted: (call: SystemCall) => boolean): Traced[] {
     return this.processes.map(({ calls, member }) => ({ member, calls: calls.filter((one) => !isOmitted(one)) }));
   }
 }
 
-function traced(nodes: number, body: (run: TracedRun) => Promise<void>): Promise<void> {
+function traced(nodes: number, body: (run: WritingRun) => Promise<void>): Promise<void> {
   return withCluster({ ...SMALL, nodes, disk: "real", wrapper: straceWrapper(2 * DiskThread.MAX_BYTES) }, (cluster) =>
-    body(new TracedRun(cluster)),
+    body(new WritingRun(cluster)),
   );
 }
 
@@ -126,7 +101,8 @@ describe.skipIf(unavailable !== null)(
         for (const name of cluster.names) await run.stop(name);
         const sent = run.processes.flatMap(({ calls }) => sentToPeers(calls));
         expect(sent.map(({ what }) => what.type)).toContain("snapshotChunk");
-        run.expectDurable([...ON_DISK, "prepare", "promise", "accepted", "heartbeatReply"]);
+        run.expectDurable([...ON_DISK, "heartbeatReply"]);
+        run.expectSafe(["prepare", "promise", "accept", "accepted"]);
       }));
 
     it("while one member writes a batch too large for its disk thread, and is saved, restored and recovered", () =>

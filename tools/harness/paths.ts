@@ -5,3 +5,5 @@ export const ROOT = join(import.meta.dirname, "../..");
 export const HISTORY_FOLDER = ".history";
 /** The `synod` command, as users start it. */
 export const MAIN = join(ROOT, "bin/synod.mjs");
+/** The same command with the planted bug that SYNOD_PLANT names. */
+export const PLANTED_MAIN = join(ROOT, "tools/plants/planted-main.ts");

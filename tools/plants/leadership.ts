@@ -301,4 +301,10 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "Proposals that waited for a transfer keep waiting after it has failed.",
     patches: [{ file: "paxos/leadership-transfer.ts", replace: "      leader.paused = false;\n", by: "" }],
   },
+  {
+    name: "successor-leads-before-its-sync",
+    rule: "12",
+    mistake: "After a leader has resigned, its successor leads with the others' promises before its ballot is durable.",
+    patches: [{ file: "paxos/phase-one.ts", replace: "if (!this.hasOwnPromise) return false;", by: "" }],
+  },
 ];

@@ -163,6 +163,11 @@ export const TRACES: readonly Trace[] = [
     trace: "Leadership goes to a member that does not have the whole log yet.",
     plants: ["transfer-does-not-wait"],
   },
+  {
+    rule: "12",
+    trace: "A resigns, and A and C promise the ballot of B before B's slow disk has it. B must not propose yet.",
+    plants: ["successor-leads-before-its-sync"],
+  },
   { rule: "13", trace: "C promises 5, loses its disk and votes again.", plants: ["lost-disk-votes-again"] },
   {
     rule: "13",

@@ -47,7 +47,7 @@ export const CI_SUITES: readonly Suite[] = [
   ),
   long(
     "faults",
-    "process/{faults,sync-order,missing-sync,membership,resources}",
+    "process/{faults,sync-order,handover,missing-sync,membership,resources}",
     "replica/tutorial",
     "etcd/command/beginnings",
   ),

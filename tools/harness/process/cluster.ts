@@ -9,7 +9,7 @@ import type { Status } from "../../../src/api/types.ts";
 import { get } from "./http.ts";
 import { withSettings } from "./member-hook.ts";
 import type { Sync } from "./syncs.ts";
-import { HISTORY_FOLDER, MAIN } from "../paths.ts";
+import { HISTORY_FOLDER, MAIN, PLANTED_MAIN } from "../paths.ts";
 
 /** Timeout for each step of a test, in milliseconds. It is generous because the machine can be busy. */
 export const STEP_TIMEOUT_MS = 45_000;
@@ -34,6 +34,8 @@ export interface ClusterOptions {
   readonly electionTimeoutMs?: number;
   /** A program with arguments that runs the command of a node. SYNOD_TEST_FOLDER has the folder of the cluster. */
   readonly wrapper?: readonly string[];
+  /** The name of a planted bug that every node runs with. */
+  readonly plant?: string;
   /** Carries the traffic between the nodes. */
   readonly network?: SlowNetwork;
   /** Gives the cluster a key. Most tests make their changes without one. */
@@ -67,8 +69,13 @@ export class TestCluster extends LocalCluster {
       etcd: options.etcd === true,
       proxy: options.network?.proxy,
       readyTimeoutMs: STEP_TIMEOUT_MS,
-      entry: [...wrapper, process.execPath, MAIN, "node"],
-      env: { SYNOD_TEST_FOLDER: folder, ...settings, ...options.env },
+      entry: [...wrapper, process.execPath, options.plant === undefined ? MAIN : PLANTED_MAIN, "node"],
+      env: {
+        SYNOD_TEST_FOLDER: folder,
+        ...(options.plant && { SYNOD_PLANT: options.plant }),
+        ...settings,
+        ...options.env,
+      },
       nodeOptions: [
         ...(options.etcd ? ["--etcd-progress-ms", "200"] : []),
         ...(electionTimeoutMs === undefined ? [] : ["--election-timeout-ms", String(electionTimeoutMs)]),
