@@ -3,7 +3,7 @@ import { DEFAULT_SEGMENT_BYTES, DEFAULT_SNAPSHOT_BYTES } from "../../src/base/de
 import type { Clock } from "../../src/base/time/clock.ts";
 import { SynodClient } from "../../src/client/client.ts";
 import type { MemberParts } from "../../src/engine/member/member-parts.ts";
-import { planMemory } from "../../src/engine/member/memory/memory-plan.ts";
+import { planMemory } from "../../src/engine/member/memory-plan.ts";
 import type { FileHandle, FileSystem } from "../../src/engine/storage/interface.ts";
 import { twoStepWriter } from "../../src/engine/storage/disk/two-step-writer.ts";
 import { drainPromises } from "../../src/simulation/simulator/drain-promises.ts";

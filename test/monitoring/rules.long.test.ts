@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { REASONS } from "../../src/controller/resource/reasons.ts";
-import { PROBLEMS } from "../../src/engine/member/health/verdict.ts";
+import { PROBLEMS } from "../../src/engine/member/status.ts";
 import { exposedFamilies } from "../../tools/reference/metric-families.ts";
 import { metricsIn } from "../../tools/dashboards/read.ts";
 import { readAlerts, readRules, RULE_FILES, RULES_FOLDER } from "./rules.ts";

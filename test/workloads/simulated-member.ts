@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
 import { onLimitReached } from "../../src/base/limit-reached.ts";
-import { planMemory } from "../../src/engine/member/memory/memory-plan.ts";
+import { planMemory } from "../../src/engine/member/memory-plan.ts";
 import type { StateCounts } from "../../src/store/all-tables.ts";
 import { CountedCluster } from "../budgets/counted-cluster.ts";
 

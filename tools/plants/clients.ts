@@ -115,7 +115,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "Log time is the leader's own clock, so a change of leader can end the window of idempotency keys.",
     patches: [
       {
-        file: "engine/member/writes/log-clock.ts",
+        file: "engine/member/time/log-clock.ts",
         replace: "return Math.floor(timeMs);",
         by: "return Math.floor(Math.max(nowMs, 0));",
       },

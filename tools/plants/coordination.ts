@@ -106,7 +106,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A leader that is elected again counts the time since it last led, in which nobody could renew a lease.",
     patches: [
       {
-        file: "engine/member/writes/log-clock.ts",
+        file: "engine/member/time/log-clock.ts",
         replace: "this.#offsetMs = applied.logTimeMs - this.#time.awakeMs;",
         by: "if (this.#offsetMs === 0) this.#offsetMs = applied.logTimeMs - this.#time.awakeMs;",
       },
@@ -148,10 +148,10 @@ export const COORDINATION: readonly Plant[] = [
     rule: "25",
     mistake:
       "A leader that has just restarted counts from its old state, and log time stands still until it has caught up.",
-    test: "engine/member/writes/log-clock.test.ts",
+    test: "engine/member/time/log-clock.test.ts",
     patches: [
       {
-        file: "engine/member/writes/log-clock.ts",
+        file: "engine/member/time/log-clock.ts",
         replace: "if (aheadMs < 0) this.#offsetMs -= aheadMs;",
         by: "",
       },

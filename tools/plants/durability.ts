@@ -142,7 +142,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A leader with a full disk refuses growing writes, but does not hand over.",
     patches: [
       {
-        file: "engine/member/health/space-guard.ts",
+        file: "engine/member/quota/space-guard.ts",
         replace: "    if (refuses && this.#context.core.leads) this",
         by: "    if (refuses && this.#context.core.leads && !this.#space.full) this",
       },

@@ -108,7 +108,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "Members compare their newest epochs, although one of them has not come that far.",
     patches: [
       {
-        file: "engine/member/forks/timeline.ts",
+        file: "engine/member/apply/timeline.ts",
         replace: "Math.min(a.through, b.through)",
         by: "Math.max(a.through, b.through)",
       },

@@ -118,7 +118,7 @@ export const PEERS: readonly Plant[] = [
     mistake: "The learner of an interrupted replacement is never removed.",
     patches: [
       {
-        file: "engine/cluster/join-step.ts",
+        file: "engine/membership/learner-promotion.ts",
         replace: "if (stale !== undefined)",
         by: "if (stale !== undefined && bootstrapped)",
       },

@@ -40,7 +40,7 @@ export const CI_SUITES: readonly Suite[] = [
   long(
     "units",
     "controller/{reconcile/*,plan/{lost-volumes,member-states}}",
-    "engine/member/{memory/*,health/member-health,slow-cluster}",
+    "engine/member/{quota/*,health/member-health,slow-cluster}",
     "simulation/{plants/patches,simulator/{lifetime,full-disk-and-partition,streaming}}",
     "{base/input,client/coordination,controller/backup-jobs,backup/restore,store,store/owners,store/member/watches}/*",
     "{cli/keys,cli/targets,page/recording,etcd/peer-port/routes}",

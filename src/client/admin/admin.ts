@@ -7,7 +7,7 @@ import { type ChangeOptions, MemberClient } from "../../engine/calls/member-clie
 import { membersNamed } from "../../engine/cluster/members-named.ts";
 import { type RetryOptions, retry } from "../../engine/calls/http-retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
-import { nextJoinStep } from "../../engine/cluster/join-step.ts";
+import { nextJoinStep } from "../../engine/membership/learner-promotion.ts";
 
 /** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */
 const CALL_MS = 35_000;

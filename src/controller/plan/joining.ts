@@ -4,7 +4,7 @@ import { isLive, learnersOf, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedMember } from "./observed.ts";
 import { configuredAt, isInitialMember, type Situation } from "./situation.ts";
 import { act, type Step, wait } from "./step.ts";
-import { type JoinStep, nextJoinStep } from "../../engine/cluster/join-step.ts";
+import { type JoinStep, nextJoinStep } from "../../engine/membership/learner-promotion.ts";
 
 /**
  * The next step toward making the member in a pod a voter. It joins as a learner and is promoted once it has caught up

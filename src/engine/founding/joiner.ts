@@ -19,7 +19,7 @@ import { lastHeard, planReplacement } from "./replacement.ts";
 import { beginCluster } from "../cluster/begin-cluster.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
 import { type Pace, Rounds } from "./rounds.ts";
-import { type JoinCalls, takeJoinStep } from "../cluster/join-step.ts";
+import { type JoinCalls, takeJoinStep } from "../membership/learner-promotion.ts";
 import { assert } from "../../base/codec/assert.ts";
 
 const NO_LEADER =

@@ -1,7 +1,7 @@
 import type { MemberEntry, Members } from "../cluster/types.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import { includesQuorum } from "./founding.ts";
-import { type JoinStep, nextJoinStep } from "../cluster/join-step.ts";
+import { type JoinStep, nextJoinStep } from "../membership/learner-promotion.ts";
 
 /** The least silence of an old id. On slow links the leader's own measure of contact lasts longer, and counts too. */
 export const SILENT_MS = 5_000;

@@ -5,7 +5,7 @@ import { isOnProbation } from "./former-peers.ts";
 import { type Answer, includesQuorum, type Report, survey } from "./founding.ts";
 import type { Peer } from "./peer-list.ts";
 import { type Pace, Rounds } from "./rounds.ts";
-import { type JoinCalls, nextJoinStep, takeJoinStep } from "../cluster/join-step.ts";
+import { type JoinCalls, nextJoinStep, takeJoinStep } from "../membership/learner-promotion.ts";
 import { assert } from "../../base/codec/assert.ts";
 
 const ONE_STATE =

@@ -5,17 +5,17 @@ import { type Fence, fenceError, isDisposable } from "../storage/folder/fence-fi
 import { Repair } from "./disk/repair.ts";
 import { Scrubber } from "./disk/scrubber.ts";
 import { ForwardedWrites } from "./writes/forwarded-writes.ts";
-import { LatencyMeter } from "./peers/latency-meter.ts";
+import { LatencyMeter } from "./health/latency-meter.ts";
 import { MemberRequests } from "./membership/member-requests.ts";
-import { LogServer } from "./peers/log-server.ts";
+import { LogServer } from "./disk/log-server.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import { ReadRouter } from "./reads/read-router.ts";
-import { MemoryGuard } from "./memory/memory-guard.ts";
+import { MemoryQuota } from "./quota/memory-quota.ts";
 import { MemberSnapshots } from "./snapshots/member-snapshots.ts";
 import { MemberHealth } from "./health/member-health.ts";
-import { SpaceGuard } from "./health/space-guard.ts";
+import { SpaceGuard } from "./quota/space-guard.ts";
 import { ForkGuard } from "./forks/fork-guard.ts";
-import { StateGuard } from "./forks/state-guard.ts";
+import { StateHashCheck } from "./forks/state-hash-check.ts";
 import { VersionUpgrade } from "./membership/version-upgrade.ts";
 import { TimeKeeper } from "./writes/time-keeper.ts";
 import { WriteRouter } from "./writes/write-router.ts";
@@ -25,12 +25,12 @@ import type { Context } from "./context.ts";
 export class Components {
   readonly reads: ReadRouter;
   readonly health: MemberHealth;
-  readonly memory: MemoryGuard;
+  readonly memory: MemoryQuota;
   readonly snapshots: MemberSnapshots;
   readonly space: SpaceGuard;
   readonly forks: ForkGuard;
   /** Only for a user's machine. */
-  readonly states: StateGuard | null;
+  readonly states: StateHashCheck | null;
   readonly writes: WriteRouter;
   readonly forwardedWrites: ForwardedWrites;
   readonly time: TimeKeeper;
@@ -47,7 +47,7 @@ export class Components {
     this.#context = context;
     this.reads = new ReadRouter(context);
     this.health = new MemberHealth(context, this.reads);
-    this.memory = new MemoryGuard(context);
+    this.memory = new MemoryQuota(context);
     this.snapshots = new MemberSnapshots(context, {
       install,
       accepts: (peer, chunk) => this.states?.accepts(peer, chunk) ?? true,
@@ -64,7 +64,7 @@ export class Components {
       endReads: (error) => this.endReads(error),
       fence: (fence) => this.fence(fence),
     });
-    this.states = context.machine.runsUserCode ? new StateGuard(context, this) : null;
+    this.states = context.machine.runsUserCode ? new StateHashCheck(context, this) : null;
     this.forwardedWrites = new ForwardedWrites(context, this.writes);
     this.time = new TimeKeeper(context, this.writes);
     this.upgrade = new VersionUpgrade(context, this.writes, this.states);

@@ -8,12 +8,12 @@ import { withEngineCommands } from "../state/commands.ts";
 import type { ReplicatedState } from "../state/replicated-state.ts";
 import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
 import type { Applier } from "./apply/applier.ts";
-import { AwakeTime } from "./awake-time.ts";
+import { AwakeTime } from "./time/awake-time.ts";
 import { peerCodec } from "./peers/peer-codec.ts";
-import { LogClock, MAX_STEP_MS } from "./writes/log-clock.ts";
+import { LogClock, MAX_STEP_MS } from "./time/log-clock.ts";
 import { LinkedPeers } from "./peers/linked-peers.ts";
 import type { MemberClock, MemberParts, StateListener } from "./member-parts.ts";
-import { LARGE_MEMORY, type MemoryPlan } from "./memory/memory-plan.ts";
+import { LARGE_MEMORY, type MemoryPlan } from "./memory-plan.ts";
 import { type Wait, waitMs } from "./request-timeouts.ts";
 
 /** A tick advances the core's clock by at most this many tick periods. See `AwakeTime`. */
@@ -50,9 +50,9 @@ export class Context {
   fence: Fence | null = null;
   /** A peer has another history, and this member has no quorum on its side. Only `ForkGuard` sets it. */
   disputed = false;
-  /** The replay has not yet led to the state that this member had before. Only `StateGuard` sets it. */
+  /** The replay has not yet led to the state that this member had before. Only `StateHashCheck` sets it. */
   unverified = false;
-  /** The state may differ from that of a majority, although the log does not. Only `StateGuard` sets it. */
+  /** The state may differ from that of a majority, although the log does not. Only `StateHashCheck` sets it. */
   doubted = false;
   /** Only `MemberHealth` sets it. */
   diskStalled = false;

@@ -7,7 +7,7 @@ import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
 import type { Fence } from "../storage/folder/fence-file.ts";
 import type { BootstrapRecord, Storage } from "../storage/interface.ts";
 import type { Applier } from "./apply/applier.ts";
-import type { MemoryPlan } from "./memory/memory-plan.ts";
+import type { MemoryPlan } from "./memory-plan.ts";
 import type { PeerCodec } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { Clock, EventLoop } from "../../base/time/clock.ts";

@@ -15,21 +15,21 @@ import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
 import { type Fence, fenceOf } from "../storage/folder/fence-file.ts";
 import type { Applier } from "./apply/applier.ts";
 import { restoreState } from "./apply/restore-state.ts";
-import { HeldMessages } from "./apply/held-messages.ts";
+import { HeldMessages } from "./peers/held-messages.ts";
 import { LeaderTimers } from "./leader-timers.ts";
 import type { MemberParts, StateListener } from "./member-parts.ts";
 import { faultOfPeer } from "./peers/peer-check.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { ReadAnswer } from "./reads/read-router.ts";
-import type { MemoryGuard } from "./memory/memory-guard.ts";
-import { healthOf, type Problem } from "./health/verdict.ts";
+import type { MemoryQuota } from "./quota/memory-quota.ts";
+import { healthOf, type Problem } from "./status.ts";
 import type { Wait } from "./request-timeouts.ts";
 import { Context } from "./context.ts";
 import { Components } from "./components.ts";
 import { Sweeper } from "./sweeper.ts";
 import { Ticker } from "./ticker.ts";
 import type { WriteDone } from "./writes/write.ts";
-import type { MemberRequest, MembersView, MemberAnswer } from "./membership/member-request-codec.ts";
+import type { MemberRequest, MembersView, MemberAnswer } from "./peers/member-request-codec.ts";
 import type { Boot } from "./forks/boots.ts";
 
 /** A margin that covers the rounding errors from adding up times. */
@@ -497,7 +497,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#context.applier.freeing;
   }
 
-  get memory(): Pick<MemoryGuard, "own" | "counted" | "full" | "exhausted" | "smallestQuota"> {
+  get memory(): Pick<MemoryQuota, "own" | "counted" | "full" | "exhausted" | "smallestQuota"> {
     return this.#components.memory;
   }
 

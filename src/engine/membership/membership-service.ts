@@ -7,9 +7,9 @@ import { allMembers, type Configuration, isVoter, type MemberInfo } from "../../
 import { type MemberId, isMemberId, slot } from "../../paxos/ids.ts";
 import type { MemberProgress } from "../../paxos/followers.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
-import { healthOf } from "../member/health/verdict.ts";
+import { healthOf } from "../member/status.ts";
 import type { Member } from "../member/member.ts";
-import type { MemberRequest, MembersView } from "../member/membership/member-request-codec.ts";
+import type { MemberRequest, MembersView } from "../member/peers/member-request-codec.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import type { ChangePlan, Membership } from "../cluster/membership.ts";
 

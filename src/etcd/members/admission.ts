@@ -4,7 +4,7 @@ import { isMemberId } from "../../paxos/ids.ts";
 import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
-import { type Newcomer, nextJoinStep, takeJoinStep } from "../../engine/cluster/join-step.ts";
+import { type Newcomer, nextJoinStep, takeJoinStep } from "../../engine/membership/learner-promotion.ts";
 
 export interface AdmissionParts {
   readonly roster: Roster;

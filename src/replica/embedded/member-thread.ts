@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { fromErrorBody } from "../../base/errors/error-body.ts";
 import { SynodError, type ErrorBody } from "../../base/errors/synod-error.ts";
-import { planHeap } from "../../engine/member/memory/memory-plan.ts";
+import { planHeap } from "../../engine/member/memory-plan.ts";
 
 /** A message from the member's thread. The only message in the other direction asks it to stop. */
 export type Report =

@@ -7,7 +7,7 @@ import type { Fence } from "../../engine/storage/folder/fence-file.ts";
 import type { MemberFolder } from "../../engine/storage/interface.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import type { Member } from "../../engine/member/member.ts";
-import { type Problem, works } from "../../engine/member/health/verdict.ts";
+import { type Problem, works } from "../../engine/member/status.ts";
 
 /** `member` is null before the bootstrap, and when the folder is fenced. */
 export interface SampleSources {

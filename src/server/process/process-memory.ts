@@ -1,7 +1,7 @@
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
-import { type MemoryPlan, planMemory } from "../../engine/member/memory/memory-plan.ts";
+import { type MemoryPlan, planMemory } from "../../engine/member/memory-plan.ts";
 
 /**
  * Plans how this process uses its memory. The total is `givenBytes` if set, otherwise the container's limit, or else

@@ -7,7 +7,7 @@ import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { type Place, readPlace } from "./listen-and-peers.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
-import type { MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
+import type { MemoryPlan } from "../../engine/member/memory-plan.ts";
 import { planProcessMemory } from "./process-memory.ts";
 import type { MemberOptions } from "./options.ts";
 

@@ -1,7 +1,7 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
 import { MAX_MEMORY_MIB } from "../../base/limits.ts";
-import { planHeap } from "../../engine/member/memory/memory-plan.ts";
+import { planHeap } from "../../engine/member/memory-plan.ts";
 import { availableBytes } from "./process-memory.ts";
 
 const MIB = 1024 * 1024;

@@ -49,7 +49,7 @@ import { Outages } from "../metrics/outages.ts";
 import { WritePause } from "../metrics/write-pause.ts";
 import { PeerClocks } from "./peer-clocks.ts";
 import { sampleMember } from "../metrics/member-sample.ts";
-import { healthOf, type Problem } from "../../engine/member/health/verdict.ts";
+import { healthOf, type Problem } from "../../engine/member/status.ts";
 import { checkReset } from "../../engine/membership/reset.ts";
 import type { SecurityStatus } from "../../security/access/security-status.ts";
 import type { MemberParts } from "../../engine/member/member-parts.ts";

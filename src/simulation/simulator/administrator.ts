@@ -7,7 +7,7 @@ import type { SeededRandom } from "../scenario/seeded-random.ts";
 import type { Computer } from "./computer.ts";
 import type { SafetyChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
-import type { MemberAnswer } from "../../engine/member/membership/member-request-codec.ts";
+import type { MemberAnswer } from "../../engine/member/peers/member-request-codec.ts";
 import { foundedAt } from "../../engine/storage/folder/origin.ts";
 
 export interface AdministratorParts {

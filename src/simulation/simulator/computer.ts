@@ -4,7 +4,7 @@ import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
 import type { Member } from "../../engine/member/member.ts";
 import type { StateMachine } from "../../engine/state-machine.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
-import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
+import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory-plan.ts";
 import type { PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import {
   HISTORY,

@@ -1,5 +1,5 @@
 import { checkHistory } from "../linearizability/checker.ts";
-import { MAX_STEP_MS } from "../../engine/member/writes/log-clock.ts";
+import { MAX_STEP_MS } from "../../engine/member/time/log-clock.ts";
 import { withBounds } from "../../base/codec/bound.ts";
 import { type PeerCodec, peerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";

@@ -1,5 +1,5 @@
 import type { Member } from "../../engine/member/member.ts";
-import { MAX_OVERSHOOT } from "../../engine/member/memory/memory-guard.ts";
+import { MAX_OVERSHOOT } from "../../engine/member/quota/memory-quota.ts";
 import type { StoreState } from "../store-state.ts";
 import { TIGHT_SHARE } from "./auto-compaction.ts";
 import type { WatchHub } from "./watches/watch-hub.ts";

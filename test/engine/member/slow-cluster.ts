@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { MemoryPlan } from "../../../src/engine/member/memory/memory-plan.ts";
+import type { MemoryPlan } from "../../../src/engine/member/memory-plan.ts";
 import { parseClimate, periodAt, syncMsOf } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";

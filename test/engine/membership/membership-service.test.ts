@@ -10,7 +10,7 @@ import type {
   MemberRequest,
   MembersView,
   MemberAnswer,
-} from "../../../src/engine/member/membership/member-request-codec.ts";
+} from "../../../src/engine/member/peers/member-request-codec.ts";
 import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
 
 const info = (number: number, name: string): Configuration["voters"][number] => ({

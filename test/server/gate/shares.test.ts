@@ -5,7 +5,7 @@ import type { Service } from "../../../src/api/service.ts";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import { LIMITS, MIN_MEMORY_MIB } from "../../../src/base/limits.ts";
 import { strangerAt } from "../../../src/base/shares.ts";
-import { planMemory } from "../../../src/engine/member/memory/memory-plan.ts";
+import { planMemory } from "../../../src/engine/member/memory-plan.ts";
 import { Lane } from "../../../src/net/scheduler/lane.ts";
 import { Seats } from "../../../src/net/scheduler/seats.ts";
 import type { AccessFile } from "../../../src/security/access/access-file.ts";

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { planHeap } from "../../../src/engine/member/memory/memory-plan.ts";
+import { planHeap } from "../../../src/engine/member/memory-plan.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { COMPILE_FLAGS, heapFlags } from "../../../src/server/process/size-heap.ts";
 import { MAIN } from "../../../tools/harness/paths.ts";

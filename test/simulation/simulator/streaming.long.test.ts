@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { planMemory } from "../../../src/engine/member/memory/memory-plan.ts";
+import { planMemory } from "../../../src/engine/member/memory-plan.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { parseClimate } from "../../../src/simulation/simulator/climate.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Watch } from "../../../src/store/watch-types.ts";
-import { LARGE_MEMORY } from "../../../src/engine/member/memory/memory-plan.ts";
+import { LARGE_MEMORY } from "../../../src/engine/member/memory-plan.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import type { Operation } from "../../../src/store/transactions/transaction.ts";

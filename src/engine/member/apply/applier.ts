@@ -10,7 +10,7 @@ import type { ReplicatedState } from "../../state/replicated-state.ts";
 import type { BootstrapRecord } from "../../storage/interface.ts";
 import type { Timers } from "../../../base/time/clock.ts";
 import type { Epoch } from "../../../paxos/epochs.ts";
-import { extendEpochs, type Timeline } from "../forks/timeline.ts";
+import { extendEpochs, type Timeline } from "./timeline.ts";
 import { RecentPositions } from "./recent-positions.ts";
 
 /** Hears what one call of `Applier.run` does. */

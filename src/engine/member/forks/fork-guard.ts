@@ -8,8 +8,8 @@ import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { Context } from "../context.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 import { type Boot, findRollback, mergeBoots, newsIn, overlapping } from "./boots.ts";
-import type { Checkpoint, HistoryReport } from "./history-report.ts";
-import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "./timeline.ts";
+import type { Checkpoint, HistoryReport } from "../peers/history-report.ts";
+import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "../apply/timeline.ts";
 
 /** A member that has just started gets this many ticks to find its own side, before it gives way to the other. */
 const PATIENCE_TICKS = 2;

@@ -5,7 +5,7 @@ import type { CoreStatus } from "../../../paxos/core.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { Lag } from "./lag.ts";
-import { type HealthReport, type Problem, works } from "./verdict.ts";
+import { type HealthReport, type Problem, works } from "../status.ts";
 import type { Context } from "../context.ts";
 import type { ReadRouter } from "../reads/read-router.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";

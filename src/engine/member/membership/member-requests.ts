@@ -7,7 +7,7 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import type { ChangeFailure, ChangeOutcome } from "../../../paxos/interface.ts";
 import type { Context } from "../context.ts";
 import type { MemberHealth } from "../health/member-health.ts";
-import type { MemberRequest, MembersView, MemberAnswer } from "./member-request-codec.ts";
+import type { MemberRequest, MembersView, MemberAnswer } from "../peers/member-request-codec.ts";
 
 /** The maximum number of open requests, counted separately for clients and for peers. */
 const MAX_REQUESTS = bound("memberRequests", 64);

@@ -2,7 +2,7 @@ import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import { encodeEngineCommand } from "../../state/commands.ts";
 import type { Context } from "../context.ts";
-import type { StateGuard } from "../forks/state-guard.ts";
+import type { StateHashCheck } from "../forks/state-hash-check.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 
 /**
@@ -18,13 +18,13 @@ import type { WriteRouter } from "../writes/write-router.ts";
 export class VersionUpgrade {
   readonly #context: Context;
   readonly #writes: WriteRouter;
-  readonly #states: StateGuard | null;
+  readonly #states: StateHashCheck | null;
   /** The state version that each linked peer has confirmed its data folder allows. */
   readonly #allowed = new Map<MemberId, number>();
   #allowing = false;
   #proposing = false;
 
-  constructor(context: Context, writes: WriteRouter, states: StateGuard | null = null) {
+  constructor(context: Context, writes: WriteRouter, states: StateHashCheck | null = null) {
     this.#context = context;
     this.#writes = writes;
     this.#states = states;

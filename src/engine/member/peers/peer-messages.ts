@@ -16,13 +16,13 @@ import {
   writeMemberRequest,
   type MemberRequest,
   type MemberAnswer,
-} from "../membership/member-request-codec.ts";
-import { type HealthReport, readProblem, writeProblem } from "../health/verdict.ts";
+} from "./member-request-codec.ts";
+import { type HealthReport, readProblem, writeProblem } from "../status.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
-import { type HistoryReport, readHistoryReport, writeHistoryReport } from "../forks/history-report.ts";
-import { readStateReport, type StateReport, writeStateReport } from "../forks/state-report.ts";
-import type { Reading } from "../writes/log-clock.ts";
+import { type HistoryReport, readHistoryReport, writeHistoryReport } from "./history-report.ts";
+import { readStateReport, type StateReport, writeStateReport } from "./state-report.ts";
+import type { Reading } from "../time/log-clock.ts";
 
 /** The outcome of one forwarded write. `index` is its position in its batch. */
 export interface ForwardedAnswer {

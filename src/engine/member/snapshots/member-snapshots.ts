@@ -23,7 +23,7 @@ const MAX_SEGMENTS_AT_START = bound("segmentsAtStart", 32);
 export interface MemberSnapshotsDeps {
   /** A fetched snapshot is durable: replace the member's state with it. */
   install(handle: SnapshotHandle): Promise<void>;
-  /** See `StateGuard.accepts`. */
+  /** See `StateHashCheck.accepts`. */
   accepts(peer: MemberId, chunk: Chunk): boolean;
   /** Whether clients are waiting for this member. */
   busy(): boolean;

@@ -2,7 +2,7 @@ import { ballotsEqual, compareBallots } from "../../../paxos/ballot.ts";
 import { reachedByQuorum } from "../../../paxos/configuration.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Context } from "../context.ts";
-import { type Reading, RESOLUTION_MS } from "./log-clock.ts";
+import { type Reading, RESOLUTION_MS } from "../time/log-clock.ts";
 import type { WriteRouter } from "./write-router.ts";
 
 /**

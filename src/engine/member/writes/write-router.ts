@@ -16,8 +16,8 @@ import { partyOf, WritePacer } from "./write-pacer.ts";
 import type { Context } from "../context.ts";
 import { ANSWERED, type Batch, type Write, type WriteDone, type WriteSource } from "./write.ts";
 import { defaultWriteLimits, type WriteLimits } from "./write-limits.ts";
-import type { MemoryGuard } from "../memory/memory-guard.ts";
-import type { SpaceGuard } from "../health/space-guard.ts";
+import type { MemoryQuota } from "../quota/memory-quota.ts";
+import type { SpaceGuard } from "../quota/space-guard.ts";
 import { MAX_UNSYNCED_BYTES } from "../health/member-health.ts";
 
 /** How long to skip a member that refused a batch because it does not lead. */
@@ -65,7 +65,7 @@ const NO_MEMORY =
 export class WriteRouter {
   readonly #context: Context;
   readonly #space: SpaceGuard;
-  readonly #memory: MemoryGuard;
+  readonly #memory: MemoryQuota;
   readonly #limits: WriteLimits;
   /** Writes that have not been proposed or forwarded yet. */
   #waiting: Write[] = [];
@@ -89,7 +89,7 @@ export class WriteRouter {
   /** Members that refused a batch because they do not lead, and the time until which they are skipped. */
   readonly #refusals = new Map<MemberId, number>();
 
-  constructor(context: Context, space: SpaceGuard, memory: MemoryGuard, limits: Partial<WriteLimits> = {}) {
+  constructor(context: Context, space: SpaceGuard, memory: MemoryQuota, limits: Partial<WriteLimits> = {}) {
     this.#context = context;
     this.#space = space;
     this.#memory = memory;

@@ -1,5 +1,5 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import type { MembersView } from "../../../engine/member/membership/member-request-codec.ts";
+import type { MembersView } from "../../../engine/member/peers/member-request-codec.ts";
 import { slot } from "../../../paxos/ids.ts";
 import type { PeerCalls } from "../../../engine/founding/joiner.ts";
 import { MembershipService } from "../../../engine/membership/membership-service.ts";

@@ -4,7 +4,7 @@ import { LastCopyDeleted, NoProgress, WriteVanished } from "../violations.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Site } from "./site.ts";
-import { nextJoinStep, takeJoinStep } from "../../../engine/cluster/join-step.ts";
+import { nextJoinStep, takeJoinStep } from "../../../engine/membership/learner-promotion.ts";
 
 const ROUND_MS = 1_000;
 const RECOVERY_MS = 60_000;

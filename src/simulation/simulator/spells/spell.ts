@@ -10,7 +10,7 @@ import type { SafetyChecker } from "../safety-checker.ts";
 import { DishonestHealth, OutOfBounds } from "../violations.ts";
 import { Observer, type ObserverParts } from "./observer.ts";
 import { put } from "./probes.ts";
-import type { MemberAnswer } from "../../../engine/member/membership/member-request-codec.ts";
+import type { MemberAnswer } from "../../../engine/member/peers/member-request-codec.ts";
 import type { StoreComputer } from "../store-program.ts";
 
 export interface SpellParts extends ObserverParts {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
-import type { Problem } from "../../../../src/engine/member/health/verdict.ts";
+import type { Problem } from "../../../../src/engine/member/status.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { CASES, DAMAGES, FILES, KINDS } from "../../storage/damages.ts";
 import { EMPTY_HISTORY } from "../forks/report.ts";

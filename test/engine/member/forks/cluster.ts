@@ -5,7 +5,7 @@ import type { MemberObserver } from "../../../../src/engine/member/member-parts.
 import { Member } from "../../../../src/engine/member/member.ts";
 import { peerCodec } from "../../../../src/engine/member/peers/peer-codec.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
-import type { MembersView } from "../../../../src/engine/member/membership/member-request-codec.ts";
+import type { MembersView } from "../../../../src/engine/member/peers/member-request-codec.ts";
 import type { StateMachine } from "../../../../src/engine/state-machine.ts";
 import type { ReplicatedState } from "../../../../src/engine/state/replicated-state.ts";
 import type { ConfigurationChange } from "../../../../src/paxos/configuration-change.ts";

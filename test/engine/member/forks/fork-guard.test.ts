@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import type { HistoryReport } from "../../../../src/engine/member/forks/history-report.ts";
-import { MAX_EPOCHS } from "../../../../src/engine/member/forks/timeline.ts";
+import type { HistoryReport } from "../../../../src/engine/member/peers/history-report.ts";
+import { MAX_EPOCHS } from "../../../../src/engine/member/apply/timeline.ts";
 import { encodePeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import { IDLE_PROGRESS_SAVED_MS, PROGRESS_SAVED_MS } from "../../../../src/engine/member/sweeper.ts";
 import { slot } from "../../../../src/paxos/ids.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { LARGE_MEMORY } from "../../../../src/engine/member/memory/memory-plan.ts";
+import { LARGE_MEMORY } from "../../../../src/engine/member/memory-plan.ts";
 import { encodeCommand, NO_RETRY } from "../../../../src/store/commands.ts";
 import type { StoreMember } from "../../../../src/store/member/store-member.ts";
 import { put } from "../../../store/helpers.ts";

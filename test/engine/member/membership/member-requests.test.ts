@@ -10,7 +10,7 @@ import type {
   MemberRequest,
   MembersView,
   MemberAnswer,
-} from "../../../../src/engine/member/membership/member-request-codec.ts";
+} from "../../../../src/engine/member/peers/member-request-codec.ts";
 import { fake } from "../fake.ts";
 
 const [A, B, C] = [1, 2, 3].map((number) => memberIdOf(number)) as [MemberId, MemberId, MemberId];

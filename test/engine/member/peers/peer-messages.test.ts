@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { STANDINGS } from "../../../../src/engine/member/forks/state-report.ts";
+import { STANDINGS } from "../../../../src/engine/member/peers/state-report.ts";
 import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
 import { DecodeError } from "../../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../../src/base/codec/byte-writer.ts";
-import { PROBLEMS } from "../../../../src/engine/member/health/verdict.ts";
+import { PROBLEMS } from "../../../../src/engine/member/status.ts";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../../../../src/base/errors/table.ts";
 import {
@@ -26,7 +26,7 @@ import {
   anyNumber,
   anySlot,
 } from "../../../paxos/arbitraries.ts";
-import type { MemberRequest, MemberAnswer } from "../../../../src/engine/member/membership/member-request-codec.ts";
+import type { MemberRequest, MemberAnswer } from "../../../../src/engine/member/peers/member-request-codec.ts";
 import { EMPTY_HISTORY } from "../forks/report.ts";
 
 const KINDS = 19;

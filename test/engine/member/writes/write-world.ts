@@ -15,7 +15,7 @@ import { TIME_BALLOT } from "../../../store/helpers.ts";
 import type { WriteEnd } from "../../../../src/engine/member/writes/write.ts";
 import type { WriteLimits } from "../../../../src/engine/member/writes/write-limits.ts";
 import { fake } from "../fake.ts";
-import { LARGE_MEMORY } from "../../../../src/engine/member/memory/memory-plan.ts";
+import { LARGE_MEMORY } from "../../../../src/engine/member/memory-plan.ts";
 
 const COMMAND_RULES = withEngineCommands(STORE.commands);
 

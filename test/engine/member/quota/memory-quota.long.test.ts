@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { MemoryGuard } from "../../../../src/engine/member/memory/memory-guard.ts";
+import { MemoryQuota } from "../../../../src/engine/member/quota/memory-quota.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
@@ -18,7 +18,7 @@ class World {
   members = 3;
   readonly sent: (readonly [MemberId, PeerMessage])[] = [];
   readonly changes: boolean[] = [];
-  readonly guard = new MemoryGuard(
+  readonly guard = new MemoryQuota(
     fake(() => ({
       plan: { quotaBytes: 100 },
       core: { configuration: scenarioConfiguration(this.members), leads: this.leads },
@@ -86,7 +86,7 @@ it("a member reports its quota every second, and the leader says when growth is 
 it.each([8, 1_000])("a full state with keys of %i bytes can delete all of them at once, and then grow", (keyBytes) => {
   const quotaBytes = 16 * 1024 * 1024;
   const machine = new Machine();
-  const guard = new MemoryGuard(fake(() => ({ plan: { quotaBytes }, state: machine.state })));
+  const guard = new MemoryQuota(fake(() => ({ plan: { quotaBytes }, state: machine.state })));
   for (let index = 0; !guard.full; index++) machine.apply(put(`k${index}`.padEnd(keyBytes, "."), ""));
   machine.run({ then: [{ delete: { prefix: "k" } }] });
   // The store allocates a slab at a time.
@@ -103,7 +103,7 @@ it.each<[string, (machine: Machine) => void]>([
   ["an expired lease", (machine) => machine.advanceTo(60_000)],
 ])("a full state that %s has emptied takes more than one write, also after a restore", (_, empty) => {
   const machine = new Machine();
-  const guard = new MemoryGuard(fake(() => ({ plan: { quotaBytes: 2_000_000 }, state: machine.state })));
+  const guard = new MemoryQuota(fake(() => ({ plan: { quotaBytes: 2_000_000 }, state: machine.state })));
   const value = "v".repeat(100_000);
   machine.advanceTo(1);
   machine.grant(1n);

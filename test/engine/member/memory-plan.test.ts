@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { planHeap, planMemory } from "../../../../src/engine/member/memory/memory-plan.ts";
-import { allowedBytes } from "../../../../src/server/process/process-memory.ts";
-import { DEFAULT_LIMITS } from "../../../../src/paxos/interface.ts";
+import { planHeap, planMemory } from "../../../src/engine/member/memory-plan.ts";
+import { allowedBytes } from "../../../src/server/process/process-memory.ts";
+import { DEFAULT_LIMITS } from "../../../src/paxos/interface.ts";
 
 const MIB = 1024 * 1024;
 

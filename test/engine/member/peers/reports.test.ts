@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { conflictOf, extendEpochs, overruledAt } from "../../../../src/engine/member/forks/timeline.ts";
+import { conflictOf, extendEpochs, overruledAt } from "../../../../src/engine/member/apply/timeline.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { put } from "../../../store/helpers.ts";
 import { LEADER, LoneMember, SELF } from "../lone-member.ts";
-import { EMPTY_HISTORY } from "./report.ts";
+import { EMPTY_HISTORY } from "../forks/report.ts";
 
 const THIRD = memberIdOf(3);
 const ballot = (round: number) => ({ round, memberId: LEADER });

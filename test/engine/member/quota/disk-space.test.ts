@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
-import { bringsGrowth, DiskSpace } from "../../../../src/engine/member/health/disk-space.ts";
+import { bringsGrowth, DiskSpace } from "../../../../src/engine/member/quota/disk-space.ts";
 import type { Configuration } from "../../../../src/paxos/configuration.ts";
 import { type MemberId, slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";

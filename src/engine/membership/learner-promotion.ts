@@ -1,6 +1,6 @@
 import { memberId } from "../../paxos/ids.ts";
-import type { ChangePlan, Membership } from "./membership.ts";
-import type { MemberEntry, MemberStatus } from "./types.ts";
+import type { ChangePlan, Membership } from "../cluster/membership.ts";
+import type { MemberEntry, MemberStatus } from "../cluster/types.ts";
 
 /** The process that runs under this name now, and is to become a voter. */
 export interface Newcomer extends MemberStatus {

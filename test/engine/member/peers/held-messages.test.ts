@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { InvariantError } from "../../../../src/base/codec/assert.ts";
-import { HeldMessages } from "../../../../src/engine/member/apply/held-messages.ts";
+import { HeldMessages } from "../../../../src/engine/member/peers/held-messages.ts";
 import type { OutgoingMessage } from "../../../../src/paxos/messages.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 

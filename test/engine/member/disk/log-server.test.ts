@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { LogServer } from "../../../../src/engine/member/peers/log-server.ts";
+import { LogServer } from "../../../../src/engine/member/disk/log-server.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import type { LogRead, Input } from "../../../../src/paxos/interface.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { LogClock, type LogTime, type LogTimeState } from "../../../../src/engine/member/writes/log-clock.ts";
+import { LogClock, type LogTime, type LogTimeState } from "../../../../src/engine/member/time/log-clock.ts";
 import type { Ballot } from "../../../../src/paxos/ballot.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";

@@ -1,6 +1,6 @@
 import { type Ballot, ballotsEqual, compareBallots, sortableBytes, ZERO_BALLOT } from "../../../paxos/ballot.ts";
 import type { ReplicatedState } from "../../state/replicated-state.ts";
-import { AwakeTime } from "../awake-time.ts";
+import { AwakeTime } from "./awake-time.ts";
 
 /** A reading of log time by the leader of `ballot`. */
 export interface Reading {

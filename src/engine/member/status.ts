@@ -1,6 +1,6 @@
-import type { Health } from "../../cluster/types.ts";
-import { type ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
-import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
+import type { Health } from "../cluster/types.ts";
+import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 
 /** Why a member does not work: its disk or its applying makes no progress. */
 const NOT_WORKING = {

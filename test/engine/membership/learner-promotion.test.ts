@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { nextJoinStep } from "../../../src/engine/cluster/join-step.ts";
+import { nextJoinStep } from "../../../src/engine/membership/learner-promotion.ts";
 
 const NEWCOMER = { id: "new", name: "c", address: "c:1" };
 const OWN = { ...NEWCOMER, role: "learner", caughtUp: true } as const;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { LatencyMeter } from "../../../../src/engine/member/peers/latency-meter.ts";
+import { LatencyMeter } from "../../../../src/engine/member/health/latency-meter.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
 import type { Latency } from "../../../../src/paxos/interface.ts";

@@ -3,8 +3,8 @@ import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import { readBallot, readMemberId, readSlot, writeBallot, writeMemberId } from "../../../paxos/encoding.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
 import type { Slot } from "../../../paxos/ids.ts";
-import type { Boot } from "./boots.ts";
-import type { Timeline, Vote } from "./timeline.ts";
+import type { Boot } from "../forks/boots.ts";
+import type { Timeline, Vote } from "../apply/timeline.ts";
 
 /** The running checksum of a state after `slot`. */
 export interface Checkpoint {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { AwakeTime } from "../../../src/engine/member/awake-time.ts";
+import { AwakeTime } from "../../../../src/engine/member/time/awake-time.ts";
 
 const MAX_STEP_MS = 30;
 

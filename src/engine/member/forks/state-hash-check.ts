@@ -7,8 +7,8 @@ import type { Context } from "../context.ts";
 import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
 import type { Chunk } from "../snapshots/snapshot-fetch.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
-import type { Checkpoint } from "./history-report.ts";
-import type { Standing, StateReport } from "./state-report.ts";
+import type { Checkpoint } from "../peers/history-report.ts";
+import type { Standing, StateReport } from "../peers/state-report.ts";
 
 /** A doubt raises the alarm after this many ticks. A voter that could end it may be unable to catch up. */
 const PATIENCE_TICKS = 5;
@@ -24,7 +24,7 @@ const ALARM =
 const WAITS = `${ALARM} The member serves nothing until it has the state of a majority. Stop any update, and roll back.`;
 const STAYS_OUT = `${ALARM} It has taken the majority's state once already. Restart it with the others' code.`;
 
-export interface StateGuardDeps {
+export interface StateHashCheckDeps {
   readonly snapshots: MemberSnapshots;
   readonly writes: WriteRouter;
   endReads(error: SynodError): void;
@@ -45,9 +45,9 @@ interface Link {
  * A member that differs still votes, because its log is right. But nothing of its state leaves it, or reaches its disk.
  * So the earlier code finds the right state by a replay. Once for each start, it also takes the state of a majority.
  */
-export class StateGuard {
+export class StateHashCheck {
   readonly #context: Context;
-  readonly #deps: StateGuardDeps;
+  readonly #deps: StateHashCheckDeps;
   readonly #links = new Map<MemberId, Link>();
   /** The peers with another state. They outlast their links, so that an outvoted one raises no doubt again. */
   readonly #dissenters = new Set<MemberId>();
@@ -61,7 +61,7 @@ export class StateGuard {
   #standing: Standing = "sound";
   #hasMended = false;
 
-  constructor(context: Context, deps: StateGuardDeps) {
+  constructor(context: Context, deps: StateHashCheckDeps) {
     this.#context = context;
     this.#deps = deps;
     const { progress, recovered } = context.parts.storage;

@@ -23,7 +23,7 @@ const CEILING = 1.5;
  * of proposing them. It does not ask how much memory the others use: they have the same state, or soon will. A member
  * that is down still counts, because the state must fit when it comes back.
  */
-export class MemoryGuard {
+export class MemoryQuota {
   readonly #quotaBytes: number;
   readonly #context: Context;
   /** The quotas of the other members, in bytes. */
