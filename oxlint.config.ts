@@ -27,6 +27,12 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   cli: "base net security paxos engine store api server client backup etcd replica console local controller chaos",
 };
 
+/** The layers of `src/engine/member`, the lowest first. Each directory or file may import only those before it. */
+const MEMBER_LAYERS = `status.ts request-timeouts.ts memory-plan.ts time apply peers member-parts.ts context.ts
+  reads snapshots health quota writes disk forks membership
+  ticker.ts leader-timers.ts components.ts sweeper.ts member.ts boot.ts shutdown.ts`.split(/\s+/);
+const MEMBER = "engine/member";
+
 /** Globals that would let time, randomness or the machine leak into deterministic code. */
 const IMPURE = `process setTimeout setInterval setImmediate queueMicrotask performance crypto Date fetch require
   globalThis global`.split(/\s+/);
@@ -154,12 +160,23 @@ function detours(folder: string): { regex: string; message: string } {
   return { regex: `^(${paths.join("|")})|\\w/\\.\\./`, message: "Import by the shortest path." };
 }
 
-function rulesOf(folder: string): OxlintOverride {
+/** Bans the layers above that of `path`, which is a directory of a member or a file beside them. */
+function higherLayers(path: string): { regex: string; message: string }[] {
+  if (!path.startsWith(`${MEMBER}/`)) return [];
+  const layer = path.split("/")[2] as string;
+  if (!MEMBER_LAYERS.includes(layer)) throw new Error(`src/${path} is missing in MEMBER_LAYERS of oxlint.config.ts.`);
+  const higher = MEMBER_LAYERS.slice(MEMBER_LAYERS.indexOf(layer) + 1).join("|");
+  const regex = `^${layer.endsWith(".ts") ? "\\." : "\\.\\."}/(${higher})(/|$)`;
+  return [{ regex, message: `${layer} may import only the layers below it. See MEMBER_LAYERS in oxlint.config.ts.` }];
+}
+
+/** The rules for the files of `folder`, or for one of them. */
+function rulesOf(folder: string, file?: string): OxlintOverride {
   const { message = "", imports, allowTypeImports = false, globals } = BANS[rowOf(folder, BANS)] ?? {};
   const banned = imports === undefined ? [] : [{ regex: imports, message, allowTypeImports }];
   const tinyBounds = folder === "simulation/simulator" ? [] : [TINY_BOUNDS];
   return {
-    files: [`src/${folder}/*.{ts,tsx}`],
+    files: [`src/${folder}/${file ?? "*.{ts,tsx}"}`],
     rules: {
       "no-restricted-imports": [
         "error",
@@ -167,6 +184,7 @@ function rulesOf(folder: string): OxlintOverride {
           patterns: [
             forbiddenFolders(folder),
             detours(folder),
+            ...higherLayers(file === undefined ? folder : `${folder}/${file}`),
             ...banned,
             ...tinyBounds,
             ...UNDOCUMENTED_IMPORTS,
@@ -232,7 +250,8 @@ export default defineConfig({
         "no-restricted-properties": ["error", ...UNDOCUMENTED_PROPERTIES],
       },
     },
-    ...FOLDERS.map(rulesOf),
+    ...FOLDERS.map((folder) => rulesOf(folder)),
+    ...globSync("*.ts", { cwd: `${import.meta.dirname}/src/${MEMBER}` }).map((file) => rulesOf(MEMBER, file)),
     {
       files: [
         "src/simulation/simulator/main.ts",

@@ -1,5 +1,5 @@
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
-import { Member } from "../engine/member/member.ts";
+import { WriteAdmission } from "../engine/member/writes/write-admission.ts";
 import { CommandFields } from "../store/command-fields.ts";
 import { BY_CODE, COMMANDS } from "../store/command-table.ts";
 import { decodeCommand } from "../store/commands.ts";
@@ -7,7 +7,15 @@ import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import type { NodeOptions } from "../etcd/process/start-node.ts";
 
 /** The parts of the running program that a hook can use or change. If it imported them, it would get copies. */
-export const INTERNALS = { BY_CODE, COMMANDS, CommandFields, decodeCommand, Member, NodeFileSystem, STATE_VERSIONS };
+export const INTERNALS = {
+  BY_CODE,
+  COMMANDS,
+  CommandFields,
+  decodeCommand,
+  WriteAdmission,
+  NodeFileSystem,
+  STATE_VERSIONS,
+};
 export type Internals = typeof INTERNALS;
 
 /** Runs before the member starts. Returns options that have no flag, such as small segments or another disk. */

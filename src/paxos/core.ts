@@ -205,8 +205,8 @@ export class PaxosCore {
         return this.#leader?.replication.release();
       case "durable":
         return this.#durable(input.record);
-      case "syncFailed":
-        this.#proposer.withdraw("syncFailed");
+      case "fenced":
+        this.#proposer.withdraw("fenced");
         this.#context.fenced = true;
         return this.#forwardedReads.abandon();
       case "diskFull":

@@ -31,10 +31,10 @@ export type Input =
   /** Every record up to number `record` is durable. */
   | { readonly type: "durable"; readonly record: number }
   /**
-   * A sync failed and could not be repaired. This member neither votes nor proposes until its next boot (rule 15, full
-   * disk).
+   * This member neither votes nor proposes until its next boot. Its disk has failed, or its data is corrupt, a copy or
+   * one side of a fork (rules 13 to 15).
    */
-  | { readonly type: "syncFailed" }
+  | { readonly type: "fenced" }
   /**
    * Only reserved space is left, either on this disk or on so many disks that no reachable quorum has free space (rule
    * 15, full disk).
@@ -209,7 +209,7 @@ export type PaxosEvent =
         | "quorumLost"
         | "diskStalled"
         | "transferred"
-        | "syncFailed"
+        | "fenced"
         | "removed"
         | "diverged";
     }
@@ -254,7 +254,7 @@ export interface Effects {
   readonly events: readonly PaxosEvent[];
 }
 
-/** The role of a member. `removed`: its latest configuration does not contain it. `fenced`: its disk failed. */
+/** The role of a member. `removed`: its latest configuration does not contain it. `fenced`: see that input. */
 export type Role = "leader" | "follower" | "candidate" | "learner" | "removed" | "fenced";
 
 /** Time limits, in milliseconds of the core's clock. The two timeouts are lower bounds: see `Timeouts`. */

@@ -138,7 +138,7 @@ export class Proposer {
   }
 
   /** Ends a campaign or a leadership, because this member is unfit to lead. */
-  withdraw(reason: "diverged" | "syncFailed"): void {
+  withdraw(reason: "diverged" | "fenced"): void {
     this.#phaseOne = null;
     if (this.#leader !== null) this.stepDown(reason, "later");
     else if (reason === "diverged") this.#parts.election.lost("later");

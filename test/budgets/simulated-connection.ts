@@ -1,4 +1,5 @@
 import type { Consistency, Query } from "../../src/api/service.ts";
+import type { ReadAnswer } from "../../src/engine/member/reads/read-router.ts";
 import type { ConnectionEvents, ReadCallback, WriteCallback } from "../../src/client/connection.ts";
 import type { StoreComputer } from "../../src/simulation/simulator/store-program.ts";
 import type { World } from "../../src/simulation/simulator/world.ts";
@@ -32,12 +33,15 @@ export class SimulatedConnection {
 
   write(command: Uint8Array, done: WriteCallback): void {
     const copy = Uint8Array.from(command);
-    this.#call(done, (member, answer) => member.write(copy, answer));
+    this.#call(done, (member, answer) => member.writes.submit(copy, answer));
   }
 
   read(query: Query, consistency: Consistency, done: ReadCallback): void {
-    const method = consistency === "local" ? "readLocally" : "read";
-    this.#call(done, (member, answer) => member[method]((error) => answer(error ?? member.state.answer(query))));
+    this.#call(done, (member, answer) => {
+      const finish: ReadAnswer = (error) => answer(error ?? member.state.answer(query));
+      if (consistency === "local") finish(member.status.refusal);
+      else member.read(finish);
+    });
   }
 
   /** A watch costs no message between members and no write. No load here waits for an event. */

@@ -7,7 +7,7 @@ import { Cluster, type Host } from "./member/forks/cluster.ts";
 let cluster: Cluster;
 let leader: Host, follower: Host, third: Host;
 
-const write = ({ member }: Host, command: Uint8Array) => cluster.answer((done) => member.write(command, done));
+const write = ({ member }: Host, command: Uint8Array) => cluster.answer((done) => member.writes.submit(command, done));
 const addAt = (host: Host, sequence: number, amount = 1) =>
   write(host, add({ session: 1, sequence, acknowledged: 0 }, amount));
 const counterOf = ({ member }: Host) => member.state as Counter;
@@ -39,7 +39,7 @@ it("a counter answers through the leader and through a follower, and every membe
 it("a command applies once when the leader dies with its answer", async () => {
   follower.filter = (message, from) => (message.type === "forwarded" && from === leader.number ? null : message);
   const answers: unknown[] = [];
-  follower.member.write(add({ session: 1, sequence: 1, acknowledged: 0 }, 7), (answer) => answers.push(answer));
+  follower.member.writes.submit(add({ session: 1, sequence: 1, acknowledged: 0 }, 7), (answer) => answers.push(answer));
   await cluster.passes(200);
   expect([counterOf(leader).total, answers]).toEqual([7, []]);
   leader.kill();

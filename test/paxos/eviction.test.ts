@@ -86,7 +86,7 @@ describe("a member with more chosen entries than it keeps in memory", () => {
   });
 
   it("sends nothing if it was fenced during the read", () => {
-    const core = catchUp(choose(follower(), 1, 2, 3, 4, 5), 1).input({ type: "syncFailed" });
+    const core = catchUp(choose(follower(), 1, 2, 3, 4, 5), 1).input({ type: "fenced" });
     expect(finishRead(core, 1).all("chosenEntries")).toEqual([]);
   });
 

@@ -497,7 +497,7 @@ describe("a pre-vote", () => {
 
 describe("a member whose disk failed", () => {
   it("does not vote, propose or answer reads", () => {
-    const core = new LoneCore().serve().propose(1, "a").input({ type: "syncFailed" });
+    const core = new LoneCore().serve().propose(1, "a").input({ type: "fenced" });
     core.sent.length = 0;
     core
       .receive(2, { type: "prepare", ballot: ballot(9, 2), fromSlot: slot(1) })

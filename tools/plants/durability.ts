@@ -172,7 +172,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "Members exchange the checksums of their states, but do not compare them.",
     patches: [
       {
-        file: "engine/member/forks/fork-guard.ts",
+        file: "engine/member/forks/state-hash-check.ts",
         replace: "      else if (own !== null) return slot;",
         by: "",
       },

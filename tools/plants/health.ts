@@ -8,7 +8,7 @@ export const HEALTH: readonly Plant[] = [
     name: "hung-follower-is-ready",
     rule: "9a",
     mistake: "A member does not notice that its own disk hangs.",
-    patches: [{ file: FILE, replace: "this.#setDiskStalled(true);", by: "this.#setDiskStalled(false);" }],
+    patches: [{ file: FILE, replace: "this.#setDiskStalled(true);", by: "void 0;" }],
   },
   {
     name: "hung-voter-counts-as-live",

@@ -8,7 +8,8 @@ import { StoreMember } from "../../store/member/store-member.ts";
 import type { Result } from "../../store/results.ts";
 import { STORE, type StoreState } from "../../store/store-state.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import type { MemberObserver, PeerLinks } from "../../engine/member/member-parts.ts";
+import type { MemberObserver } from "../../engine/member/member-parts.ts";
+import type { PeerLinks } from "../../engine/member/peers/linked-peers.ts";
 import { restoreBackup } from "./restore-backup.ts";
 import { openIdle } from "./sole-member.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
@@ -106,7 +107,7 @@ async function withMember(
 function write(member: StoreMember): Promise<Result> {
   return new Promise((resolve, reject) => {
     const command = encodeCommand({ type: "openSession" });
-    member.write(command, (outcome) => (outcome instanceof SynodError ? reject(outcome) : resolve(outcome)));
+    member.writes.submit(command, (outcome) => (outcome instanceof SynodError ? reject(outcome) : resolve(outcome)));
   });
 }
 

@@ -46,7 +46,7 @@ export class MemberStart {
     this.#parts = parts;
     const { identity, peers, note, member, isFenced, signal } = parts;
     const record = parts.record();
-    const isActive = (): boolean => signal?.aborted !== true && !isFenced() && member()?.left !== true;
+    const isActive = (): boolean => signal?.aborted !== true && !isFenced() && member()?.status.has("removed") !== true;
     const stopServing = (reason: string): void => this.fence({ kind: "usurper", reason });
     this.#joiner =
       peers &&
@@ -54,7 +54,7 @@ export class MemberStart {
         ...parts,
         self: { id: identity.id, ...ownEntry(peers, identity.name) },
         peers,
-        wantsVote: () => isActive() && (member()?.status().role ?? "learner") === "learner",
+        wantsVote: () => isActive() && (member()?.core.status().role ?? "learner") === "learner",
         stopServing,
       });
     const others = peers?.filter(({ name }) => name !== identity.name) ?? [];
@@ -102,7 +102,7 @@ export class MemberStart {
 
   /** A member has dialed this one. */
   called(call: Call): void {
-    this.#joiner?.called(call, this.#parts.member()?.status().configuration ?? null);
+    this.#joiner?.called(call, this.#parts.member()?.core.status().configuration ?? null);
   }
 
   /** Also works before the member has begun. */
@@ -116,7 +116,7 @@ export class MemberStart {
     const { member, note } = this.#parts;
     return (
       this.#gatherer?.status() ?? {
-        ...this.#joiner?.status(member()?.status().configuration),
+        ...this.#joiner?.status(member()?.core.status().configuration),
         ...(note !== null && this.#parts.record() === null && { restoring: note.source }),
       }
     );

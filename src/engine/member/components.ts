@@ -1,7 +1,5 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
-import { type Fence, fenceError, isDisposable } from "../storage/folder/fence-file.ts";
 import { Repair } from "./disk/repair.ts";
 import { Scrubber } from "./disk/scrubber.ts";
 import { ForwardedWrites } from "./writes/forwarded-writes.ts";
@@ -18,10 +16,12 @@ import { ForkGuard } from "./forks/fork-guard.ts";
 import { StateHashCheck } from "./forks/state-hash-check.ts";
 import { VersionUpgrade } from "./membership/version-upgrade.ts";
 import { TimeKeeper } from "./writes/time-keeper.ts";
+import { WriteAdmission } from "./writes/write-admission.ts";
 import { WriteRouter } from "./writes/write-router.ts";
 import type { Context } from "./context.ts";
+import type { Condition, MemberStatus } from "./status.ts";
 
-/** The components of one member. Each gets the shared context, and the components that it calls. */
+/** The components of one member. Each gets the context, the components that it calls, and its own transitions. */
 export class Components {
   readonly reads: ReadRouter;
   readonly health: MemberHealth;
@@ -31,6 +31,7 @@ export class Components {
   readonly forks: ForkGuard;
   /** Only for a user's machine. */
   readonly states: StateHashCheck | null;
+  readonly admission: WriteAdmission;
   readonly writes: WriteRouter;
   readonly forwardedWrites: ForwardedWrites;
   readonly time: TimeKeeper;
@@ -43,38 +44,54 @@ export class Components {
   readonly #context: Context;
 
   /** `install` replaces the state with a snapshot that was fetched and is on disk. */
-  constructor(context: Context, install: (handle: SnapshotHandle) => Promise<void>) {
+  constructor(context: Context, status: MemberStatus, install: (handle: SnapshotHandle) => Promise<void>) {
     this.#context = context;
     this.reads = new ReadRouter(context);
-    this.health = new MemberHealth(context, this.reads);
+    this.health = new MemberHealth(context, status);
     this.memory = new MemoryQuota(context);
     this.snapshots = new MemberSnapshots(context, {
       install,
       accepts: (peer, chunk) => this.states?.accepts(peer, chunk) ?? true,
-      busy: () => this.writes.sizes.held > 0,
+      busy: () => this.admission.sizes.held > 0,
       unreadable: (error) => this.repair.found(error),
     });
-    this.repair = new Repair(context, this.snapshots, this.health, (fence, mayPass) => this.fence(fence, mayPass));
+    this.repair = new Repair(context, this.snapshots, this.health, status);
     this.scrubber = new Scrubber(context, this.repair);
     this.space = new SpaceGuard(context, this.snapshots);
-    this.writes = new WriteRouter(context, this.space, this.memory);
-    this.forks = new ForkGuard(context, this.writes, {
+    this.admission = new WriteAdmission(context, this.space, this.memory);
+    this.writes = new WriteRouter(context, this.admission, this.space);
+    this.forks = new ForkGuard(context, this.admission, {
       open: (peer) => this.#open(peer),
       close: (peer) => this.#close(peer),
-      endReads: (error) => this.endReads(error),
-      fence: (fence) => this.fence(fence),
+      status,
     });
-    this.states = context.machine.runsUserCode ? new StateHashCheck(context, this) : null;
-    this.forwardedWrites = new ForwardedWrites(context, this.writes);
+    const { snapshots, writes } = this;
+    this.states = context.machine.runsUserCode ? new StateHashCheck(context, { snapshots, writes, status }) : null;
+    this.forwardedWrites = new ForwardedWrites(context, this.admission);
     this.time = new TimeKeeper(context, this.writes);
-    this.upgrade = new VersionUpgrade(context, this.writes, this.states);
+    this.upgrade = new VersionUpgrade(context, this.admission, this.states);
     this.membership = new MemberRequests(context, this.health);
     this.latency = new LatencyMeter(context);
     this.logServer = new LogServer(context, (error) => {
       this.repair.found(error);
       // The next read may fail as well. The peer can fetch a new snapshot instead.
-      if (context.fence === null && !this.repair.busy) this.snapshots.request();
+      if (context.status.fence === null && !this.repair.busy) this.snapshots.request();
     });
+    status.onChange((entered, restartMayHelp) => this.#followStatus(entered, restartMayHelp));
+  }
+
+  /** Carries out what the table in `status.ts` says: tells the core, and ends the requests that cannot be served. */
+  #followStatus(entered: Condition | null, restartMayHelp: boolean): void {
+    const { status, listeners, parts } = this.#context;
+    const { refusal, fence } = status;
+    if (!status.has("stopping"))
+      this.#context.step(status.votes ? { type: "diverged", diverged: !status.mayLead } : { type: "fenced" });
+    if (entered === null || refusal === null) return;
+    this.reads.stop(refusal);
+    for (const listener of listeners) listener.readsEnded?.(refusal);
+    // A member that still votes also learns what becomes of the writes that it has accepted.
+    if (!status.votes) this.writes.stop();
+    if (entered === "fenced" && fence !== null) parts.observer.fenced(fence, restartMayHelp);
   }
 
   /** Passes a peer's message to the component that it is for. */
@@ -160,24 +177,6 @@ export class Components {
     this.membership.linkClosed(peer);
     this.upgrade.linkClosed(peer);
     this.states?.linkDown(peer);
-    this.#context.schedule();
-  }
-
-  /** Ends all reads, also those of the listeners. */
-  endReads(error: SynodError): void {
-    this.reads.stop(error);
-    for (const listener of this.#context.listeners) listener.readsEnded?.(error);
-  }
-
-  fence(cause: Fence, mayPass = false): void {
-    if (this.#context.fence !== null || this.#context.stopped) return;
-    // One side of a fork must be kept, whatever else is wrong with it.
-    const fence: Fence = this.#context.disputed && isDisposable(cause) ? { ...cause, kind: "forked" } : cause;
-    this.#context.fence = fence;
-    this.#context.core.step({ type: "syncFailed" });
-    this.endReads(fenceError(fence));
-    this.writes.stop();
-    this.#context.parts.observer.fenced(fence, mayPass);
     this.#context.schedule();
   }
 }

@@ -1,5 +1,7 @@
 import type { Context } from "./context.ts";
 
+type Needs = Pick<Context, "clock" | "core" | "stepNow" | "tickAt" | "state">;
+
 /** How long a thrifty leader holds entries and writes back. A follower that hangs delays one write by this much. */
 const RELEASE_MS = 5;
 /** Node may fire a timer up to a millisecond early. With less, it would often beat the next write of a busy client. */
@@ -7,12 +9,12 @@ const ANNOUNCE_MS = 2;
 
 /** The two timers of a leader that are shorter than a tick. */
 export class LeaderTimers {
-  readonly #context: Context;
+  readonly #context: Needs;
   #releasing = false;
   #announcing = false;
   #announcedRevision = 0;
 
-  constructor(context: Context) {
+  constructor(context: Needs) {
     this.#context = context;
   }
 

@@ -1,7 +1,6 @@
 import type { SynodError } from "../../base/errors/synod-error.ts";
-import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
-import type { Limits, PaxosEvent, Timings } from "../../paxos/interface.ts";
+import type { Limits, PaxosEvent, ProposalFailure, Timings } from "../../paxos/interface.ts";
 import type { Result } from "../state-machine.ts";
 import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
 import type { Fence } from "../storage/folder/fence-file.ts";
@@ -9,30 +8,14 @@ import type { BootstrapRecord, Storage } from "../storage/interface.ts";
 import type { Applier } from "./apply/applier.ts";
 import type { MemoryPlan } from "./memory-plan.ts";
 import type { PeerCodec } from "./peers/peer-codec.ts";
-import type { PeerMessage } from "./peers/peer-messages.ts";
+import type { PeerLinks } from "./peers/linked-peers.ts";
 import type { Clock, EventLoop } from "../../base/time/clock.ts";
-import type { WriteEnd } from "./writes/write.ts";
 
 /** A member's time and randomness. */
 export type MemberClock = Clock & EventLoop;
 
-/** A member's interface to its peer links. src/engine/transport implements it. */
-export interface PeerLinks {
-  /**
-   * Returns false if the message was dropped, because there is no link or too much is queued. `decoded` is the same
-   * message for observers.
-   */
-  send(to: MemberId, message: Uint8Array, lane: "urgent" | "bulk", decoded: PeerMessage): boolean;
-  flush(): void;
-  /** The bytes that wait to be sent to a peer. */
-  queuedBytes?(peer: MemberId): number;
-  /** Sets the members to keep links with. */
-  setPeers(peers: readonly MemberInfo[]): void;
-  /** Closes the link to a peer that breaks the rules of the protocol. */
-  drop?(peer: MemberId, reason: string): void;
-  /** Closes the link to a peer within a second, unless the peer responds. */
-  probe?(peer: MemberId): void;
-}
+/** How a batch of writes ended. `memoryFull`: it was refused before it was proposed. */
+export type WriteEnd = "chosen" | "memoryFull" | ProposalFailure;
 
 /** Observes a member's activity, for metrics, logs and events. The member does not depend on it. */
 export interface MemberObserver<R extends Result = Result> {

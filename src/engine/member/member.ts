@@ -3,8 +3,8 @@ import { bound } from "../../base/codec/bound.ts";
 import type { Health } from "../cluster/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { ballotsEqual } from "../../paxos/ballot.ts";
-import { isMember, type MemberInfo } from "../../paxos/configuration.ts";
-import type { CoreStatus, PaxosCore } from "../../paxos/core.ts";
+import { isMember } from "../../paxos/configuration.ts";
+import type { PaxosCore } from "../../paxos/core.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { Effects, ChosenEntry } from "../../paxos/interface.ts";
 import { hasNoEffects } from "../../paxos/outbox.ts";
@@ -17,12 +17,12 @@ import type { Applier } from "./apply/applier.ts";
 import { restoreState } from "./apply/restore-state.ts";
 import { HeldMessages } from "./peers/held-messages.ts";
 import { LeaderTimers } from "./leader-timers.ts";
-import type { MemberParts, StateListener } from "./member-parts.ts";
+import type { MemberClock, MemberParts, StateListener } from "./member-parts.ts";
 import { faultOfPeer } from "./peers/peer-check.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { ReadAnswer } from "./reads/read-router.ts";
 import type { MemoryQuota } from "./quota/memory-quota.ts";
-import { healthOf, type Problem } from "./status.ts";
+import { healthOf, MemberStatus, type Problem, type StatusView } from "./status.ts";
 import type { Wait } from "./request-timeouts.ts";
 import { Context } from "./context.ts";
 import { Components } from "./components.ts";
@@ -30,25 +30,35 @@ import { Sweeper } from "./sweeper.ts";
 import { Ticker } from "./ticker.ts";
 import type { WriteDone } from "./writes/write.ts";
 import type { MemberRequest, MembersView, MemberAnswer } from "./peers/member-request-codec.ts";
-import type { Boot } from "./forks/boots.ts";
+import type { Boot } from "./peers/history-report.ts";
 
 /** A margin that covers the rounding errors from adding up times. */
 const ROUNDING_MS = 0.001;
 /** How many messages may wait for a disk that does not respond. Further ones are dropped, as if they had been lost. */
 const MAX_STALLED_MESSAGES = bound("stalledMessages", 16);
-/** How often a member that stops looks for open requests. It is only the resolution of that wait. */
-const DRAIN_POLL_MS = 5;
-/** A stop gives the last snapshot of a user's machine time for this speed. */
-const SLOWEST_SNAPSHOT_BYTES_PER_MS = 2_000;
 
 /**
  * Runs one member: passes inputs to the Paxos core and carries out the effects that the core returns.
  *
  * All inputs of one turn of the event loop are collected first. Their effects are then carried out together, so that
- * messages, log records and applied entries are batched. To follow a write, read `write`, `#turn` and `#applied`.
+ * messages, log records and applied entries are batched. To follow a write, read `WriteAdmission.submit`, `#turn` and
+ * `#applied`.
  */
 export class Member<S extends ReplicatedState = ReplicatedState> {
   readonly self: MemberId;
+  readonly status: StatusView;
+  readonly clock: MemberClock;
+  /** The entry for writes. See `WriteAdmission`. */
+  readonly writes: {
+    submit(command: Uint8Array, done: WriteDone<ResultOf<S>>): void;
+    submitAsLeader(command: Uint8Array, done: WriteDone<ResultOf<S>>): void;
+  };
+  readonly core: Pick<
+    PaxosCore,
+    "status" | "ballot" | "configuration" | "leader" | "isTransferring" | "peers" | "timeouts"
+  >;
+  readonly applier: Pick<Applier, "midEntry" | "leaderChanges" | "positions" | "freeing">;
+  readonly #status = new MemberStatus();
   readonly #context: Context;
   readonly #components: Components;
   readonly #held = new HeldMessages();
@@ -59,14 +69,15 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   #unappliedBytes = 0;
 
   constructor(parts: MemberParts<S>) {
-    const context = (this.#context = new Context(parts, () => this.#turn()));
-    this.self = context.self;
-    this.#components = new Components(context, (handle) => this.#replaceState(handle));
+    const context = (this.#context = new Context(parts, this.#status, () => this.#turn()));
+    ({ self: this.self, status: this.status, core: this.core, applier: this.applier, clock: this.clock } = context);
+    if (!isMember(this.core.configuration, this.self)) this.#status.leaveCluster();
+    this.#components = new Components(context, this.#status, (handle) => this.#replaceState(handle));
+    this.writes = this.#components.admission as typeof this.writes;
     this.#sweeper = new Sweeper(this.#components, context.listeners);
     this.#leaderTimers = new LeaderTimers(context);
     this.#ticker = new Ticker(context.clock, {
-      tickMs: context.tickMs,
-      restMs: context.restMs,
+      ...context.timings,
       quietUntilMs: () => this.#quietUntilMs,
       tick: (nowMs, lateMs) => this.#tick(nowMs, lateMs),
       pass: (atMs) => this.passTick(atMs),
@@ -77,30 +88,12 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   // Client requests.
 
-  /** Submits a validated command. `done` is called exactly once. */
-  write(command: Uint8Array, done: WriteDone<ResultOf<S>>): void {
-    const { refusal } = this.#context;
-    if (refusal !== null) return done(refusal);
-    this.#components.writes.submit(command, done as WriteDone);
-    this.#context.schedule();
-  }
-
   /** Starts a linearizable read. Calls `answer` with null once the state is recent enough to read, or with an error. */
   read(answer: ReadAnswer): void {
-    const { refusal } = this.#context;
+    const { refusal } = this.status;
     if (refusal !== null) return answer(refusal);
     this.#components.reads.submit(answer);
     this.#context.schedule();
-  }
-
-  /** Like `read`, but it asks no other member. So the state can be stale. */
-  readLocally(answer: ReadAnswer): void {
-    answer(this.#context.refusal);
-  }
-
-  /** Submits a command that this member decided on as the leader. It is refused rather than forwarded. */
-  writeAsLeader(command: Uint8Array, done: WriteDone<ResultOf<S>>): void {
-    this.#components.writes.submitOwn(command, done as WriteDone);
   }
 
   /** Reads applied entries, up to about `maxBytes`. There are none if the first one is gone. */
@@ -108,9 +101,9 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#components.logServer.read(from, through, maxBytes);
   }
 
-  /** Keeps the log above each of these slots in spite of snapshots, as long as it is whole and within its bound. */
+  /** See `MemberSnapshots.keepLogAbove`. */
   keepLogAbove(slots: readonly number[]): void {
-    this.#components.snapshots.readers = slots;
+    this.#components.snapshots.keepLogAbove(slots);
   }
 
   /** Lets the state free memory that became obsolete without a command. */
@@ -125,7 +118,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   /** Sends a membership request to the current leader. `done` is called exactly once. */
   requestMembers(request: MemberRequest, done: (answer: MemberAnswer) => void): void {
-    if (this.#context.stopped) return done(new SynodError("SYNOD_ERR_STOPPING"));
+    if (this.status.has("stopping")) return done(new SynodError("SYNOD_ERR_STOPPING"));
     this.#ticker.catchUp();
     this.#components.membership.submit(request, done);
     this.#context.schedule();
@@ -145,7 +138,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   #turn(): void {
     const { core, parts, applier, clock, listeners } = this.#context;
-    const { writes, reads, health, forwardedWrites } = this.#components;
+    const { admission, writes, reads, health, forwardedWrites, states } = this.#components;
     const startedMs = clock.nowMs();
     this.#ticker.catchUp();
     const moreWrites = !core.collects && writes.route();
@@ -153,6 +146,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     const effects = core.takeEffects();
     this.#carryOut(effects);
     const moreToApply = applier.run({
+      paused: states?.pausesApply ?? false,
       applied: (entry, results) => this.#applied(entry, results),
       applying: (command) => {
         for (const listener of listeners) listener.applying?.(command);
@@ -162,7 +156,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#reportUnapplied();
     reads.release();
     for (const listener of listeners) listener.turnEnded?.();
-    if (writes.holdsBack) forwardedWrites.flush();
+    if (admission.holdsBack) forwardedWrites.flush();
     parts.links.flush();
     this.#leaderTimers.update();
     if (moreWrites || moreToApply) this.#context.schedule();
@@ -182,7 +176,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     if (effects.chosen.length > 0) forks.chosen();
     for (const message of effects.messages) {
       if (!this.#held.mustWait(message)) peers.transmit(message);
-      else if (!this.#context.diskStalled || this.#held.size < MAX_STALLED_MESSAGES.value) this.#held.add(message);
+      else if (!this.status.has("diskStalled") || this.#held.size < MAX_STALLED_MESSAGES.value) this.#held.add(message);
     }
     for (const { proposalId, failure } of effects.failedProposals) writes.failed(proposalId, failure);
     for (const outcome of effects.reads) reads.outcome(outcome);
@@ -203,13 +197,13 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   /** Answers the writes of an entry that this member proposed. */
   #applied({ proposalId }: ChosenEntry, results: readonly Result[]): void {
-    const { writes, states } = this.#components;
+    const { admission, writes, states } = this.#components;
     states?.applied();
-    if (proposalId !== null && this.#context.doubted) writes.failed(proposalId, "unknown");
+    if (proposalId !== null && this.status.isDiverged) writes.failed(proposalId, "unknown");
     else if (proposalId !== null) {
       this.#context.parts.observer.applied?.(results);
       // Ask first: once the answers have made room, the writes that waited for it no longer count as paced.
-      if (writes.isPacing) this.#context.schedule();
+      if (admission.isPacing) this.#context.schedule();
       writes.applied(proposalId, results);
     }
     for (const listener of this.#context.listeners) listener.applied?.(results);
@@ -235,8 +229,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   #followConfiguration(): void {
     this.#context.parts.links.setPeers(this.#context.core.peers);
     // The role would not tell. A member that learns of its removal during a pre-vote stays a candidate for a moment.
-    this.#context.left = !isMember(this.#context.core.configuration, this.self);
-    if (this.#context.left) this.#components.reads.stop(new SynodError("SYNOD_ERR_LEFT"));
+    if (!isMember(this.core.configuration, this.self) && !this.status.has("removed")) this.#status.leaveCluster();
   }
 
   /** Publishes events after the turn, so that observers never delay the records and messages of an election. */
@@ -252,7 +245,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   /** Receives a message from a peer. One that cannot be decoded is dropped, like a lost message. */
   receive(from: MemberId, bytes: Uint8Array): void {
     const { core, parts, peers } = this.#context;
-    if (this.#context.stopped) return;
+    if (this.status.has("stopping")) return;
     this.#ticker.catchUp();
     let message: PeerMessage;
     try {
@@ -285,7 +278,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   /** All log records up to number `record` are durable. */
   durable(record: number): void {
-    if (this.#context.stopped) return;
+    if (this.status.has("stopping")) return;
     this.#ticker.catchUp();
     this.#components.latency.durable(record);
     this.#context.core.step({ type: "durable", record });
@@ -299,7 +292,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   /** The disk is full except for its reserve, or has free space again (rule 15, full disk). */
   diskSpace(full: boolean): void {
-    if (this.#context.stopped || this.#components.space.full === full) return;
+    if (this.status.has("stopping") || this.#components.space.full === full) return;
     this.#context.parts.observer.diskSpace(full);
     this.#components.space.ownDiskChanged(full);
     this.#context.schedule();
@@ -309,12 +302,12 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   syncFailed(error: Error & { readonly code?: string }): void {
     // A start on damaged files would fence the member for good, and one without files would make a new member.
     const isDamaged = this.#components.repair.hasProof || error.code === "ENOENT";
-    this.#components.fence({ kind: "disk", reason: `the disk failed: ${error.message}` }, !isDamaged);
+    this.#status.enterFence({ kind: "disk", reason: `the disk failed: ${error.message}` }, !isDamaged);
   }
 
   /** Stops this member from voting and serving. Later calls do not change the reason. */
   fence(fence: Fence): void {
-    this.#components.fence(fence);
+    this.#status.enterFence(fence);
   }
 
   /**
@@ -323,16 +316,16 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
    * requests. If its process ends in between, the next process starts from the snapshot.
    */
   async #replaceState(handle: SnapshotHandle): Promise<void> {
-    if (this.#context.stopped) return;
+    if (this.status.has("stopping")) return;
     if (this.#components.snapshots.needs(handle.slot)) {
       assert(handle.cluster === this.#context.parts.bootstrap.cluster, "an installed snapshot belongs to this cluster");
       this.#context.applier.giveUp();
-      this.#components.endReads(new SynodError("SYNOD_ERR_STARTING"));
+      this.#status.beginLoading();
       try {
         // Wait for a later turn, when nothing on the stack keeps the old state from being collected.
         await new Promise<void>((resolve) => this.#context.clock.defer(resolve));
         const state = await restoreState(this.#context.parts.storage, this.#context.machine);
-        if (this.#context.stopped) return;
+        if (this.status.has("stopping")) return;
         this.#install(handle, state);
       } catch (error) {
         if (error instanceof Error && "syscall" in error) this.syncFailed(error);
@@ -350,6 +343,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     for (const { proposalId } of this.#context.applier.install(handle, state))
       if (proposalId !== null) this.#components.writes.failed(proposalId, "unknown");
     this.#context.core.step({ type: "snapshotInstalled", handle });
+    this.#status.endLoading();
     this.#components.forks.chosen();
     this.#components.states?.replaced();
     for (const listener of this.#context.listeners) listener.replaced?.();
@@ -385,38 +379,19 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     this.#sweeper.passTick(nowMs);
   }
 
-  /** Resolves when every read and write has been answered, or after a few commits. */
-  drained(): Promise<void> {
-    const untilMs = this.#context.clock.nowMs() + this.waitMs("drain");
-    return new Promise((resolve) => {
-      const stopPolling = this.#context.clock.every(DRAIN_POLL_MS, () => {
-        const open = this.#components.writes.sizes.held + this.#components.reads.held;
-        if (open > 0 && this.#context.clock.nowMs() < untilMs) return;
-        stopPolling();
-        resolve();
-      });
-    });
-  }
-
-  /** Answers all open requests and stops. The caller closes the storage and the links. */
+  /** Answers all open requests and stops. `shutdown.ts` has what comes before. The caller closes storage and links. */
   async stop(): Promise<void> {
-    if (this.#context.stopped) return;
+    if (this.status.has("stopping")) return;
     this.#components.forks.report();
     this.#components.states?.tick();
-    this.#context.stopped = true;
+    this.#status.stop();
     this.#ticker.stop();
-    this.#components.writes.stop();
     this.#components.membership.stop();
-    this.#components.endReads(new SynodError("SYNOD_ERR_STOPPING"));
     await this.#components.snapshots.stop();
     await this.#components.repair.stop();
   }
 
   // Values for the process and the simulator. `Context` and the components explain each value.
-
-  get refusal(): SynodError | null {
-    return this.#context.refusal;
-  }
 
   get state(): S {
     return this.#context.state as S;
@@ -431,30 +406,10 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#context.logClock.knownMs(this.state);
   }
 
-  get midEntry(): boolean {
-    return this.#context.applier.midEntry;
-  }
-
-  get leaderChanges(): number {
-    return this.#context.applier.leaderChanges;
-  }
-
   /** Whether this member is in contact with a leader, and has applied that leader's barrier. */
   get knowsLatestElection(): boolean {
-    const { inContact, ballot } = this.status();
+    const { inContact, ballot } = this.core.status();
     return inContact && ballotsEqual(ballot, this.#context.applier.leaderBallot);
-  }
-
-  get positions(): Applier["positions"] {
-    return this.#context.applier.positions;
-  }
-
-  get left(): boolean {
-    return this.#context.left;
-  }
-
-  get fenceNow(): Fence | null {
-    return this.#context.fence;
   }
 
   get forks(): readonly Fork[] {
@@ -465,20 +420,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#components.forks.boots;
   }
 
-  get disputed(): boolean {
-    return this.#context.disputed;
-  }
-
   get leads(): boolean {
     return this.#context.core.leads;
-  }
-
-  get peers(): readonly MemberInfo[] {
-    return this.#context.core.peers;
-  }
-
-  get timeouts(): PaxosCore["timeouts"] {
-    return this.#context.core.timeouts;
   }
 
   get electionMs(): number {
@@ -491,10 +434,6 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   get awakeMs(): number {
     return this.#context.awake.awakeMs;
-  }
-
-  get freeing(): boolean {
-    return this.#context.applier.freeing;
   }
 
   get memory(): Pick<MemoryQuota, "own" | "counted" | "full" | "exhausted" | "smallestQuota"> {
@@ -519,28 +458,12 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return member === this.self ? this.health().works : this.#components.health.peerWorks(member);
   }
 
-  status(): CoreStatus {
-    return this.#context.core.status();
-  }
-
-  /** Whether `peer` is or was a member of the cluster, as far as this member knows. */
-  knows(peer: MemberId): boolean {
-    const { configuration } = this.#context.core;
-    return this.#context.core.peers.some(({ id }) => id === peer) || configuration.removed.includes(peer);
-  }
-
   membersView(): MembersView {
     return this.#components.membership.view();
   }
 
   waitMs(wait: Wait): number {
     return this.#context.waitMs(wait);
-  }
-
-  /** How long a stop may take. */
-  get stopMs(): number {
-    const { machine, memory } = this.state;
-    return this.waitMs("stop") + (machine.runsUserCode ? Math.ceil(memory.heap / SLOWEST_SNAPSHOT_BYTES_PER_MS) : 0);
   }
 
   /** This member's own sync time, and its two main timeouts in force. */
@@ -551,8 +474,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   }
 
   /** The length of each bounded queue, by its name in the metrics. */
-  queues(): Record<string, number> {
-    const { held, waiting } = this.#components.writes.sizes;
+  queues() {
+    const { held, waiting } = this.#components.admission.sizes;
     const { batches, proposals } = this.#components.writes.inFlight;
     return {
       writes: held,

@@ -1,17 +1,164 @@
+import { assert } from "../../base/codec/assert.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { ErrorCode } from "../../base/errors/table.ts";
 import type { Health } from "../cluster/types.ts";
-import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
-import type { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { type Fence, fenceError, isDisposable } from "../storage/folder/fence-file.ts";
 
-/** Why a member does not work: its disk or its applying makes no progress. */
-const NOT_WORKING = {
+interface Consequences {
+  /** Whether the core may vote and lead. It has its own rules besides: a leader with a stalled disk steps down. */
+  readonly votes: boolean;
+  readonly leads: boolean;
+  /** The member serves clients only if this is null. Otherwise it is the error for each read, write and watch. */
+  readonly refusal: ErrorCode | null;
+  /** The answer to a liveness probe. */
+  readonly live: boolean;
+  /** The member is ready only if this is null, and `MemberHealth` finds no problem in the cluster either. */
+  readonly problem: Problem | null;
+}
+
+/**
+ * What follows from each condition of a member (rule 9a, health). `MemberStatus` says what they mean. If several hold,
+ * the first one names the refusal. It also names the problem, unless a later one makes the member not live.
+ */
+const CONDITIONS = {
+  stopping: { votes: false, leads: false, refusal: "SYNOD_ERR_STOPPING", live: false, problem: "stopping" },
+  fenced: { votes: false, leads: false, refusal: "SYNOD_ERR_FENCED", live: false, problem: "fenced" },
+  removed: { votes: true, leads: true, refusal: "SYNOD_ERR_LEFT", live: true, problem: "removed" },
+  forked: { votes: true, leads: true, refusal: "SYNOD_ERR_FORKED", live: false, problem: "forked" },
+  diverged: { votes: true, leads: false, refusal: "SYNOD_ERR_DIVERGED", live: true, problem: "diverged" },
+  maybeDiverged: { votes: true, leads: true, refusal: "SYNOD_ERR_DIVERGED", live: true, problem: "diverged" },
+  loading: { votes: true, leads: true, refusal: "SYNOD_ERR_STARTING", live: true, problem: "loading" },
+  diskStalled: { votes: true, leads: true, refusal: "SYNOD_ERR_DISK_STALLED", live: false, problem: "diskStalled" },
+  hashUnchecked: { votes: true, leads: true, refusal: null, live: true, problem: null },
+} as const satisfies Record<string, Consequences>;
+
+export type Condition = keyof typeof CONDITIONS;
+
+const HASH_CONDITIONS = ["hashUnchecked", "maybeDiverged", "diverged"] as const;
+
+/** A member's status without its transitions. */
+export type StatusView = Pick<
+  MemberStatus,
+  "has" | "fence" | "votes" | "mayLead" | "refusal" | "problem" | "isDiverged"
+>;
+
+/** The conditions that hold for one member. They change only by the transitions of this class. */
+export class MemberStatus {
+  readonly #holding = new Set<Condition>();
+  /** The rows of the conditions that hold, in the order of the table. */
+  #rows: readonly Consequences[] = [];
+  #fence: Fence | null = null;
+  #changed: (entered: Condition | null, restartMayHelp: boolean) => void = () => {};
+
+  /** Sets the only listener. It is called after each transition, with the condition that has begun, if one has. */
+  onChange(listener: (entered: Condition | null, restartMayHelp: boolean) => void): void {
+    this.#changed = listener;
+  }
+
+  has(condition: Condition): boolean {
+    return this.#holding.has(condition);
+  }
+
+  get fence(): Fence | null {
+    return this.#fence;
+  }
+
+  get votes(): boolean {
+    return this.#rows.every(({ votes }) => votes);
+  }
+
+  get mayLead(): boolean {
+    return this.#rows.every(({ leads }) => leads);
+  }
+
+  /** Why client requests are refused at the moment; null when they are served. */
+  get refusal(): SynodError | null {
+    const code = this.#rows[0]?.refusal ?? null;
+    return code === "SYNOD_ERR_FENCED" ? fenceError(this.#fence as Fence) : code && new SynodError(code);
+  }
+
+  get problem(): Problem | null {
+    return (this.#rows.find(({ live }) => !live) ?? this.#rows[0])?.problem ?? null;
+  }
+
+  /** Whether the state may be wrong. Nothing of it may then leave the member or reach its disk. */
+  get isDiverged(): boolean {
+    return this.has("diverged") || this.has("maybeDiverged");
+  }
+
+  // Transitions. The first three last until the process ends.
+
+  stop(): void {
+    this.#change(null, "stopping");
+  }
+
+  /** The member's data can no longer be trusted; see `FenceKind`. Later calls do not change the reason. */
+  enterFence(cause: Fence, restartMayHelp = false): void {
+    if (this.has("fenced") || this.has("stopping")) return;
+    // One side of a fork must be kept, whatever else is wrong with it.
+    this.#fence = this.has("forked") && isDisposable(cause) ? { ...cause, kind: "forked" } : cause;
+    this.#change(null, "fenced", restartMayHelp);
+  }
+
+  /** The member has learned that it was removed. It still helps to elect a leader (rule 18, leaver still helps). */
+  leaveCluster(): void {
+    this.#change(null, "removed");
+  }
+
+  /** A peer has another log, and the peers with this member's log are no quorum. */
+  enterFork(): void {
+    this.#change(null, "forked");
+  }
+
+  leaveFork(): void {
+    this.#change("forked", null);
+  }
+
+  /** No sync has returned for several seconds. */
+  enterDiskStall(): void {
+    assert(!this.has("fenced"), "a fenced member no longer waits for its disk");
+    this.#change(null, "diskStalled");
+  }
+
+  leaveDiskStall(): void {
+    this.#change("diskStalled", null);
+  }
+
+  /** The member has discarded its state, and loads a peer's snapshot. */
+  beginLoading(): void {
+    this.#change(null, "loading");
+  }
+
+  endLoading(): void {
+    this.#change("loading", null);
+  }
+
+  /**
+   * The verdict of `StateHashCheck`. `hashUnchecked`: the member has yet to reach the last state that it shared with a
+   * majority before its restart. `maybeDiverged`: a peer's hash differs. `diverged`: no majority sides with this
+   * member. Null: the state is sound.
+   */
+  setHashVerdict(verdict: (typeof HASH_CONDITIONS)[number] | null): void {
+    const before = HASH_CONDITIONS.find((condition) => this.has(condition)) ?? null;
+    if (verdict !== before) this.#change(before, verdict);
+  }
+
+  #change(left: Condition | null, entered: Condition | null, restartMayHelp = false): void {
+    assert(left === null || this.has(left), () => `${left} holds before it ends`);
+    assert(entered === null || !this.has(entered), () => `${entered} begins only once at a time`);
+    if (left !== null) this.#holding.delete(left);
+    if (entered !== null) this.#holding.add(entered);
+    this.#rows = Object.entries(CONDITIONS).flatMap(([name, row]) => (this.has(name as Condition) ? row : []));
+    this.#changed(entered, restartMayHelp);
+  }
+}
+
+/** Why a member is not ready. Those that `CONDITIONS` lacks concern the cluster, or a process without a member. */
+const REASONS = {
   stopping: "it is shutting down",
   fenced: "it has fenced itself",
   diskStalled: "its disk does not respond",
   forked: "its history differs from another member's, and its side has no quorum",
-} as const;
-
-/** Why a member that works cannot serve a linearizable read now. */
-const NOT_READY = {
   notBootstrapped: "it is not bootstrapped",
   loading: "it is loading its state",
   removed: "it was removed from the cluster",
@@ -26,40 +173,17 @@ const NOT_READY = {
   diverged: "its state differs from another member's, and no majority confirms it",
 } as const;
 
-const REASONS = { ...NOT_WORKING, ...NOT_READY };
-
 export type Problem = keyof typeof REASONS;
 
 /** Every problem, and null for none. The index in this list is the number on the wire. */
 export const PROBLEMS: readonly (Problem | null)[] = [null, ...(Object.keys(REASONS) as Problem[])];
 
-/** The health report that a member sends to its peers. */
-export interface HealthReport {
-  /** The gravest problem; null if the member is ready. */
-  readonly problem: Problem | null;
-  /** Whether it has yet to catch up. A graver problem can hide this one, and every learner has one. */
-  readonly behind: boolean;
-  /** Whether the receiver's reports reach the sender. */
-  readonly hears: boolean;
-}
-
+/** Whether a member with this problem is live. */
 export function works(problem: Problem | null): boolean {
-  return problem === null || !(problem in NOT_WORKING);
+  return Object.values(CONDITIONS).every((row) => row.live || row.problem !== problem);
 }
 
 /** The health of a member whose gravest problem is `problem`. */
 export function healthOf(problem: Problem | null): Health {
   return { works: works(problem), ready: problem === null, reason: problem === null ? "ok" : REASONS[problem] };
-}
-
-export function writeProblem(writer: ByteWriter, problem: Problem | null): ByteWriter {
-  return writer.u8(PROBLEMS.indexOf(problem));
-}
-
-/** Throws `DecodeError`. */
-export function readProblem(reader: ByteReader): Problem | null {
-  const number = reader.u8();
-  const problem = PROBLEMS[number];
-  if (problem === undefined) throw new DecodeError(`unknown health problem ${number}`);
-  return problem;
 }

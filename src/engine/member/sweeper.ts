@@ -29,8 +29,8 @@ export class Sweeper {
 
   /** The next time at which `tick` has work to do. */
   get dueMs(): number {
-    const { writes, reads, membership, snapshots, repair, time } = this.#components;
-    const open = writes.sizes.held + reads.held + membership.held;
+    const { admission, reads, membership, snapshots, repair, time } = this.#components;
+    const open = admission.sizes.held + reads.held + membership.held;
     const hasOwnWork = open > 0 || snapshots.busy || repair.busy || time.busy;
     const isBusy = hasOwnWork || this.#listeners.some((listener) => listener.isBusy?.() === true);
     return Math.max(this.#sweptAtMs + SWEEP_MS, isBusy ? 0 : this.#reportedAtMs + REPORT_MS);

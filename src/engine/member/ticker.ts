@@ -1,13 +1,14 @@
 import type { Cancel } from "../../base/time/clock.ts";
+import type { Timings } from "../../paxos/interface.ts";
 import type { MemberClock } from "./member-parts.ts";
+import { MAX_STEP_MS } from "./time/log-clock.ts";
 
 /** Node.js may fire a timer this much too early. The tick would then find nothing to do. */
 const EARLY_MS = 1;
+/** An idle member rests for at most this share of the election timeout, since it cannot tell a pause from a rest. */
+const REST_SHARE = 0.3;
 
-export interface TickerOptions {
-  readonly tickMs: number;
-  /** The longest time between two ticks. A member cannot tell a pause of its process from a rest, so keep it short. */
-  readonly restMs: number;
+export interface TickerOptions extends Timings {
   /** Ticks before this time have no effect, unless another input arrives first. */
   quietUntilMs(): number;
   /** `lateMs`: for how long other work has held this tick up. */
@@ -46,7 +47,8 @@ export class Ticker {
   /** Call this after each turn. The next tick may now be needed earlier or later. */
   plan(): void {
     if (this.#cancel === null) return;
-    const { tickMs, restMs, quietUntilMs } = this.#options;
+    const { tickMs, electionTimeoutMs, quietUntilMs } = this.#options;
+    const restMs = Math.min(electionTimeoutMs * REST_SHARE, MAX_STEP_MS);
     const nowMs = this.#clock.nowMs();
     // A tick that is near stays, so a busy member neither moves its timer in each turn nor puts it off forever.
     if (this.#dueMs - nowMs <= tickMs) return;

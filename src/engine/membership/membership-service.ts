@@ -51,7 +51,7 @@ export class MembershipService implements Membership {
     const member = this.#deps.member();
     const view = await this.#ask({ type: "members" }).catch((error: unknown) => {
       // A removed member does not learn of later changes, so its list would stay outdated.
-      if (member.left) throw new SynodError("SYNOD_ERR_LEFT");
+      if (member.status.has("removed")) throw new SynodError("SYNOD_ERR_LEFT");
       if (error instanceof SynodError && error.kind.retryable) return member.membersView();
       throw error;
     });
@@ -110,7 +110,7 @@ export class MembershipService implements Membership {
     const target = await this.#resolve(id, "voter");
     await this.#ask({ type: "transfer", target });
     for (let waitedMs = 0; waitedMs < this.#deps.member().waitMs("transfer"); waitedMs += TRANSFER_POLL_MS) {
-      if (this.#deps.member().status().leader === target) return this.members();
+      if (this.#deps.member().core.status().leader === target) return this.members();
       await this.#deps.pause(TRANSFER_POLL_MS);
     }
     throw new SynodError("SYNOD_ERR_CHANGE_UNKNOWN", NOT_HANDED_OVER);
@@ -141,13 +141,13 @@ export class MembershipService implements Membership {
   /** A leader hands over before it is removed. Its successor takes distant voters for dead until they have answered. */
   async #askAcrossHandOver(request: MemberRequest): Promise<MembersView> {
     const member = this.#deps.member();
-    const { leader } = member.status();
+    const { leader } = member.core.status();
     for (let waitedMs = 0; ; waitedMs += CONTACT_POLL_MS) {
       try {
         return await this.#ask(request);
       } catch (error) {
         const lacksVoters = error instanceof SynodError && error.code === "SYNOD_ERR_NO_LIVE_QUORUM";
-        if (!lacksVoters || member.status().leader === leader || waitedMs >= member.electionMs) throw error;
+        if (!lacksVoters || member.core.status().leader === leader || waitedMs >= member.electionMs) throw error;
       }
       await this.#deps.pause(CONTACT_POLL_MS);
     }
@@ -162,7 +162,7 @@ export class MembershipService implements Membership {
 
   #describe(view: MembersView): Members {
     const { configuration, configurationSlot, done, chosenThrough } = view;
-    const { leader } = this.#deps.member().status();
+    const { leader } = this.#deps.member().core.status();
     const members = allMembers(configuration).map(({ id: memberId, name, address }) => {
       const role = roleOf(configuration, memberId);
       const progress = view.progress.find((known) => known.memberId === memberId);

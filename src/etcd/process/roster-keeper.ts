@@ -77,7 +77,7 @@ export class RosterKeeper {
   *#dueTasks(): Iterable<[goal: string, task: () => Promise<void>]> {
     const { service, roster, signal, asEtcd } = this.#parts;
     if (signal.aborted || service.member === null) return;
-    if (service.member.left) {
+    if (service.member.status.has("removed")) {
       if (asEtcd) yield ["exit", () => this.#confirmRemoval()];
       return;
     }

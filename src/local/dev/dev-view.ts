@@ -139,7 +139,7 @@ const REASONS: Readonly<Record<string, string>> = {
   quorumLost: "cannot reach a quorum",
   diskStalled: "its disk stalled",
   transferred: "leadership was handed over",
-  syncFailed: "a disk sync failed",
+  fenced: "it is fenced",
   removed: "it is no longer a voter",
 };
 

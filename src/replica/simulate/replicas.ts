@@ -154,7 +154,7 @@ export class Replicas implements Program<Member<UserState>> {
       (value: T): void => (world.expectPromises(), task(value));
     const own: OwnMember = {
       member,
-      submit: (command, done) => computer.whenAwake(boot, () => member.write(command, settling(done))),
+      submit: (command, done) => computer.whenAwake(boot, () => member.writes.submit(command, settling(done))),
       barrier: (_, done) => computer.whenAwake(boot, () => member.read(settling(done))),
     };
     const clock: Clock = {

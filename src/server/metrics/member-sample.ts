@@ -65,12 +65,12 @@ export function sampleMember(sources: SampleSources): MemberSample {
 }
 
 function sampleCore(member: Member | null, fence: Fence | null) {
-  const core = member?.status();
+  const core = member?.core.status();
   return {
     role: fence !== null ? "fenced" : (core?.role ?? "learner"),
     diskFull: member?.diskFull ?? false,
     ballotRound: core?.ballot.round ?? 0,
-    leaderChanges: member?.knowsLatestElection === true ? member.leaderChanges : null,
+    leaderChanges: member?.knowsLatestElection === true ? member.applier.leaderChanges : null,
     chosenSlot: core?.chosenThrough ?? 0,
     appliedSlot: member?.appliedSlot ?? 0,
     snapshotSlot: core?.snapshotSlot ?? 0,
@@ -119,7 +119,7 @@ function samplePeers(
   const byName = new Map<string, PeerSample>();
   for (const link of links) {
     const name = link.name === "" ? "unknown" : link.name;
-    const sample = samplePeer(name, link, lags.get(name) ?? null, member?.timeouts.latencyOf(link.peer) ?? null);
+    const sample = samplePeer(name, link, lags.get(name) ?? null, member?.core.timeouts.latencyOf(link.peer) ?? null);
     const other = byName.get(name);
     byName.set(name, other === undefined ? sample : merge(sample, other));
   }

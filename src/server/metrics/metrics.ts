@@ -43,7 +43,7 @@ const STEP_DOWN_REASONS: readonly StepDownReason[] = [
   "quorumLost",
   "diskStalled",
   "transferred",
-  "syncFailed",
+  "fenced",
   "removed",
   "diverged",
 ];

@@ -19,9 +19,10 @@ export interface Outage {
   readonly endMs: number | null;
 }
 
-type Observed = Pick<Member, "problem" | "knowsLatestElection" | "leaderChanges"> & {
+type Observed = Pick<Member, "problem" | "knowsLatestElection"> & {
   readonly state: { readonly loggedAtMs: number };
-  status(): { readonly ballot: Ballot };
+  readonly applier: { readonly leaderChanges: number };
+  readonly core: { readonly ballot: Ballot };
 };
 
 /**
@@ -40,7 +41,7 @@ export class Outages {
   constructor(member: Observed, wallMs: () => number) {
     this.#member = member;
     this.#wallMs = wallMs;
-    this.#election = member.leaderChanges;
+    this.#election = member.applier.leaderChanges;
   }
 
   look(): void {
@@ -58,10 +59,10 @@ export class Outages {
   /** Call this after each applied entry. */
   applied(): void {
     const member = this.#member;
-    if (member.leaderChanges === this.#election) return;
-    this.#election = member.leaderChanges;
+    if (member.applier.leaderChanges === this.#election) return;
+    this.#election = member.applier.leaderChanges;
     // A member that only catches up on an election does not know when it happened.
-    const isWitness = member.knowsLatestElection && ballotsEqual(member.status().ballot, this.#votedFor);
+    const isWitness = member.knowsLatestElection && ballotsEqual(member.core.ballot, this.#votedFor);
     if (!isWitness || this.#election === 1) return;
     const startMs = Math.max(this.#servedAtMs, member.state.loggedAtMs);
     this.#past = [...this.#past, { election: this.#election, startMs, endMs: this.#wallMs() }].slice(-KEPT);
@@ -70,7 +71,7 @@ export class Outages {
   sample(): readonly Outage[] {
     this.look();
     const coming = Array.from({ length: this.#serves ? AHEAD : 0 }, (_, index) => ({
-      election: this.#member.leaderChanges + 1 + index,
+      election: this.#member.applier.leaderChanges + 1 + index,
       startMs: this.#servedAtMs,
       endMs: null,
     }));

@@ -113,9 +113,10 @@ export function createTransport(parts: {
   const { storage, bootstrap, member, codec, log, gate, keys, tls, names, addresses } = parts;
   const verifiesPeers = keys !== null || tls?.verifiesPeers === true;
   const boot = randomBytes(8).toString("hex");
-  const earlierPeers = new Set(member.appliedSlot > 0 ? member.peers.map(({ id }) => id) : []);
+  const earlierPeers = new Set(member.appliedSlot > 0 ? member.core.peers.map(({ id }) => id) : []);
   const isDue = repeatFilter(() => systemClock.nowMs());
-  const nameOf = (peer: MemberId | null): string | null => member.peers.find(({ id }) => id === peer)?.name ?? peer;
+  const nameOf = (peer: MemberId | null): string | null =>
+    member.core.peers.find(({ id }) => id === peer)?.name ?? peer;
   return new Transport({
     hello: () => ({
       cluster: bootstrap.cluster,
@@ -127,7 +128,7 @@ export function createTransport(parts: {
       // Locks out older releases as soon as the state may be raised to a version that they do not support.
       oldestVersion: Math.max(codec.oldest, storage.stateVersion),
     }),
-    peers: member.peers,
+    peers: member.core.peers,
     ownAddress: parts.ownAddress,
     resolve: (peer) => addresses.find(peer),
     random: () => systemClock.random(),
@@ -137,7 +138,7 @@ export function createTransport(parts: {
     listener: {
       onCall: parts.onCall,
       onMessage: (from, message) => {
-        if (verifiesPeers || member.knows(from)) member.receive(from, message);
+        if (verifiesPeers || isOrWasMember(member, from)) member.receive(from, message);
       },
       onLinkUp: (peer, hello) => {
         log.info({ peer: hello.memberName }, "link up");
@@ -166,4 +167,8 @@ export function createTransport(parts: {
       },
     },
   });
+}
+
+function isOrWasMember({ core }: Member, peer: MemberId): boolean {
+  return core.peers.some(({ id }) => id === peer) || core.configuration.removed.includes(peer);
 }

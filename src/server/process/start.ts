@@ -41,6 +41,8 @@ import { createListener, createTransport, fetchForPeers } from "./peer-transport
 import { memberObserver, syncObserver } from "./observers.ts";
 import { WAITS } from "../../engine/member/request-timeouts.ts";
 import type { RestartCause } from "./run.ts";
+import { shutDown } from "./shutdown.ts";
+import { shutdownMs } from "../../engine/member/shutdown.ts";
 import { readSettings } from "./settings.ts";
 import { tryPorts } from "./try-ports.ts";
 import { VERSION } from "./version.ts";
@@ -53,8 +55,6 @@ import type { AttachedPlugin, FolderParts, Plugin, PluginHost } from "./plugin.t
 import type { Cancel } from "../../base/time/clock.ts";
 import { bootMember, type BootParts, DiskRelay } from "../../engine/member/boot.ts";
 
-/** How long a stopping process waits until its last log lines are written. */
-const LOG_FLUSH_MS = 500;
 /** Enough for peers, probes and administrators. The other file descriptors belong to the application. */
 const MAX_GUEST_CONNECTIONS = 256;
 
@@ -126,7 +126,7 @@ interface ProcessParts<S> extends FolderParts {
   readonly disk: DiskRelay;
 }
 
-/** The parts of one member's process. `start` and `#stop` show the order in which they start and stop. */
+/** The parts of one member's process. `start` shows the order in which they start, and `shutDown` in which they stop. */
 class MemberProcess<S extends MemberService> {
   readonly #parts: ProcessParts<S>;
   readonly #log: Logger;
@@ -204,7 +204,7 @@ class MemberProcess<S extends MemberService> {
       service: this.#service,
       restart: this.#restart.promise,
       stop: () => (this.#stopping ??= this.#stop()),
-      stopTimeoutMs: () => this.#service.member?.stopMs ?? WAITS.stop.leastMs,
+      stopTimeoutMs: () => (this.#service.member === null ? WAITS.stop.leastMs : shutdownMs(this.#service.member)),
     };
   }
 
@@ -258,32 +258,13 @@ class MemberProcess<S extends MemberService> {
     return allMembers(this.#service.configuration).find((member) => member.id === id)?.address ?? null;
   }
 
-  async #stop(): Promise<void> {
-    const { folder, pinned, output, limits } = this.#parts;
-    this.#log.info("stopping");
-    this.#joining.abort();
-    for (const stop of this.#monitors) stop();
-    await this.#service.endBootstraps();
-    if (this.#transport?.links().some(({ state }) => state === "up") === true) await this.#api.dismissClients();
-    await this.#service.handOver();
-    // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
-    // until they are answered.
-    const answered = Promise.withResolvers<void>();
-    const closed = this.#api.close(answered.promise);
-    this.#plugin?.drain();
-    await this.#service.member?.drained();
-    await this.#service.member?.stop();
-    await this.#plugin?.close();
-    this.#stopCollecting();
-    await this.#transport?.close();
-    answered.resolve();
-    await closed;
-    limits.stop();
-    this.#service.close();
-    await folder.close().finally(() => pinned.close());
-    this.#log.info("stopped");
-    if (!(await output.flush(LOG_FLUSH_MS)))
-      throw new Error("The last log lines are lost: nothing reads the log output any more.");
+  #stop(): Promise<void> {
+    const stopBackground = (): void => {
+      this.#joining.abort();
+      for (const stop of this.#monitors) stop();
+    };
+    const running = { service: this.#service, api: this.#api, plugin: this.#plugin, transport: () => this.#transport };
+    return shutDown({ ...this.#parts, ...running, stopBackground, stopCollecting: this.#stopCollecting });
   }
 
   #serviceParts(): ServiceParts {

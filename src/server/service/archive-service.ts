@@ -44,7 +44,7 @@ export class ArchiveService implements Archiving {
     const askedMs = this.#clock.wallMs();
     await this.#ask((done) => this.#member.read(done));
     const read = await this.#tail.read(after);
-    if (this.#member.refusal !== null) throw this.#member.refusal;
+    if (this.#member.status.refusal !== null) throw this.#member.status.refusal;
     const rules = digestOfRules(this.#parts.accessRules());
     const marks = this.#table.marks.map(({ name, branch, slot }) => ({ name, branch, slot }));
     return { ...read, cluster: this.#record.cluster, askedMs, usersSlot: this.#table.usersSlot, marks, rules };
@@ -57,7 +57,7 @@ export class ArchiveService implements Archiving {
     const mark = report === null ? NO_MARK : this.#markFor(report, old);
     if (report?.askTime || !isDeepStrictEqual({ ...mark, sinceMs: old?.sinceMs }, old)) {
       const command = encodeCommand({ type: "markArchive", mark: { ...mark, version: this.#table.version + 1 } });
-      await this.#ask((done) => this.#member.write(command, done));
+      await this.#ask((done) => this.#member.writes.submit(command, done));
     }
     return { leaderMs: this.#member.state.loggedAtMs };
   }
@@ -77,7 +77,7 @@ export class ArchiveService implements Archiving {
 
   /** Has no fields while this member's state may be an old one. */
   status(): Pick<Status, "archive" | "archives"> {
-    if (this.#member.refusal !== null) return {};
+    if (this.#member.status.refusal !== null) return {};
     const archives = this.#table.marks.map((mark) => this.#statusOf(mark));
     archives.sort((a, b) => severityOf(b) - severityOf(a));
     return { archive: archives[0] ?? this.#statusOf(NO_MARK), archives };

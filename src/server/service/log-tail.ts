@@ -24,7 +24,8 @@ export class LogTail {
 
   /** Call this after a linearizable read. Otherwise a member that lags would report a fork, or nothing new. */
   async read(after: Position | null): Promise<Read> {
-    const { positions, state } = this.#member;
+    const { state } = this.#member;
+    const { positions } = this.#member.applier;
     const known = after && positions.at(after.slot);
     if (after === null) return this.#without("gap");
     if (after.slot > positions.lastCommandSlot || after.revision > state.revision) return this.#without("forked");
@@ -41,7 +42,7 @@ export class LogTail {
 
   async #page(after: number, through: number): Promise<Read> {
     const entries: LogEntry[] = [];
-    let slot = Math.max(after, this.#member.positions.loadedSlot);
+    let slot = Math.max(after, this.#member.applier.positions.loadedSlot);
     for (let bytes = 0; slot < through && bytes < PAGE.bytes && entries.length < PAGE.entries;) {
       const last = Math.min(through, slot + STEP.entries) as Slot;
       const values = await this.#member.readLog((slot + 1) as Slot, last, STEP.bytes);
@@ -50,17 +51,17 @@ export class LogTail {
         slot += 1;
         bytes += value.length;
         if (!holdsCommands(value)) continue;
-        const position = this.#member.positions.at(slot);
+        const position = this.#member.applier.positions.at(slot);
         if (position === null) return this.#without("gap");
         entries.push({ ...position, value });
       }
     }
-    const to = this.#member.positions.at(entries.at(-1)?.slot ?? after);
+    const to = this.#member.applier.positions.at(entries.at(-1)?.slot ?? after);
     return to === null ? this.#without("gap") : { outcome: slot < through ? "partial" : "complete", to, entries };
   }
 
   #without(outcome: "gap" | "forked"): Read {
-    const { positions } = this.#member;
+    const { positions } = this.#member.applier;
     const to = positions.at(positions.lastCommandSlot);
     if (to === null) throw new SynodError("SYNOD_ERR_STARTING");
     return { outcome, to, entries: [] };

@@ -144,7 +144,7 @@ export class MemberService<M extends Member = Member> implements Service {
   protected runningMember(): M {
     const member = this.#member;
     if (member === null) throw this.noMember();
-    if (member.fenceNow !== null) throw fenceError(member.fenceNow);
+    if (member.status.fence !== null) throw fenceError(member.status.fence);
     return member;
   }
 
@@ -160,7 +160,7 @@ export class MemberService<M extends Member = Member> implements Service {
 
   /** Why this member no longer votes; null if it is not fenced. */
   get fence(): Fence | null {
-    return this.#member?.fenceNow ?? this.#fence;
+    return this.#member?.status.fence ?? this.#fence;
   }
 
   /** The alarm about a fork. A member that keeps one side raises it for as long as it has that folder. */
@@ -174,7 +174,7 @@ export class MemberService<M extends Member = Member> implements Service {
     const { forks } = member.state;
     for (const fork of forks) {
       const command = encodeEngineCommand({ type: "setForkAlarm", fork, raised: false });
-      await this.ask((done) => member.write(command, done));
+      await this.ask((done) => member.writes.submit(command, done));
     }
     // The caller's next look at this member must show the change.
     await this.ask((done) => member.read(done));
@@ -243,7 +243,7 @@ export class MemberService<M extends Member = Member> implements Service {
   }
 
   leaderNews(): LeaderInfo {
-    const core = this.#member?.status();
+    const core = this.#member?.core.status();
     const leader = this.fence === null ? (core?.leader ?? null) : null;
     return leaderNews(this.#cluster, this.configuration, leader, core?.ballot ?? ZERO_BALLOT);
   }
@@ -258,7 +258,7 @@ export class MemberService<M extends Member = Member> implements Service {
       this.#writePause.ended(performance.now(), !failed);
       done(failed ? this.#explain(outcome) : outcome);
     };
-    this.parts.limits.within(() => member.write(command, finish as WriteDone));
+    this.parts.limits.within(() => member.writes.submit(command, finish as WriteDone));
   }
 
   protected ask(request: (done: (outcome: unknown) => void) => void): Promise<void> {
@@ -285,8 +285,8 @@ export class MemberService<M extends Member = Member> implements Service {
       done(error && this.#explain(error));
     };
     this.parts.limits.within(() => {
-      if (consistency !== "local") return member.read(finish);
-      member.readLocally((error) => (error === null && isBehind?.() === true ? member.read(finish) : finish(error)));
+      if (consistency !== "local" || isBehind?.() === true) member.read(finish);
+      else finish(member.status.refusal);
     });
   }
 
@@ -320,7 +320,7 @@ export class MemberService<M extends Member = Member> implements Service {
   }
 
   status(): Status {
-    const core = this.#member?.status();
+    const core = this.#member?.core.status();
     const configuration = this.configuration;
     return {
       ...this.identity(),
@@ -328,7 +328,7 @@ export class MemberService<M extends Member = Member> implements Service {
       role: this.fence !== null ? "fenced" : (core?.role ?? "learner"),
       leader: core === undefined || core.leader === null ? null : memberName(configuration, core.leader),
       ballot: nameBallot(configuration, core?.ballot ?? ZERO_BALLOT),
-      leaderChanges: this.#member?.leaderChanges ?? 0,
+      leaderChanges: this.#member?.applier.leaderChanges ?? 0,
       chosen: core?.chosenThrough ?? 0,
       applied: this.#member?.appliedSlot ?? 0,
       revision: this.replaying ? null : this.revision,
@@ -356,7 +356,7 @@ export class MemberService<M extends Member = Member> implements Service {
 
   /** This member's view of the cluster's membership. */
   get configuration(): Configuration {
-    return this.#member?.status().configuration ?? this.#storage.bootstrap?.configuration ?? NO_MEMBERS;
+    return this.#member?.core.status().configuration ?? this.#storage.bootstrap?.configuration ?? NO_MEMBERS;
   }
 
   /** Whether this member has yet to apply the change that added it. */
@@ -379,7 +379,7 @@ export class MemberService<M extends Member = Member> implements Service {
           address: link?.address ?? peer.address,
           link: link?.state ?? "down",
           refused: link?.refused ?? null,
-          ...this.#member?.timeouts.latencyOf(id),
+          ...this.#member?.core.timeouts.latencyOf(id),
           ...this.peerClocks.statusOf(id),
         };
       });
@@ -441,9 +441,9 @@ export class MemberService<M extends Member = Member> implements Service {
       ...options,
       self: this.#storage.identity.id,
       fence: this.fence,
-      disputed: this.#member?.disputed ?? false,
+      disputed: this.#member?.status.has("forked") ?? false,
       bootstrapped: this.#storage.bootstrap !== null,
-      left: this.#member?.left === true ? this.#member.status() : null,
+      left: this.#member?.status.has("removed") === true ? this.#member.core.status() : null,
       knownMembers: () => this.#knownMembers(),
       askMembers: (member) => this.parts.askMembers(member),
     });
@@ -478,31 +478,6 @@ export class MemberService<M extends Member = Member> implements Service {
 
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
     return this.eventHistory.follow(listener, afterId);
-  }
-
-  /**
-   * Hands leadership to the most up-to-date voter. Resolves when another member serves, the transfer fails, or time is
-   * up.
-   */
-  handOver(): Promise<void> {
-    const member = this.#member;
-    if (member === null || member.status().role !== "leader") return Promise.resolve();
-    return new Promise((resolve) => {
-      const self = this.#storage.identity.name;
-      const finish = (): void => {
-        clearTimeout(timer);
-        unfollow();
-        resolve();
-      };
-      const timer = setTimeout(finish, member.waitMs("handOver"));
-      const unfollow = this.eventHistory.follow((event) => {
-        const another = event.type === "leaderChanged" && event["leader"] !== null && event["leader"] !== self;
-        // The new leader answers a read once its barrier is chosen. It may need this member's vote for that.
-        if (another) member.read(finish);
-        else if (event.type === "transferFailed") finish();
-      });
-      if (!member.transferLeadership(null, { stopping: true })) finish();
-    });
   }
 
   metrics(): Promise<{ readonly contentType: string; readonly text: string }> {

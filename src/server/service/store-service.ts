@@ -1,4 +1,4 @@
-import type { Backup, Consistency, Query, QueryResult, Status, WriteOutcome } from "../../api/service.ts";
+import type { Backup, Consistency, Query, QueryResult, Status } from "../../api/service.ts";
 import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
@@ -22,6 +22,8 @@ const RETENTION_WARNING_MS = 60_000;
 
 /** Adds the store's calls to those that every member serves: keys, leases, watches and backups. */
 export class StoreService extends MemberService<StoreMember> {
+  /** The commands of the API are those of this machine, so a write needs no translation. */
+  override readonly write = this.submit;
   readonly #retention: Retention;
   readonly #ownLane = new Lane("member");
   readonly #metrics = new StoreMetrics(this.memberMetrics, () => sampleStore(this.member, this.#archive?.status()));
@@ -67,10 +69,6 @@ export class StoreService extends MemberService<StoreMember> {
     observer.warning(
       `${lack} is short, so the history up to revision ${revision} was compacted before its retention ended. Give the members more ${lack} to keep it`,
     );
-  }
-
-  override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
-    this.submit(command, done);
   }
 
   override read(

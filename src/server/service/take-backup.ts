@@ -9,7 +9,9 @@ const APPLYING_PAUSE_MS = 10;
 const APPLYING_WAIT_MS = 10_000;
 
 /** The parts of the member that a backup uses. */
-export type BackedUp = Pick<StoreMember, "state" | "refusal" | "midEntry"> & {
+export type BackedUp = Pick<StoreMember, "state"> & {
+  readonly status: Pick<StoreMember["status"], "refusal">;
+  readonly applier: { readonly midEntry: boolean };
   readonly memory: { readonly full: boolean };
 };
 
@@ -18,13 +20,14 @@ export async function takeBackup(
   member: BackedUp,
   about: Pick<BackupFacts, "cluster" | "origin" | "member" | "release" | "rules">,
 ): Promise<Backup> {
-  for (let waitedMs = 0; member.midEntry; waitedMs += APPLYING_PAUSE_MS) {
+  for (let waitedMs = 0; member.applier.midEntry; waitedMs += APPLYING_PAUSE_MS) {
     if (waitedMs >= APPLYING_WAIT_MS)
       throw new SynodError("SYNOD_ERR_BUSY", "This member is applying a large write. Try the backup again.");
     await pause(APPLYING_PAUSE_MS);
   }
   // The state is in memory, so it can still be rescued from a member whose disk hangs.
-  if (member.refusal !== null && member.refusal.code !== "SYNOD_ERR_DISK_STALLED") throw member.refusal;
+  const { refusal } = member.status;
+  if (refusal !== null && refusal.code !== "SYNOD_ERR_DISK_STALLED") throw refusal;
   const { state } = member;
   const wasFull = member.memory.full;
   const snapshot = state.snapshot();

@@ -68,7 +68,7 @@ export const COMMANDS: Readonly<Record<string, Action>> = {
     if (words.more) stage.cluster.sync(member, words.number("a number of records"));
     else stage.cluster.sync(member);
   },
-  syncfail: (stage, words) => stage.cluster.input(words.member(), { type: "syncFailed" }),
+  syncfail: (stage, words) => stage.cluster.input(words.member(), { type: "fenced" }),
   diskfull: (stage, words) => stage.cluster.input(words.member(), { type: "diskFull" }),
   diskfree: (stage, words) => stage.cluster.input(words.member(), { type: "diskFree" }),
   crash: (stage, words) => words.members().forEach((member) => stage.cluster.crash(member)),

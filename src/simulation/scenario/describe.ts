@@ -137,7 +137,7 @@ const STEP_DOWN_REASONS = {
   quorumLost: "it lost contact with its quorum",
   diskStalled: "its disk does not respond",
   transferred: "it handed over",
-  syncFailed: "its disk failed",
+  fenced: "it is fenced",
   removed: "it is no longer a voter",
 } as const satisfies Record<Extract<PaxosEvent, { type: "steppedDown" }>["reason"], string>;
 

@@ -146,7 +146,7 @@ export class Clients {
       after: (ms, task) => this.#whenActive(ms, task),
       send: (command, done) =>
         this.#ask<Result | SynodError | null>(someComputer(), NO_RESULT, done, (member, answer) =>
-          member.write(command, answer),
+          member.writes.submit(command, answer),
         ),
       read: (query, done) =>
         this.#ask<QueryResult | null>(someComputer(), NO_RESULT, done, (member, answer) =>
@@ -341,7 +341,7 @@ export class Clients {
           answer(error === null ? readOutcome(member.state.get(key)) : { outcome: "fail", code: error.code }),
         );
       } else
-        member.write(commandOf(request, retry, this.#options.plan.longValueBytes), (outcome) =>
+        member.writes.submit(commandOf(request, retry, this.#options.plan.longValueBytes), (outcome) =>
           answer(writeOutcome(outcome)),
         );
     });

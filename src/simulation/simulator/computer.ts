@@ -540,7 +540,7 @@ export class Computer<M extends Member = Member> {
     }
     const member = this.#member;
     const { checker, world } = this.#options;
-    if (member?.leads === true && member.state.hasDeadlines && member.appliedSlot === member.status().lastSlot)
+    if (member?.leads === true && member.state.hasDeadlines && member.appliedSlot === member.core.status().lastSlot)
       checker.leaderRests(member.appliedSlot, world.nowMs);
     if (member === null || member.appliedSlot === this.#checkedSlot) return;
     if (member.state.version > this.#codec.newest)

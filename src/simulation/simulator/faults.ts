@@ -255,7 +255,7 @@ export class Faults {
       computer.disk.full = false;
       computer.disk.recover();
       computer.resume();
-      if (computer.member !== null && computer.member.fenceNow !== null) computer.kill();
+      if (computer.member !== null && computer.member.status.fence !== null) computer.kill();
       if (!computer.running && computer.joined && !computer.retired) computer.start();
     }
   }
@@ -268,7 +268,7 @@ export class Faults {
   #restartFenced(): void {
     this.#world.after(FENCED_LOOK_MS, () => {
       for (const computer of this.#computers) {
-        if (computer.paused || computer.member === null || computer.member.fenceNow === null) continue;
+        if (computer.paused || computer.member === null || computer.member.status.fence === null) continue;
         this.#parts.log(`${computer.number} is fenced and restarts`);
         computer.kill();
         computer.start();

@@ -159,7 +159,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
     const { recoveryMs } = this.bounds;
     const waiting = (): string[] =>
       this.members.flatMap(({ number, member }) =>
-        Object.entries(member?.fenceNow === null ? member.queues() : {}).flatMap(([queue, length]) =>
+        Object.entries(member?.status.fence === null ? member.queues() : {}).flatMap(([queue, length]) =>
           length === 0 ? [] : `member ${number} has ${length} in ${queue}`,
         ),
       );
@@ -199,7 +199,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
    * 7, pre-vote).
    */
   #haveOneBallot(computers: readonly Computer<M>[]): boolean {
-    const [first, ...others] = computers.map(({ member }) => member?.status().ballot ?? ZERO_BALLOT);
+    const [first, ...others] = computers.map(({ member }) => member?.core.status().ballot ?? ZERO_BALLOT);
     return first !== undefined && others.every((ballot) => ballotsEqual(ballot, first));
   }
 }

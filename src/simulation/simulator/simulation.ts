@@ -256,7 +256,7 @@ class Simulation {
     const { stalled } = this.#faults;
     if (stalled?.member?.leads !== true) return;
     // An earlier hang counts as a slow sync, and makes the leader more patient with its disk. Its clock may be slow.
-    const longerMs = 1.2 * (stalled.member.timeouts.diskStallMs - DEFAULT_TIMINGS.diskStallMs);
+    const longerMs = 1.2 * (stalled.member.core.timeouts.diskStallMs - DEFAULT_TIMINGS.diskStallMs);
     if (longerMs > 0 && !(await this.#runUndisturbed(longerMs, canStay))) return;
     if (stalled.member?.leads !== true) return;
     throw new Violation(
@@ -289,7 +289,7 @@ class Simulation {
       let isGranted = false;
       await this.#retry(voter, `member ${number} granted no lease`, () => {
         if (!isGranted)
-          member.write(encodeCommand({ type: "grantLease", ...lease }), (outcome) => {
+          member.writes.submit(encodeCommand({ type: "grantLease", ...lease }), (outcome) => {
             isGranted ||= "type" in outcome && outcome.type === "leaseGranted";
           });
         return isGranted;

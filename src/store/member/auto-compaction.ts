@@ -79,7 +79,7 @@ export class HistoryKeeper {
     this.#compacting = true;
     const lack = this.#budget < this.#member.memory.smallestQuota ? "disk space" : "memory";
     const command = encodeCommand({ type: "compact", revision, retry: NO_RETRY });
-    this.#member.writeAsLeader(command, (outcome) => {
+    this.#member.writes.submitAsLeader(command, (outcome) => {
       this.#compacting = false;
       if (revision > expired && "type" in outcome && outcome.type === "compacted") this.#retentionCut?.(revision, lack);
     });
@@ -115,7 +115,7 @@ export class HistoryKeeper {
   #surplus({ revision, compactRevision, heldRevision, history, bytes }: StoreState): number {
     const { own, smallestQuota: quota } = this.#member.memory;
     const budget = this.#budget;
-    if (!this.isShortOfRoom || this.#member.freeing) return 0;
+    if (!this.isShortOfRoom || this.#member.applier.freeing) return 0;
     const readable = history.bytesBetween(compactRevision, revision + 1);
     if (readable === 0) return 0;
     const lastToFree = (excess: number): number =>

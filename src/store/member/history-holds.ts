@@ -59,7 +59,8 @@ export class HistoryHolds {
 
   /** The oldest revision for which there is memory. */
   #affordable(): number {
-    const { state, memory, freeing } = this.#member;
+    const { state, memory } = this.#member;
+    const { freeing } = this.#member.applier;
     const { usedBytes } = memory.own;
     const quotaBytes = memory.smallestQuota;
     const grace = GRACE_SHARE * quotaBytes;

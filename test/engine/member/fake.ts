@@ -1,4 +1,4 @@
-type Part<T> = T extends string | number | readonly unknown[] | ((...args: never[]) => unknown)
+type Part<T> = T extends string | number | Error | readonly unknown[] | ((...args: never[]) => unknown)
   ? T
   : { readonly [Key in keyof T]?: Part<T[Key]> };
 

@@ -24,7 +24,7 @@ describe("a running member", () => {
     lone.member.fence({ kind: "copied", reason: "later" });
     expect(lone.fences).toEqual([{ kind: "corrupt", reason: expect.stringContaining("7.snap at byte 12") }]);
     const answers: unknown[] = [];
-    lone.member.write(del("k"), (outcome) => answers.push(outcome));
+    lone.member.writes.submit(del("k"), (outcome) => answers.push(outcome));
     lone.member.read((error) => answers.push(error));
     expect(answers).toMatchObject([{ code: "SYNOD_ERR_FENCED" }, { code: "SYNOD_ERR_FENCED" }]);
     expect(await prepareIsAnswered(lone)).toBe(false);

@@ -14,7 +14,7 @@ async function pauseMs(climate: string, size: number): Promise<number> {
   cluster.call(leader, () => leader.transferLeadership(null, { stopping: true }));
   await cluster.until(() => !leader.leads);
   for (const member of members) {
-    cluster.call(member, () => member.write(put("key", "value"), done));
+    cluster.call(member, () => member.writes.submit(put("key", "value"), done));
     cluster.call(member, () => member.read(done));
   }
   const ms = await cluster.until(() => outcomes.length === 2 * size);
@@ -46,6 +46,6 @@ it.each(STOPS)(
     await cluster.pass(5);
     const { outcome, ms } = await cluster.write(followers[1], put("key", "value"));
     expect([outcome, leader.leads]).toEqual(["written", false]);
-    expect(ms).toBeLessThan(leader.timeouts.electionTimeoutMs);
+    expect(ms).toBeLessThan(leader.core.timeouts.electionTimeoutMs);
   },
 );

@@ -48,7 +48,7 @@ it("a pause between a tick and its turn does not count as awake time", async () 
   await turn;
   await lone.passes(10);
   expect(lone.member.awakeMs).toBeLessThan(300);
-  expect(lone.member.status().leader).toBe(LEADER);
+  expect(lone.member.core.status().leader).toBe(LEADER);
 });
 
 const INPUTS: Record<string, (lone: LoneMember) => unknown> = {
@@ -73,7 +73,7 @@ it("a leader that is short of room does not rest until it compacts", async () =>
   const lone = await startLeader({ disk: { usableBytes: 300_000 } });
   for (let round = 0; round < 5; round++) {
     const before = lone.member.state.compactRevision;
-    for (let count = 0; count < 5; count++) lone.member.write(put("key", "v".repeat(30_000)), () => {});
+    for (let count = 0; count < 5; count++) lone.member.writes.submit(put("key", "v".repeat(30_000)), () => {});
     for (let tick = 0; tick < 8; tick++) {
       await lone.passes(tick === 0 ? 0 : 10);
       await follow(lone);

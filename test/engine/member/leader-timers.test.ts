@@ -6,7 +6,7 @@ it("tells an idle cluster within two milliseconds that a change is chosen, witho
   const lone = await startLeader();
   await lone.soon();
   await follow(lone);
-  lone.member.write(put("k", "v"), () => {});
+  lone.member.writes.submit(put("k", "v"), () => {});
   await lone.receive({ type: "disk", full: false });
   const [accept] = (await follow(lone)).filter(({ type }) => type === "accept");
   await lone.soon();
@@ -28,7 +28,7 @@ it("holds an accept and a second write back only until its timer fires, even if 
       sent.type === "paxos" && sent.message.type === "accept" ? [sent.message.values.length] : [],
     );
   for (const key of ["a", "b"]) {
-    lone.member.write(put(key, "v"), () => {});
+    lone.member.writes.submit(put(key, "v"), () => {});
     await lone.receive({ type: "disk", full: false });
   }
   expect(entriesSent()).toEqual([1]);

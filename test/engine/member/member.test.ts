@@ -31,6 +31,6 @@ it("a member that learns of its removal serves no read from its state, which goe
     configuration: { voters, learners: [], removed: [SELF] },
   });
   await lone.receive({ type: "paxos", message: { ...ACCEPT, values: [...values, removal], chosenThrough: slot(2) } });
-  lone.member.readLocally((error) => answers.push(error?.code));
+  answers.push(lone.member.status.refusal?.code);
   expect(answers).toEqual(["SYNOD_ERR_LEFT", "SYNOD_ERR_LEFT"]);
 });

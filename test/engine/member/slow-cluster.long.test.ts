@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { drain } from "../../../src/engine/member/shutdown.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { ALL_KEYS } from "../../../src/store/key-range.ts";
@@ -19,7 +20,10 @@ describe("with a round trip of 200 ms", () => {
     const tookMs: number[] = [];
     const write = (): void => {
       const startMs = cluster.world.nowMs;
-      member.write(PUT, (outcome) => outcomeOf(outcome) === "written" && tookMs.push(cluster.world.nowMs - startMs));
+      member.writes.submit(
+        PUT,
+        (outcome) => outcomeOf(outcome) === "written" && tookMs.push(cluster.world.nowMs - startMs),
+      );
     };
     for (let client = 0; client < 1_000; client++) cluster.world.after(client / 4, () => cluster.call(member, write));
     await cluster.until(() => tookMs.length === 1_000);
@@ -32,7 +36,7 @@ describe("with a round trip of 300 ms, an election ends", () => {
     const cluster = await SlowCluster.start("rtt=300");
     const { leader } = cluster;
     cluster.call(leader, () => {
-      for (let key = 0; key < 40; key++) leader.write(put(`key${key}`, "v".repeat(100_000)), () => {});
+      for (let key = 0; key < 40; key++) leader.writes.submit(put(`key${key}`, "v".repeat(100_000)), () => {});
     });
     await cluster.pass(250);
     const restart = cluster.kill(leader);
@@ -64,7 +68,7 @@ describe("with a round trip of 300 ms, syncs of 1 s and 20 Mbit/s", () => {
     const [writer, reader] = cluster.followers;
     cluster.kill(cluster.leader);
     const outcomes: string[] = [];
-    cluster.call(writer, () => writer.write(PUT, (outcome) => outcomes.push(outcomeOf(outcome))));
+    cluster.call(writer, () => writer.writes.submit(PUT, (outcome) => outcomes.push(outcomeOf(outcome))));
     cluster.call(reader, () => reader.read((error) => outcomes.push(outcomeOf(error))));
     expect(await cluster.until(() => outcomes.length === 2)).toBeLessThan(10 * SYNC_MS);
     expect(outcomes.toSorted()).toEqual(["ok", "written"]);
@@ -97,8 +101,8 @@ describe("with a round trip of 300 ms, syncs of 1 s and 20 Mbit/s", () => {
     const [member] = cluster.followers;
     const order: string[] = [];
     cluster.call(member, () => {
-      member.write(PUT, (outcome) => order.push(outcomeOf(outcome)));
-      void member.drained().then(() => order.push("drained"));
+      member.writes.submit(PUT, (outcome) => order.push(outcomeOf(outcome)));
+      void drain(member).then(() => order.push("drained"));
     });
     await cluster.until(() => order.length === 2);
     expect(order).toEqual(["written", "drained"]);
@@ -106,7 +110,7 @@ describe("with a round trip of 300 ms, syncs of 1 s and 20 Mbit/s", () => {
 
   it("a leader waits for its successor for as long as the core does", async () => {
     const { leader, followers } = await start();
-    expect(leader.waitMs("handOver")).toBeGreaterThan(leader.timeouts.transferMs(followers[0].self));
+    expect(leader.waitMs("handOver")).toBeGreaterThan(leader.core.timeouts.transferMs(followers[0].self));
   });
 
   it("a follower removes a member", async () => {

@@ -69,7 +69,7 @@ export class SlowCluster {
 
   /** Whether some member is the leader and serves. */
   get serves(): boolean {
-    return this.members.some((member) => member.status().ready);
+    return this.members.some((member) => member.core.status().ready);
   }
 
   /** Returns a function that starts the member again. */
@@ -107,7 +107,7 @@ export class SlowCluster {
   }
 
   write(member: StoreMember, command: Uint8Array): Promise<Ending> {
-    return this.request(member, (done) => member.write(command, done));
+    return this.request(member, (done) => member.writes.submit(command, done));
   }
 
   #computerOf(member: StoreMember): StoreComputer {

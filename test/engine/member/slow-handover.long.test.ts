@@ -17,11 +17,11 @@ describe.each([3, 5])("among %i voters, every handover takes one ballot and ends
       const { leader } = cluster;
       const target = cluster.members[index] as StoreMember;
       if (target === leader) continue;
-      const ballot = { round: leader.status().ballot.round + 1, memberId: target.self };
+      const ballot = { round: leader.core.status().ballot.round + 1, memberId: target.self };
       await cluster.write(leader, put("key", "value"));
       cluster.call(leader, () => leader.transferLeadership(target.self));
       await cluster.pass(12_000);
-      for (const member of cluster.members) expect(member.status().ballot).toEqual(ballot);
+      for (const member of cluster.members) expect(member.core.status().ballot).toEqual(ballot);
       expect(target.leads).toBe(true);
     }
   });

@@ -92,7 +92,7 @@ test("simulate finds a routine that repeats a command whose outcome is unknown",
 });
 
 test("simulate finds an engine that serves stale queries", async () => {
-  vi.spyOn(Member.prototype, "read").mockImplementation(Member.prototype.readLocally);
+  vi.spyOn(Member.prototype, "read").mockImplementation((answer) => answer(null));
   const { message } = await failureOf(simulate(bank, { commands, seed: 1 }));
   expect(message).toMatch(/a query saw a stale state\n.*a bug in synod/);
 });

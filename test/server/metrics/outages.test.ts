@@ -3,22 +3,23 @@ import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { Outages } from "../../../src/server/metrics/outages.ts";
 
 function after(steps: string, leaderChanges = 5) {
-  let [nowMs, ballot] = [0, ZERO_BALLOT];
+  let nowMs = 0;
   const member = {
     problem: null,
     knowsLatestElection: false,
-    leaderChanges,
+    applier: { leaderChanges },
     state: { loggedAtMs: 0 },
-    status: () => ({ ballot }),
+    core: { ballot: ZERO_BALLOT },
   };
   const outages = new Outages(member, () => nowMs);
   for (const [, step, atMs] of steps.matchAll(/(\w+)@(\d+)/g)) {
     nowMs = Number(atMs);
     member.knowsLatestElection = step === "serve" || step === "elected";
     if (step === "logged") member.state.loggedAtMs = nowMs;
-    if (step === "vote" || step === "miss") ballot = { ...ballot, round: ballot.round + 1 };
-    if (step === "vote") outages.observe({ type: "promiseGiven", ballot });
-    if (step === "elected") member.leaderChanges += 1;
+    if (step === "vote" || step === "miss")
+      member.core.ballot = { ...ZERO_BALLOT, round: member.core.ballot.round + 1 };
+    if (step === "vote") outages.observe({ type: "promiseGiven", ballot: member.core.ballot });
+    if (step === "elected") member.applier.leaderChanges += 1;
     outages.applied();
     outages.look();
   }

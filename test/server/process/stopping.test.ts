@@ -1,5 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
+import type { Member } from "../../../src/engine/member/member.ts";
+import { handOver } from "../../../src/engine/member/shutdown.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { Transport } from "../../../src/engine/transport/transport.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
@@ -36,7 +38,7 @@ it("a leader without another voter does not wait for a successor", async () => {
   const { node, bootstrap } = await start();
   await bootstrap();
   await expect.poll(() => node.service.health().ready).toBe(true);
-  expect(await Promise.race([node.service.handOver(), setImmediate("waits")])).toBeUndefined();
+  expect(await Promise.race([handOver(node.service.member as Member), setImmediate("waits")])).toBeUndefined();
   await node.stop();
 });
 

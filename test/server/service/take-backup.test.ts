@@ -8,7 +8,13 @@ import { ABOUT } from "../../backup/files/facts.ts";
 function memberWith(keys: number): { -readonly [Field in keyof BackedUp]: BackedUp[Field] } & { machine: Machine } {
   const machine = new Machine();
   for (let key = 0; key < keys; key++) machine.apply(put(`k${key}`, "v".repeat(100_000)));
-  return { machine, state: machine.state, refusal: null, midEntry: false, memory: { full: false } };
+  return {
+    machine,
+    state: machine.state,
+    status: { refusal: null },
+    applier: { midEntry: false },
+    memory: { full: false },
+  };
 }
 
 describe("a backup", () => {
@@ -24,10 +30,10 @@ describe("a backup", () => {
   });
 
   it("waits for the rest of an entry, so that the log continues it", async () => {
-    const member = { ...memberWith(1), midEntry: true };
+    const member = { ...memberWith(1), applier: { midEntry: true } };
     const taken = takeBackup(member, ABOUT);
     member.machine.apply(put("rest", "v"));
-    member.midEntry = false;
+    member.applier.midEntry = false;
     const reader = new BackupReader();
     for (const part of (await taken).bytes) reader.push(part);
     expect(reader.finish().facts.keys).toBe(2);

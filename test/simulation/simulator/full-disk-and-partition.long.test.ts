@@ -98,7 +98,10 @@ it("a leader whose quorum needs a full disk stays if there is no better candidat
     [3, 4, 5].map((number) => computerOf(number).member).find((member) => member?.leads);
   const ask = async (command: Uint8Array): Promise<string> => {
     let result = "nothing";
-    leading()?.write(command, (outcome) => (result = outcome instanceof SynodError ? outcome.code : outcome.type));
+    leading()?.writes.submit(
+      command,
+      (outcome) => (result = outcome instanceof SynodError ? outcome.code : outcome.type),
+    );
     await world.run(world.nowMs + 500);
     return result;
   };
@@ -109,9 +112,9 @@ it("a leader whose quorum needs a full disk stays if there is no better candidat
   }
   await world.run(world.nowMs + 3_000);
   const leader = leading();
-  const { ballot } = leader?.status() ?? {};
+  const { ballot } = leader?.core.status() ?? {};
   for (let second = 0; second < 30; second++) {
     expect([await ask(put("k", "v")), await ask(del("k"))]).toEqual(["SYNOD_ERR_NO_SPACE", "deleted"]);
   }
-  expect(leader?.status()).toMatchObject({ role: "leader", ballot });
+  expect(leader?.core.status()).toMatchObject({ role: "leader", ballot });
 });

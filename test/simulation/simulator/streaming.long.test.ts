@@ -84,7 +84,7 @@ class Cluster {
       prevRevision: null,
       retry: NO_RETRY,
     });
-    this.leader.write(command, (outcome) => {
+    this.leader.writes.submit(command, (outcome) => {
       if (outcome instanceof SynodError) return this.world.fail(outcome);
       this.writtenBytes += bytes;
       this.slowestWriteMs = Math.max(this.slowestWriteMs, this.world.nowMs - startMs);
@@ -110,12 +110,12 @@ class Cluster {
 describe("a slow link that loses nothing", () => {
   it.each(["mbit=100,rtt=200", "mbit=9999/9999/20"])("carries each large value once: %s", async (climate) => {
     const cluster = await new Cluster(climate).start();
-    const { ballot } = cluster.leader.status();
+    const { ballot } = cluster.leader.core.status();
     for (let client = 0; client < 8; client++) cluster.put(MIB);
     await cluster.pass(8_000);
     expect([cluster.writtenBytes, cluster.hasCaughtUp]).toEqual([8 * MIB, true]);
     expect(cluster.sentBytes).toBeLessThan(8.1 * MIB);
-    expect(cluster.leader.status().ballot).toEqual(ballot);
+    expect(cluster.leader.core.status().ballot).toEqual(ballot);
   });
 });
 

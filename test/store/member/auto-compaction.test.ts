@@ -25,14 +25,16 @@ class World {
         },
         mayPropose: this.leads,
         memory: { own: { usedBytes: 0 }, smallestQuota: 100 },
-        writeAsLeader: (bytes, done) => {
-          const command = decodeCommand(bytes);
-          if (command.type !== "compact") return;
-          this.proposed.push(command.revision);
-          this.finish = () => {
-            this.compactRevision = command.revision;
-            (done as () => void)();
-          };
+        writes: {
+          submitAsLeader: (bytes, done) => {
+            const command = decodeCommand(bytes);
+            if (command.type !== "compact") return;
+            this.proposed.push(command.revision);
+            this.finish = () => {
+              this.compactRevision = command.revision;
+              (done as () => void)();
+            };
+          },
         },
       })),
       { nowMs: () => this.nowMs },

@@ -122,7 +122,10 @@ it("a burst of writes waits for history to make room, and overtakes only the stu
   const [stuck, idle] = [members.map((member) => new Reader(member)), members.map((member) => new Reader(member, "q"))];
   const outcomes: string[] = [];
   const next = (): void =>
-    leader.write(put("p/0", VALUE.repeat(4)), (outcome) => void (outcomes.push(outcomeOf(outcome)) < 80 && next()));
+    leader.writes.submit(
+      put("p/0", VALUE.repeat(4)),
+      (outcome) => void (outcomes.push(outcomeOf(outcome)) < 80 && next()),
+    );
   cluster.call(leader, next);
   await cluster.until(() => outcomes.length === 80);
   expect(new Set(outcomes)).toEqual(new Set(["written"]));

@@ -28,15 +28,18 @@ export function addVersion({ BY_CODE, COMMANDS, CommandFields, STATE_VERSIONS }:
  * Makes all members of this process use the new command for the puts that `chooses` picks by their key. Returns a
  * function that undoes it.
  */
-export function usePut({ COMMANDS, decodeCommand, Member }: Internals, chooses: (key: string) => boolean): () => void {
-  const write = Reflect.get(Member.prototype, "write");
-  Member.prototype.write = function (bytes, ...rest) {
+export function usePut(
+  { COMMANDS, decodeCommand, WriteAdmission }: Internals,
+  chooses: (key: string) => boolean,
+): () => void {
+  const write = Reflect.get(WriteAdmission.prototype, "submit");
+  WriteAdmission.prototype.submit = function (bytes, ...rest) {
     const command = bytes[0] === COMMANDS.put.code ? decodeCommand(bytes) : null;
     const isChosen = command?.type === "put" && chooses(Buffer.from(command.key).toString());
     write.call(this, isChosen ? asNextPut(bytes) : bytes, ...rest);
   };
   return () => {
-    Member.prototype.write = write;
+    WriteAdmission.prototype.submit = write;
   };
 }
 

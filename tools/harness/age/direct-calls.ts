@@ -23,7 +23,7 @@ export class DirectCalls {
   constructor(clock: FastClock, member: StoreMember) {
     this.#clock = clock;
     this.#connection = {
-      write: (command, done) => member.write(command, done),
+      write: (command, done) => member.writes.submit(command, done),
       read: (query, _, done) => member.read((error) => done(error ?? finish(member.state.answerInSteps(query)))),
     };
     const raw = new RawClient({ endpoints: ["127.0.0.1:1"], credentials: false, clock });

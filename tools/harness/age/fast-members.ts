@@ -5,7 +5,8 @@ import { drawClusterId } from "../../../src/engine/cluster/cluster-id.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../../../src/base/defaults.ts";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import type { Cancel } from "../../../src/base/time/clock.ts";
-import type { MemberParts, PeerLinks } from "../../../src/engine/member/member-parts.ts";
+import type { MemberParts } from "../../../src/engine/member/member-parts.ts";
+import type { PeerLinks } from "../../../src/engine/member/peers/linked-peers.ts";
 import { planHeap, planMemory } from "../../../src/engine/member/memory-plan.ts";
 import { peerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
 import { WAITS } from "../../../src/engine/member/request-timeouts.ts";
@@ -89,7 +90,7 @@ async function openMember(
       memory: MEMORY,
     };
     const member = await bootMember(parts, (all) => service.createMember(all));
-    return { member, links: () => member.peers.filter(({ id }) => id !== member.self).map(linkTo) };
+    return { member, links: () => member.core.peers.filter(({ id }) => id !== member.self).map(linkTo) };
   };
   const service = new StoreService({ ...WITHOUT_PROCESS, storage, files, begin }, { ms: DEFAULT_KEEP_HISTORY_MS });
   onLimitReached((limit) => service.memberMetrics.limitReached(limit));

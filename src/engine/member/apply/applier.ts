@@ -15,6 +15,8 @@ import { RecentPositions } from "./recent-positions.ts";
 
 /** Hears what one call of `Applier.run` does. */
 export interface ApplyListener {
+  /** The call only frees memory, and leaves the entries in their queue. */
+  readonly paused?: boolean;
   /** The state now includes `entry`. There is one result for each of its commands. */
   applied?(entry: ChosenEntry, results: readonly Result[]): void;
   applying?(command: Uint8Array): void;
@@ -42,8 +44,6 @@ const LOG_BYTES_PER_MS = 32_768;
  * same slot, same state).
  */
 export class Applier {
-  /** While it is set, entries are queued but not applied. */
-  paused = false;
   readonly #clock: Pick<Timers, "nowMs">;
   #state: ReplicatedState;
   #handle: Omit<SnapshotHandle, "checksum" | "promised">;
@@ -164,7 +164,7 @@ export class Applier {
   }
 
   #applyQueue(listener: ApplyListener): boolean {
-    if (this.#queue.length === 0 || this.#replacing || this.paused) return false;
+    if (this.#queue.length === 0 || this.#replacing || listener.paused === true) return false;
     const untilMs = this.#clock.nowMs() + BUDGET_MS;
     while (this.#done < this.#queue.length) {
       if (!this.#applyHead(untilMs, listener)) return true;
@@ -223,11 +223,6 @@ export class Applier {
     let result = this.#state.isBusy ? this.#state.resume() : this.#state.begin(slot, command);
     while (result === null && this.#clock.nowMs() < untilMs) result = this.#state.resume();
     return result;
-  }
-
-  /** Whether the state was discarded, so that nothing can be read. */
-  get replacing(): boolean {
-    return this.#replacing;
   }
 
   /**

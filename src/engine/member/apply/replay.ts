@@ -5,7 +5,7 @@ import type { Slot } from "../../../paxos/ids.ts";
 import type { StateMachine } from "../../state-machine.ts";
 import type { ReplicatedState } from "../../state/replicated-state.ts";
 import type { Storage } from "../../storage/interface.ts";
-import type { MemberClock } from "../member-parts.ts";
+import type { EventLoop, Timers } from "../../../base/time/clock.ts";
 import { Applier } from "./applier.ts";
 import { restoreState } from "./restore-state.ts";
 
@@ -20,7 +20,7 @@ const READ_BYTES = bound("replayReadBytes", 1280 * 1024);
 export async function replay(
   storage: Pick<Storage, "bootstrap" | "recovered" | "openSnapshot" | "readValues">,
   machine: StateMachine<ReplicatedState>,
-  clock: Pick<MemberClock, "nowMs" | "defer">,
+  clock: Pick<Timers & EventLoop, "nowMs" | "defer">,
   signal?: AbortSignal,
 ): Promise<Applier> {
   const { bootstrap } = storage;

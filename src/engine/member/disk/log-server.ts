@@ -4,13 +4,15 @@ import type { Context } from "../context.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 
+type Needs = Pick<Context, "parts" | "core" | "applier" | "status" | "step">;
+
 /** Reads entries for archivers, and for peers that are further behind than the log in memory reaches. */
 export class LogServer {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #failed: (error: unknown) => void;
   readonly #running = new Set<string>();
 
-  constructor(context: Context, failed: (error: unknown) => void) {
+  constructor(context: Needs, failed: (error: unknown) => void) {
     this.#context = context;
     this.#failed = failed;
   }
@@ -26,7 +28,7 @@ export class LogServer {
     this.#running.add(key);
     const end = (report: () => void): void => {
       this.#running.delete(key);
-      if (!this.#context.stopped) report();
+      if (!this.#context.status.has("stopping")) report();
     };
     void this.#context.parts.storage.readValues(request.fromSlot, throughSlot, maxBytes).then(
       (values) => end(() => this.#answer(read, values)),
@@ -44,7 +46,7 @@ export class LogServer {
     try {
       return await parts.storage.readValues(from, Math.min(last, log.truncatedThrough) as Slot, maxBytes);
     } catch (error) {
-      if (!this.#context.stopped) this.#failed(error);
+      if (!this.#context.status.has("stopping")) this.#failed(error);
       throw new SynodError("SYNOD_ERR_DISK", "This member cannot read its log. Ask another one.");
     }
   }

@@ -1,9 +1,11 @@
 import { assert } from "../../../base/codec/assert.ts";
 import { isDamage, isNoSpace } from "../../storage/errors.ts";
-import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { Context } from "../context.ts";
 import type { MemberHealth } from "../health/member-health.ts";
 import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
+import type { MemberStatus } from "../status.ts";
+
+type Needs = Pick<Context, "parts" | "clock" | "core" | "applier" | "status">;
 
 /** The pause after an attempt doubles between these two, so that a bad disk is not rewritten without end. */
 const FIRST_PAUSE_MS = 500;
@@ -18,10 +20,10 @@ const MAX_FAILURES = 5;
  * goes on voting. Damage seldom comes alone, so each repair replaces every file.
  */
 export class Repair {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #snapshots: MemberSnapshots;
   readonly #health: MemberHealth;
-  readonly #fence: (fence: Fence, mayPass?: boolean) => void;
+  readonly #status: Pick<MemberStatus, "enterFence">;
   #damage: Error | null = null;
   /** Whether the first of the two steps is done. */
   #begun = false;
@@ -31,20 +33,20 @@ export class Repair {
   #notBeforeMs = -Infinity;
 
   constructor(
-    context: Context,
+    context: Needs,
     snapshots: MemberSnapshots,
     health: MemberHealth,
-    fence: (fence: Fence, mayPass?: boolean) => void,
+    status: Pick<MemberStatus, "enterFence">,
   ) {
     this.#context = context;
     this.#snapshots = snapshots;
     this.#health = health;
-    this.#fence = fence;
+    this.#status = status;
   }
 
   /** Whether there is damage to repair. */
   get busy(): boolean {
-    return this.#damage !== null && this.#context.fence === null;
+    return this.#damage !== null && this.#context.status.fence === null;
   }
 
   /** Whether a file is known to be wrong or gone. A disk that fails for a moment also fails to read intact files. */
@@ -54,8 +56,8 @@ export class Repair {
 
   /** Every reader of the data folder reports its errors here. */
   found(error: unknown): void {
-    const { parts, clock, stopped, fence } = this.#context;
-    if (stopped || fence !== null) return;
+    const { parts, clock, status } = this.#context;
+    if (!status.votes) return;
     if (!isDamage(error)) return parts.observer.warning("the data folder could not be read", error);
     if (this.#damage !== null) return;
     this.#damage = error;
@@ -80,7 +82,7 @@ export class Repair {
     // A repair needs space, and must not use up the reserve (rule 15, full disk).
     if (this.#context.parts.storage.stats().full) return;
     // It also writes a snapshot, which would make a wrong state permanent.
-    if (this.#context.doubted) return;
+    if (this.#context.status.isDiverged) return;
     assert(this.#running === null, "one repair runs at a time");
     this.#running = this.#attempt()
       .catch((error: unknown) => this.#failed(error))
@@ -95,7 +97,7 @@ export class Repair {
       if (this.#failures >= MAX_FAILURES && applier.canSnapshot) await this.#snapshots.rewrite();
     }
     this.#begun = true;
-    // A member whose history is disputed repairs too, because it may hold the last copy of a write.
+    // A member whose log is forked repairs too, because it may hold the last copy of a write.
     // The state and the entries above it are taken at one moment. If this is a bad one, the next tick goes on.
     if (!this.busy || !applier.canSnapshot || parts.storage.stats().full) return;
     const records = core.recordsAbove(applier.slot);
@@ -125,6 +127,6 @@ export class Repair {
   /** A disk that only failed to read may work again after a restart, which checks every file. */
   #giveUp(): void {
     const reason = `${this.#damage?.message}; ${this.#failures} repairs failed`;
-    this.#fence({ kind: this.hasProof ? "corrupt" : "disk", reason }, !this.hasProof);
+    this.#status.enterFence({ kind: this.hasProof ? "corrupt" : "disk", reason }, !this.hasProof);
   }
 }

@@ -2,6 +2,8 @@ import { bound } from "../../../base/codec/bound.ts";
 import type { Context } from "../context.ts";
 import type { Repair } from "./repair.ts";
 
+type Needs = Pick<Context, "parts" | "core" | "applier" | "peers" | "status">;
+
 /** The scrubber ticks once a second, so this is its highest rate. */
 const BYTES_PER_TICK = bound("scrubBytesPerTick", 4 * 1024 * 1024);
 /** For each tick of a scrub, the scrubber then rests for this many. It also rests this long after a start. */
@@ -15,7 +17,7 @@ const REPORT_TICKS = 2;
 
 /** Rereads the data folder again and again, so that damage is found while the memory can still repair it. */
 export class Scrubber {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #repair: Repair;
   #scrub: { readonly steps: AsyncIterator<number>; ticks: number } | null = null;
   #reading = false;
@@ -26,13 +28,13 @@ export class Scrubber {
   #savedAtTick = -Infinity;
   #dueAtTick = REST_TICKS.value;
 
-  constructor(context: Context, repair: Repair) {
+  constructor(context: Needs, repair: Repair) {
     this.#context = context;
     this.#repair = repair;
   }
 
   tick(): void {
-    if (this.#context.fence !== null) return;
+    if (this.#context.status.fence !== null) return;
     this.#saveProgress();
     this.#ticks += 1;
     if (this.#reading || this.#repair.busy || this.#ticks < this.#dueAtTick) return;
@@ -69,7 +71,7 @@ export class Scrubber {
 
   /** Returns whether the scrub is complete. */
   async #advance(steps: AsyncIterator<number>): Promise<boolean> {
-    for (let bytes = 0; bytes < BYTES_PER_TICK.value && !this.#context.stopped;) {
+    for (let bytes = 0; bytes < BYTES_PER_TICK.value && !this.#context.status.has("stopping");) {
       const step = await steps.next();
       if (step.done === true) return true;
       bytes += step.value;

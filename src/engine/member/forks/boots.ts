@@ -1,18 +1,8 @@
 import type { MemberId } from "../../../paxos/ids.ts";
+import type { Boot } from "../peers/history-report.ts";
 
 /** How many boots of each member are remembered. */
 export const MAX_BOOTS = 16;
-
-/**
- * One run of a member's process, which made the records above `from` durable, at least up to `through`. On an honest
- * disk no two boots write the same record (rule 13, lost disk, new member).
- */
-export interface Boot {
-  readonly member: MemberId;
-  readonly nonce: number;
-  readonly from: number;
-  readonly through: number;
-}
 
 /** Keeps the best knowledge about the newest boots of each of these members. The newest comes first. */
 export function mergeBoots(boots: readonly Boot[], members: readonly MemberId[]): Boot[] {

@@ -6,10 +6,14 @@ import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import { encodeEngineCommand, type Fork } from "../../state/commands.ts";
 import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { Context } from "../context.ts";
-import type { WriteRouter } from "../writes/write-router.ts";
-import { type Boot, findRollback, mergeBoots, newsIn, overlapping } from "./boots.ts";
-import type { Checkpoint, HistoryReport } from "../peers/history-report.ts";
+import type { MemberStatus } from "../status.ts";
+import type { WriteAdmission } from "../writes/write-admission.ts";
+import { findRollback, mergeBoots, newsIn, overlapping } from "./boots.ts";
+import type { Boot, HistoryReport } from "../peers/history-report.ts";
 import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "../apply/timeline.ts";
+import { PeerHashes } from "./state-hash-check.ts";
+
+type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "status" | "state" | "others">;
 
 /** A member that has just started gets this many ticks to find its own side, before it gives way to the other. */
 const PATIENCE_TICKS = 2;
@@ -18,17 +22,13 @@ export interface ForkGuardDeps {
   /** The rest of the member may use the link to this peer, until `close`. */
   open(peer: MemberId): void;
   close(peer: MemberId): void;
-  endReads(error: SynodError): void;
-  fence(fence: Fence): void;
+  readonly status: Pick<MemberStatus, "enterFork" | "leaveFork" | "enterFence">;
 }
 
 interface Link {
   /** The peer's last report. */
   report: HistoryReport | null;
-  /** A state of the peer that this member has yet to reach. */
-  ahead: Checkpoint | null;
-  /** Both had the same state at this slot. */
-  sameAt: number;
+  readonly hashes: PeerHashes;
   /** Once it is set, only reports pass on this link. */
   differsAt: Slot | null;
 }
@@ -47,8 +47,8 @@ interface Dissenter {
  * serve nor be overwritten. A side with a quorum writes an alarm to its log. The other side then fences itself.
  */
 export class ForkGuard {
-  readonly #context: Context;
-  readonly #writes: WriteRouter;
+  readonly #context: Needs;
+  readonly #writes: WriteAdmission;
   readonly #deps: ForkGuardDeps;
   readonly #links = new Map<MemberId, Link>();
   /** A dissenter outlasts its link, until the log has an alarm about it. */
@@ -56,9 +56,9 @@ export class ForkGuard {
   readonly #recordsAtStart: number;
   #boots: readonly Boot[];
   #reportedEpoch: Epoch | undefined;
-  #disputedTicks = 0;
+  #forkedTicks = 0;
 
-  constructor(context: Context, writes: WriteRouter, deps: ForkGuardDeps) {
+  constructor(context: Needs, writes: WriteAdmission, deps: ForkGuardDeps) {
     this.#context = context;
     this.#writes = writes;
     this.#deps = deps;
@@ -77,7 +77,7 @@ export class ForkGuard {
   }
 
   linkUp(peer: MemberId): void {
-    const link = { report: null, ahead: null, sameAt: 0, differsAt: null };
+    const link = { report: null, hashes: new PeerHashes(), differsAt: null };
     this.#links.set(peer, link);
     this.#remember([]);
     this.#send(peer, link);
@@ -97,7 +97,7 @@ export class ForkGuard {
     const slot =
       report.differsAt ??
       conflictOf(this.#context.applier.timeline, report) ??
-      this.#compareStates(link, report.applied) ??
+      link.hashes.compare(this.#context.applier, report.applied) ??
       (isFirst ? this.#lostVote(report) : null);
     // A dissenter's boots are not remembered. They would fence a member that the only side with a quorum needs.
     if (slot !== null) return this.#separate(peer, link, report.name, slot);
@@ -128,8 +128,8 @@ export class ForkGuard {
     if (this.#isOut) return;
     this.#settle();
     this.report();
-    this.#disputedTicks = this.#context.disputed ? this.#disputedTicks + 1 : 0;
-    if (this.#disputedTicks < PATIENCE_TICKS) return;
+    this.#forkedTicks = this.#context.status.has("forked") ? this.#forkedTicks + 1 : 0;
+    if (this.#forkedTicks < PATIENCE_TICKS) return;
     for (const { report, differsAt } of this.#links.values())
       if (differsAt !== null && report?.alarmed === true) return this.#giveWay(report, differsAt);
   }
@@ -157,18 +157,6 @@ export class ForkGuard {
       differsAt,
       alarmed: this.#hasAlarm(peer),
     });
-  }
-
-  /** A slot at which the peer had another state; null if there is none. */
-  #compareStates(link: Link, newest: Checkpoint): Slot | null {
-    const checkpoints = link.ahead === null ? [newest] : [link.ahead, newest];
-    link.ahead = checkpoints.find(({ slot }) => slot > this.#context.applier.slot) ?? null;
-    for (const { slot, checksum } of checkpoints) {
-      const own = this.#context.applier.positions.historyAt(slot);
-      if (own === checksum) link.sameAt = slot;
-      else if (own !== null) return slot;
-    }
-    return null;
   }
 
   /**
@@ -218,30 +206,30 @@ export class ForkGuard {
   /** Raises the alarms that are due, and decides whether this member serves. */
   #settle(): void {
     if (this.#isOut) return;
-    const { core, peers, self, disputed } = this.#context;
+    const { core, peers, self, status } = this.#context;
     for (const [peer, dissenter] of this.#dissenters) {
       if (!this.#hasAlarm(peer)) this.#raise(peer, dissenter);
       else if (!this.#links.has(peer)) this.#dissenters.delete(peer);
     }
-    this.#context.disputed =
+    const isForked =
       this.#unalarmed.length > 0 && !isQuorum(core.configuration, (voter) => voter === self || peers.has(voter));
-    if (this.#context.disputed && !disputed) this.#deps.endReads(new SynodError("SYNOD_ERR_FORKED"));
+    if (isForked && !status.has("forked")) this.#deps.status.enterFork();
+    if (!isForked && status.has("forked")) this.#deps.status.leaveFork();
   }
 
   /** A voter that is behind agrees with both sides. So it counts only once it has passed the slot where they differ. */
   #raise(id: MemberId, dissenter: Dissenter): void {
     const { core, peers, self } = this.#context;
     const confirms = (voter: MemberId): boolean =>
-      voter === self || (peers.has(voter) && (this.#links.get(voter)?.sameAt ?? 0) >= dissenter.slot);
+      voter === self || (peers.has(voter) && (this.#links.get(voter)?.hashes.sameAt ?? 0) >= dissenter.slot);
     if (dissenter.raising || !isQuorum(core.configuration, confirms)) return;
     dissenter.raising = true;
     const alarm = encodeEngineCommand({ type: "setForkAlarm", fork: { id, name: dissenter.name }, raised: true });
-    this.#writes.submit(alarm, () => (dissenter.raising = false));
-    this.#context.schedule();
+    this.#writes.enqueue(alarm, () => (dissenter.raising = false), null);
   }
 
   #fence(fence: Fence): void {
-    this.#deps.fence(fence);
+    this.#deps.status.enterFence(fence);
     for (const peer of this.#links.keys()) this.#deps.close(peer);
   }
 
@@ -270,7 +258,7 @@ export class ForkGuard {
 
   /** Whether this member has stopped, or is fenced for good. */
   get #isOut(): boolean {
-    const { stopped, fence } = this.#context;
-    return stopped || (fence !== null && fence.kind !== "disk");
+    const { status } = this.#context;
+    return status.has("stopping") || (status.fence !== null && status.fence.kind !== "disk");
   }
 }

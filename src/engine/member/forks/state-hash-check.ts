@@ -2,13 +2,19 @@ import { SynodError } from "../../../base/errors/synod-error.ts";
 import { isQuorum, reachedByQuorum } from "../../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { Fork } from "../../state/commands.ts";
-import type { Fence } from "../../storage/folder/fence-file.ts";
+import type { Applier } from "../apply/applier.ts";
 import type { Context } from "../context.ts";
 import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
 import type { Chunk } from "../snapshots/snapshot-fetch.ts";
+import type { MemberStatus } from "../status.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 import type { Checkpoint } from "../peers/history-report.ts";
 import type { Standing, StateReport } from "../peers/state-report.ts";
+
+type Needs = Pick<
+  Context,
+  "self" | "parts" | "plan" | "core" | "applier" | "peers" | "status" | "mayPropose" | "linkedLeader" | "others"
+>;
 
 /** A doubt raises the alarm after this many ticks. A voter that could end it may be unable to catch up. */
 const PATIENCE_TICKS = 5;
@@ -27,8 +33,32 @@ const STAYS_OUT = `${ALARM} It has taken the majority's state once already. Rest
 export interface StateHashCheckDeps {
   readonly snapshots: MemberSnapshots;
   readonly writes: WriteRouter;
-  endReads(error: SynodError): void;
-  fence(fence: Fence): void;
+  readonly status: Pick<MemberStatus, "setHashVerdict" | "enterFence">;
+}
+
+const VERDICTS = { sound: null, doubted: "maybeDiverged", diverged: "diverged", wrong: "diverged" } as const;
+
+/**
+ * Compares the hashes that one peer reports with this member's, slot by slot. All members do so, for
+ * `ReplicatedState.historyChecksum`. A difference there means that the logs differ, so `ForkGuard` handles it.
+ */
+export class PeerHashes {
+  /** Both had the same hash at this slot. */
+  sameAt = 0;
+  /** A hash of the peer for a slot that this member has yet to apply. */
+  #ahead: Checkpoint | null = null;
+
+  /** A slot at which the peer had another hash; null if there is none. */
+  compare(applier: Pick<Applier, "slot" | "positions">, newest: Checkpoint): Slot | null {
+    const checkpoints = this.#ahead === null ? [newest] : [this.#ahead, newest];
+    this.#ahead = checkpoints.find(({ slot }) => slot > applier.slot) ?? null;
+    for (const { slot, checksum } of checkpoints) {
+      const own = applier.positions.historyAt(slot);
+      if (own === checksum) this.sameAt = slot;
+      else if (own !== null) return slot;
+    }
+    return null;
+  }
 }
 
 interface Link {
@@ -40,13 +70,13 @@ interface Link {
 }
 
 /**
- * Compares the states of a user's machine, on links whose logs agree (rule 6, same slot, same state).
+ * Compares the state hashes of a user's machine, on links whose logs agree (rule 6, same slot, same state).
  *
  * A member that differs still votes, because its log is right. But nothing of its state leaves it, or reaches its disk.
  * So the earlier code finds the right state by a replay. Once for each start, it also takes the state of a majority.
  */
 export class StateHashCheck {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #deps: StateHashCheckDeps;
   readonly #links = new Map<MemberId, Link>();
   /** The peers with another state. They outlast their links, so that an outvoted one raises no doubt again. */
@@ -60,13 +90,23 @@ export class StateHashCheck {
   #wrongBy: "replay" | "peer" | null = null;
   #standing: Standing = "sound";
   #hasMended = false;
+  #pausesApply = false;
 
-  constructor(context: Context, deps: StateHashCheckDeps) {
+  constructor(context: Needs, deps: StateHashCheckDeps) {
     this.#context = context;
     this.#deps = deps;
     const { progress, recovered } = context.parts.storage;
     this.#confirmed = (progress.confirmed as Checkpoint | undefined) ?? { slot: 0 as Slot, checksum: 0 };
-    context.unverified = (recovered.snapshot?.slot ?? 0) < this.#confirmed.slot;
+    if ((recovered.snapshot?.slot ?? 0) < this.#confirmed.slot) deps.status.setHashVerdict("hashUnchecked");
+  }
+
+  /** Whether the state must stand still, until a peer's snapshot replaces it. */
+  get pausesApply(): boolean {
+    return this.#pausesApply;
+  }
+
+  get #isUnchecked(): boolean {
+    return this.#context.status.has("hashUnchecked");
   }
 
   /** The members that raise the alarm. */
@@ -78,15 +118,15 @@ export class StateHashCheck {
 
   /** Whether every member is known to have this state. */
   get allAgree(): boolean {
-    const { others, unverified, doubted } = this.#context;
+    const { others, status } = this.#context;
     const agrees = (peer: MemberId): boolean =>
       this.#standingOf(peer) === "sound" && this.#mayAgree(peer) && this.#links.get(peer)?.sameAt !== -1;
-    return !unverified && !doubted && others.every(({ id }) => agrees(id));
+    return !this.#isUnchecked && !status.isDiverged && others.every(({ id }) => agrees(id));
   }
 
   /** Whether this part of a peer's snapshot may pass. An empty one makes the peer keep it until it is confirmed. */
   accepts(peer: MemberId, { handle, bytes }: Chunk): boolean {
-    if (!this.#context.doubted) return true;
+    if (!this.#context.status.isDiverged) return true;
     const report = this.#links.get(peer)?.report;
     return (
       !this.#hasMended && report?.standing === "sound" && (bytes.length === 0 || report.confirmed.slot >= handle.slot)
@@ -117,10 +157,10 @@ export class StateHashCheck {
 
   /** The state has reached another slot. */
   applied(): void {
-    const { applier, unverified, peers } = this.#context;
-    const endsReplay = unverified && applier.slot >= this.#confirmed.slot;
+    const { applier, peers } = this.#context;
+    const endsReplay = this.#isUnchecked && applier.slot >= this.#confirmed.slot;
     if (endsReplay) {
-      this.#context.unverified = false;
+      this.#deps.status.setHashVerdict(null);
       if (this.#matches(this.#confirmed) === false) this.#wrongBy = "replay";
     }
     if (this.#compareDue() || endsReplay) this.#settle();
@@ -129,7 +169,7 @@ export class StateHashCheck {
 
   /** A peer's snapshot has replaced the state, so the comparisons start again. */
   replaced(): void {
-    this.#hasMended ||= this.#context.doubted;
+    this.#hasMended ||= this.#context.status.isDiverged;
     this.#wrongBy = null;
     this.#doubtedAt = 0;
     this.#dissenters.clear();
@@ -142,28 +182,28 @@ export class StateHashCheck {
   tick(): void {
     const { peers, others } = this.#context;
     for (const peer of this.#dissenters) if (!others.some(({ id }) => id === peer)) this.#dissenters.delete(peer);
-    this.#doubtedTicks = this.#context.doubted ? this.#doubtedTicks + 1 : 0;
+    this.#doubtedTicks = this.#context.status.isDiverged ? this.#doubtedTicks + 1 : 0;
     this.#settle();
     this.#mend();
     // Without snapshots, only a fence ends the growth of the log.
     if (this.#doubtedTicks > MEND_TICKS && this.#deps.snapshots.isOverdue)
-      this.#deps.fence({ kind: "disk", reason: ALARM });
-    this.#send(peers.all(), this.#context.doubted);
+      this.#deps.status.enterFence({ kind: "disk", reason: ALARM });
+    this.#send(peers.all(), this.#context.status.isDiverged);
   }
 
   #send(to: Iterable<MemberId>, asks: boolean): void {
-    const { applier, peers, unverified } = this.#context;
+    const { applier, peers } = this.#context;
     // Peers hear nothing of a replay that may yet turn out wrong.
-    if (unverified) return;
+    if (this.#isUnchecked) return;
     const report = { ...this.#checkpoint(applier.slot), confirmed: this.#confirmed, standing: this.#standing };
     for (const peer of to) peers.send(peer, { type: "state", ...report, asks });
   }
 
   /** Returns false if no report was due. */
   #compareDue(): boolean {
-    const { applier, unverified } = this.#context;
+    const { applier } = this.#context;
     let wasDue = false;
-    for (const [peer, link] of unverified ? [] : this.#links)
+    for (const [peer, link] of this.#isUnchecked ? [] : this.#links)
       while ((link.ahead[0]?.slot ?? Infinity) <= applier.slot) {
         this.#compare(peer, link, link.ahead.shift() as StateReport);
         wasDue = true;
@@ -188,8 +228,8 @@ export class StateHashCheck {
   }
 
   #confirm(slot: number): void {
-    const { unverified, parts } = this.#context;
-    if (unverified || this.#wrongBy !== null || slot <= this.#confirmed.slot) return;
+    const { parts } = this.#context;
+    if (this.#isUnchecked || this.#wrongBy !== null || slot <= this.#confirmed.slot) return;
     parts.storage.progress.confirmed = this.#confirmed = this.#checkpoint(slot as Slot);
   }
 
@@ -201,15 +241,13 @@ export class StateHashCheck {
     const [before, now] = [this.#standing, (this.#standing = this.#judge())];
     // No majority is left whose state this member could take.
     if (this.#wrongBy === "replay" && !this.#isMajority((voter) => this.#standingOf(voter) !== "wrong"))
-      this.#deps.fence({ kind: "disk", reason: OTHER_REPLAY });
+      this.#deps.status.enterFence({ kind: "disk", reason: OTHER_REPLAY });
     if (now === before) return;
-    this.#context.doubted = now !== "sound";
-    this.#context.step({ type: "diverged", diverged: isOut(now) });
+    this.#deps.status.setHashVerdict(VERDICTS[now]);
     this.#send(peers.all(), true);
-    if (now === "sound") applier.paused = false;
-    else this.#deps.endReads(new SynodError("SYNOD_ERR_DIVERGED"));
+    if (now === "sound") this.#pausesApply = false;
     const staysOut = now === "wrong" && this.#hasMended;
-    if (this.#context.fence === null && (staysOut || (isOut(now) && !isOut(before))))
+    if (this.#context.status.fence === null && (staysOut || (isOut(now) && !isOut(before))))
       parts.observer.diverged?.(new SynodError("SYNOD_ERR_DIVERGED", staysOut ? STAYS_OUT : WAITS), staysOut);
   }
 
@@ -222,11 +260,11 @@ export class StateHashCheck {
 
   /** A state never goes back. So this one stands still until the leader has a later snapshot that is confirmed. */
   #mend(): void {
-    const { applier, linkedLeader: leader, fence, plan } = this.#context;
-    const mayMend = this.#standing === "wrong" && !this.#hasMended && fence === null;
+    const { applier, linkedLeader: leader, status, plan } = this.#context;
+    const mayMend = this.#standing === "wrong" && !this.#hasMended && status.fence === null;
     const othersServe = this.#isMajority((voter) => this.#standingOf(voter) === "sound");
-    applier.paused = mayMend && othersServe && applier.waitingBytes < plan.aheadBytes;
-    if (applier.paused && leader !== null) this.#deps.snapshots.fetch(leader, (applier.slot + 1) as Slot);
+    this.#pausesApply = mayMend && othersServe && applier.waitingBytes < plan.aheadBytes;
+    if (this.#pausesApply && leader !== null) this.#deps.snapshots.fetch(leader, (applier.slot + 1) as Slot);
   }
 
   /** The newest confirmed state stands in for one that is forgotten. */

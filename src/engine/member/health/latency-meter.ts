@@ -1,6 +1,8 @@
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Context } from "../context.ts";
 
+type Needs = Pick<Context, "self" | "parts" | "clock" | "core" | "peers">;
+
 /** A peak is taken over this many samples, about one a second. So a slow spell is forgotten within seconds. */
 const WINDOW = 8;
 /** The slowest sync of this period is one sample. */
@@ -20,7 +22,7 @@ interface Link {
  * A ping travels like a heartbeat, so its round trip includes the wait in a full link and for a busy peer.
  */
 export class LatencyMeter {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #links = new Map<MemberId, Link>();
   readonly #syncsMs: number[] = [];
   #periodStartMs = -Infinity;
@@ -29,7 +31,7 @@ export class LatencyMeter {
   /** When the sync that is under way began; null if all records are durable. */
   #syncingSinceMs: number | null = null;
 
-  constructor(context: Context) {
+  constructor(context: Needs) {
     this.#context = context;
   }
 

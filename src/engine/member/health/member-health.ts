@@ -5,10 +5,11 @@ import type { CoreStatus } from "../../../paxos/core.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { Lag } from "./lag.ts";
-import { type HealthReport, type Problem, works } from "../status.ts";
+import type { HealthReport } from "../peers/health-report.ts";
+import { type MemberStatus, type Problem, works } from "../status.ts";
 import type { Context } from "../context.ts";
-import type { ReadRouter } from "../reads/read-router.ts";
-import { SynodError } from "../../../base/errors/synod-error.ts";
+
+type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "awake" | "status">;
 
 /**
  * How long a member waits for progress before it counts as down and not as slow. With slow disks it waits as long as
@@ -19,6 +20,8 @@ const MIN_PATIENCE_MS = 5_000;
 const MISSED_REPORTS = 6;
 /** A member takes no more entries while this many bytes wait for its disk (rule 26, bounded work). */
 export const MAX_UNSYNCED_BYTES = bound("unsyncedBytes", 32 * 1024 * 1024, 1_000);
+
+type Transitions = Pick<MemberStatus, "enterDiskStall" | "leaveDiskStall">;
 
 interface Peer {
   /** Null until the first report arrives. */
@@ -31,25 +34,23 @@ interface Peer {
  * peers. Every probe, status and metric shows this verdict. No quorum depends on it.
  */
 export class MemberHealth {
-  readonly #context: Context;
-  readonly #reads: ReadRouter;
+  readonly #context: Needs;
+  readonly #status: Transitions;
   /** It counts awake time, so that a pause of the process is not taken for lag. */
   readonly #lag = new Lag();
   /** The peers that this member has a link to. */
   readonly #peers = new Map<MemberId, Peer>();
   #told: Omit<HealthReport, "hears"> | null = null;
 
-  constructor(context: Context, reads: ReadRouter) {
+  constructor(context: Needs, status: Transitions) {
     this.#context = context;
-    this.#reads = reads;
+    this.#status = status;
   }
 
   /** The gravest problem of this member now; null if it is ready. */
   problem(): Problem | null {
-    const own = ownProblem(this.#context);
-    if (this.#context.diskStalled && works(own)) return "diskStalled";
     const status = this.#context.core.status();
-    return own ?? this.#contactProblem(status) ?? this.#progressProblem(status);
+    return this.#context.status.problem ?? this.#contactProblem(status) ?? this.#progressProblem(status);
   }
 
   #contactProblem({ configuration, role, leader, inContact }: CoreStatus): Problem | null {
@@ -103,9 +104,9 @@ export class MemberHealth {
 
   /** Whether the other voters that report to be ready are a quorum. They then hold every chosen value. */
   get isDispensable(): boolean {
-    const { core, disputed } = this.#context;
+    const { core, status } = this.#context;
     const isReady = (peer?: Peer): boolean => peer?.report?.problem === null && peer.missedReports <= MISSED_REPORTS;
-    return !disputed && isQuorum(core.configuration, (voter) => isReady(this.#peers.get(voter)));
+    return !status.has("forked") && isQuorum(core.configuration, (voter) => isReady(this.#peers.get(voter)));
   }
 
   /** Whether to process a message. One that would only queue up before the disk is dropped, as if it had been lost. */
@@ -113,7 +114,10 @@ export class MemberHealth {
     if (message.type !== "paxos") return true;
     const { type } = message.message;
     if (type !== "accept" && type !== "chosenEntries") return true;
-    return !this.#context.diskStalled && this.#context.parts.storage.stats().waitingBytes < MAX_UNSYNCED_BYTES.value;
+    return (
+      !this.#context.status.has("diskStalled") &&
+      this.#context.parts.storage.stats().waitingBytes < MAX_UNSYNCED_BYTES.value
+    );
   }
 
   linkUp(peer: MemberId): void {
@@ -148,21 +152,22 @@ export class MemberHealth {
 
   /** A record became durable. */
   diskResponded(): void {
-    if (this.#context.diskStalled) this.#setDiskStalled(false);
+    if (this.#context.status.has("diskStalled")) this.#setDiskStalled(false);
   }
 
   /** Call this about once a second. */
   tick(): void {
-    const { role, diskWaitMs } = this.#context.core.status();
-    if (!this.#context.diskStalled && role !== "fenced" && diskWaitMs >= this.#patienceMs) this.#setDiskStalled(true);
+    const { core, status } = this.#context;
+    const isStalled = !status.has("fenced") && core.status().diskWaitMs >= this.#patienceMs;
+    if (isStalled && !status.has("diskStalled")) this.#setDiskStalled(true);
     for (const peer of this.#peers.values()) peer.missedReports += 1;
     this.#report("always");
   }
 
   #setDiskStalled(stalled: boolean): void {
-    this.#context.diskStalled = stalled;
+    if (stalled) this.#status.enterDiskStall();
+    else this.#status.leaveDiskStall();
     this.#context.parts.observer.diskStalled?.(stalled);
-    if (stalled) this.#reads.stop(new SynodError("SYNOD_ERR_DISK_STALLED"));
     this.#report("ifChanged");
   }
 
@@ -178,14 +183,4 @@ export class MemberHealth {
     for (const [peer, { missedReports }] of this.#peers)
       this.#context.peers.send(peer, { type: "health", problem, behind, hears: missedReports <= MISSED_REPORTS });
   }
-}
-
-/** A problem that other components have found. */
-function ownProblem({ stopped, fence, applier, left, disputed, doubted }: Context): Problem | null {
-  if (stopped) return "stopping";
-  if (fence !== null) return "fenced";
-  if (disputed) return "forked";
-  if (left) return "removed";
-  if (doubted) return "diverged";
-  return applier.replacing ? "loading" : null;
 }

@@ -9,6 +9,11 @@ import type { Context } from "../context.ts";
 import type { MemberHealth } from "../health/member-health.ts";
 import type { MemberRequest, MembersView, MemberAnswer } from "../peers/member-request-codec.ts";
 
+type Needs = Pick<
+  Context,
+  "self" | "parts" | "clock" | "core" | "peers" | "status" | "step" | "linkedLeader" | "waitMs"
+>;
+
 /** The maximum number of open requests, counted separately for clients and for peers. */
 const MAX_REQUESTS = bound("memberRequests", 64);
 const TOO_MANY = "Too many membership requests are in progress on this member. Send one at a time.";
@@ -38,7 +43,7 @@ interface Open {
  * changes until their deadline.
  */
 export class MemberRequests {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #health: MemberHealth;
   readonly #open = new Map<number, Open>();
   /** The callbacks of changes that this member passed to its core, by change id. */
@@ -47,7 +52,7 @@ export class MemberRequests {
   readonly #fromPeers = new Set<string>();
   #nextId: number;
 
-  constructor(context: Context, health: MemberHealth) {
+  constructor(context: Needs, health: MemberHealth) {
     this.#context = context;
     this.#health = health;
     this.#nextId = context.parts.nonceSeed;
@@ -97,7 +102,8 @@ export class MemberRequests {
       return this.#serve(open.request, (answer) => this.#answered(id, answer));
     }
     const leader = this.#context.linkedLeader;
-    if (leader === null && this.#context.left) return this.#finish(id, unanswered(open, "SYNOD_ERR_LEFT", CUT_OFF));
+    if (leader === null && this.#context.status.has("removed"))
+      return this.#finish(id, unanswered(open, "SYNOD_ERR_LEFT", CUT_OFF));
     if (leader === null || !this.#context.peers.send(leader, { type: "memberRequest", id, request: open.request }))
       return;
     open.attempted = true;

@@ -3,7 +3,9 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import { encodeEngineCommand } from "../../state/commands.ts";
 import type { Context } from "../context.ts";
 import type { StateHashCheck } from "../forks/state-hash-check.ts";
-import type { WriteRouter } from "../writes/write-router.ts";
+import type { WriteAdmission } from "../writes/write-admission.ts";
+
+type Needs = Pick<Context, "parts" | "machine" | "core" | "peers" | "newestVersion" | "status" | "state" | "others">;
 
 /**
  * Upgrades the state to a version that has more commands, once every member understands it (rule 25a, rolling updates):
@@ -16,15 +18,15 @@ import type { WriteRouter } from "../writes/write-router.ts";
  * A member that joins later is asked to do the same.
  */
 export class VersionUpgrade {
-  readonly #context: Context;
-  readonly #writes: WriteRouter;
+  readonly #context: Needs;
+  readonly #writes: WriteAdmission;
   readonly #states: StateHashCheck | null;
   /** The state version that each linked peer has confirmed its data folder allows. */
   readonly #allowed = new Map<MemberId, number>();
   #allowing = false;
   #proposing = false;
 
-  constructor(context: Context, writes: WriteRouter, states: StateHashCheck | null = null) {
+  constructor(context: Needs, writes: WriteAdmission, states: StateHashCheck | null = null) {
     this.#context = context;
     this.#writes = writes;
     this.#states = states;
@@ -62,14 +64,14 @@ export class VersionUpgrade {
     if (version === this.#context.state.version || this.#context.parts.storage.stateVersion < version) return;
     if (this.#undecided(version).length > 0) return;
     this.#proposing = true;
-    this.#writes.submitOwn(encodeEngineCommand({ type: "upgradeStateVersion", version }), () => {
+    this.#writes.submitAsLeader(encodeEngineCommand({ type: "upgradeStateVersion", version }), () => {
       this.#proposing = false;
     });
   }
 
   /** The leader asks this member to lock out releases that do not support `version`. */
   asked(from: MemberId, version: number): void {
-    if (version > this.#context.newestVersion || this.#context.doubted) return;
+    if (version > this.#context.newestVersion || this.#context.status.isDiverged) return;
     void this.#allow(version, () => this.#context.peers.send(from, { type: "versionAllowed", version }));
   }
 

@@ -2,9 +2,19 @@ import { type ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts
 import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import { readBallot, readMemberId, readSlot, writeBallot, writeMemberId } from "../../../paxos/encoding.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
-import type { Slot } from "../../../paxos/ids.ts";
-import type { Boot } from "../forks/boots.ts";
+import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { Timeline, Vote } from "../apply/timeline.ts";
+
+/**
+ * One run of a member's process, which made the records above `from` durable, at least up to `through`. On an honest
+ * disk no two boots write the same record (rule 13, lost disk, new member).
+ */
+export interface Boot {
+  readonly member: MemberId;
+  readonly nonce: number;
+  readonly from: number;
+  readonly through: number;
+}
 
 /** The running checksum of a state after `slot`. */
 export interface Checkpoint {

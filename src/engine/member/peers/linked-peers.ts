@@ -1,9 +1,27 @@
 import { assert } from "../../../base/codec/assert.ts";
+import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Message, OutgoingMessage } from "../../../paxos/messages.ts";
-import type { PeerLinks } from "../member-parts.ts";
 import type { PeerCodec } from "./peer-codec.ts";
 import { laneOf, type PeerMessage } from "./peer-messages.ts";
+
+/** A member's interface to its peer links. src/engine/transport implements it. */
+export interface PeerLinks {
+  /**
+   * Returns false if the message was dropped, because there is no link or too much is queued. `decoded` is the same
+   * message for observers.
+   */
+  send(to: MemberId, message: Uint8Array, lane: "urgent" | "bulk", decoded: PeerMessage): boolean;
+  flush(): void;
+  /** The bytes that wait to be sent to a peer. */
+  queuedBytes?(peer: MemberId): number;
+  /** Sets the members to keep links with. */
+  setPeers(peers: readonly MemberInfo[]): void;
+  /** Closes the link to a peer that breaks the rules of the protocol. */
+  drop?(peer: MemberId, reason: string): void;
+  /** Closes the link to a peer within a second, unless the peer responds. */
+  probe?(peer: MemberId): void;
+}
 
 /**
  * Tracks which peers have a link, and encodes messages in the version that both sides know. A link counts only while it

@@ -11,7 +11,8 @@ import {
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { MemberProgress } from "../../../paxos/followers.ts";
 import type { ConfigurationChange } from "../../../paxos/configuration-change.ts";
-import { type Problem, readProblem, writeProblem } from "../status.ts";
+import type { Problem } from "../status.ts";
+import { readProblem, writeProblem } from "./health-report.ts";
 import { readError, writeError } from "./error-codec.ts";
 import type { Configuration } from "../../../paxos/configuration.ts";
 import type { ChangeRequest } from "../../../paxos/interface.ts";

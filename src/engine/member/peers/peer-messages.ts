@@ -17,7 +17,7 @@ import {
   type MemberRequest,
   type MemberAnswer,
 } from "./member-request-codec.ts";
-import { type HealthReport, readProblem, writeProblem } from "../status.ts";
+import { type HealthReport, readProblem, writeProblem } from "./health-report.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
 import { type HistoryReport, readHistoryReport, writeHistoryReport } from "./history-report.ts";

@@ -3,6 +3,8 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import type { StateMemory } from "../../state/replicated-state.ts";
 import type { Context } from "../context.ts";
 
+type Needs = Pick<Context, "parts" | "plan" | "core" | "peers" | "state">;
+
 /** The memory that a member's state uses, and its quota, in bytes. */
 export interface MemoryUse {
   readonly usedBytes: number;
@@ -25,13 +27,13 @@ const CEILING = 1.5;
  */
 export class MemoryQuota {
   readonly #quotaBytes: number;
-  readonly #context: Context;
+  readonly #context: Needs;
   /** The quotas of the other members, in bytes. */
   readonly #quotas = new Map<MemberId, number>();
   /** The last value that the observer heard. */
   #wasFull = false;
 
-  constructor(context: Context) {
+  constructor(context: Needs) {
     this.#context = context;
     this.#quotaBytes = context.plan.quotaBytes;
   }

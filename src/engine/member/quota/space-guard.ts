@@ -7,6 +7,8 @@ import { WAITS } from "../request-timeouts.ts";
 import type { Context } from "../context.ts";
 import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
 
+type Needs = Pick<Context, "self" | "parts" | "commands" | "clock" | "core" | "peers" | "waitMs">;
+
 /** How often a member with a full disk takes a snapshot, if it has applied anything since the last one. */
 const FREE_SPACE_MS = 10_000;
 
@@ -19,7 +21,7 @@ const FREE_SPACE_MS = 10_000;
  * - takes snapshots, because they free log space
  */
 export class SpaceGuard {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #snapshots: MemberSnapshots;
   readonly #space: DiskSpace;
   readonly #backOff = new TransferBackOff(WAITS.handOver.leastMs);
@@ -28,7 +30,7 @@ export class SpaceGuard {
   /** The last decision passed to the core. */
   #refusesGrowth = false;
 
-  constructor(context: Context, snapshots: MemberSnapshots) {
+  constructor(context: Needs, snapshots: MemberSnapshots) {
     this.#context = context;
     this.#snapshots = snapshots;
     this.#space = new DiskSpace(context.self);

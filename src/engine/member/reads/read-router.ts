@@ -6,6 +6,8 @@ import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { ReadOutcome } from "../../../paxos/interface.ts";
 import type { Context } from "../context.ts";
 
+type Needs = Pick<Context, "clock" | "core" | "applier" | "linkedLeader" | "waitMs">;
+
 /** Called with null when the state is recent enough to read, or with the reason for refusing the read. */
 export type ReadAnswer = (error: SynodError | null) => void;
 
@@ -28,7 +30,7 @@ interface Read {
  * has applied it. If the leader does not respond, the request goes to the next leader.
  */
 export class ReadRouter {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #limits: ReadLimits;
   #waiting: Read[] = [];
   readonly #asked = new Map<number, Read[]>();
@@ -37,7 +39,7 @@ export class ReadRouter {
   #nextId = 1;
   #held = 0;
 
-  constructor(context: Context, limits: ReadLimits = { maxReads: MAX_READS.value }) {
+  constructor(context: Needs, limits: ReadLimits = { maxReads: MAX_READS.value }) {
     this.#context = context;
     this.#limits = limits;
   }

@@ -9,6 +9,8 @@ import { SNAPSHOT_PART_BYTES, SnapshotServer } from "./snapshot-server.ts";
 import { SnapshotTaker } from "./snapshot-taker.ts";
 import type { Context } from "../context.ts";
 
+type Needs = Pick<Context, "parts" | "machine" | "clock" | "core" | "applier" | "peers" | "status" | "step" | "state">;
+
 /**
  * The log that is kept for peers may grow to this many snapshots plus this many of the shortest logs between snapshots.
  * If the link is faster than the writes, the log grows by less than one snapshot while a peer receives one.
@@ -36,19 +38,18 @@ export interface MemberSnapshotsDeps {
  * is too far behind.
  */
 export class MemberSnapshots {
-  /** See `Member.keepLogAbove`. */
-  readers: readonly number[] = [];
   readonly #storage: Storage;
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #deps: MemberSnapshotsDeps;
   readonly #taker: SnapshotTaker;
   readonly #server: SnapshotServer;
   readonly #partBytes: number;
   readonly #everyBytes: number;
   #fetch: SnapshotFetch | null = null;
+  #readers: readonly number[] = [];
   #keptAbove: Slot | null = null;
 
-  constructor(context: Context, deps: MemberSnapshotsDeps) {
+  constructor(context: Needs, deps: MemberSnapshotsDeps) {
     this.#context = context;
     const { storage, clock, snapshotBytes, snapshotPartBytes } = context.parts;
     this.#storage = storage;
@@ -62,7 +63,7 @@ export class MemberSnapshots {
       send: (to, message) => context.peers.send(to, message),
       requestSnapshot: () => this.request(),
       busy: () => deps.busy(),
-      after: (ms, task) => this.#after(ms, task),
+      after: (ms, task) => clock.schedule(ms, task),
       failed: (error) => deps.unreadable(error),
     });
     if (storage.stats().segments > MAX_SEGMENTS_AT_START.value) this.request();
@@ -124,7 +125,8 @@ export class MemberSnapshots {
   ): void {
     // The fetch asks again after a message that is ignored.
     if (message.type === "snapshotUnavailable") this.#fetch?.unavailable(from);
-    else if (message.type === "snapshotRequest" && !this.#context.doubted) void this.#server.answer(from, message);
+    else if (message.type === "snapshotRequest" && !this.#context.status.isDiverged)
+      void this.#server.answer(from, message);
     else if (message.type === "snapshotChunk" && this.#deps.accepts(from, message)) this.#fetch?.take(from, message);
   }
 
@@ -134,6 +136,11 @@ export class MemberSnapshots {
     this.#taker.tick();
     this.#fetch?.tick();
     if (this.#fetch?.ended === true) this.#fetch = null;
+  }
+
+  /** Keeps the log above each of these slots in spite of snapshots, as long as it is whole and within its bound. */
+  keepLogAbove(slots: readonly number[]): void {
+    this.#readers = slots;
   }
 
   #keepLog(): void {
@@ -151,11 +158,11 @@ export class MemberSnapshots {
   get #wantedAbove(): Slot | null {
     const { log, laggingThrough } = this.#context.core;
     const peers = Math.min(this.#server.lowestSlot, laggingThrough ?? Infinity);
-    if (peers === Infinity && this.readers.length === 0) return null;
+    if (peers === Infinity && this.#readers.length === 0) return null;
     const { logBytes, snapshotBytes, full } = this.#storage.stats();
     const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value - logBytes;
     // Other readers lose their log first, so that they never cost a peer its own.
-    const readers = room >= SEGMENTS_BYTES.value / 2 ? this.readers : [];
+    const readers = room >= SEGMENTS_BYTES.value / 2 ? this.#readers : [];
     const above = Math.min(
       peers,
       ...readers.filter((slot) => slot >= log.truncatedThrough || log.isOnlyOnDisk((slot + 1) as Slot)),
@@ -176,12 +183,5 @@ export class MemberSnapshots {
 
   needs(slot: Slot): boolean {
     return slot > this.#context.applier.slot;
-  }
-
-  #after(ms: number, task: () => void): void {
-    const cancel = this.#context.clock.every(ms, () => {
-      cancel();
-      task();
-    });
   }
 }

@@ -3,6 +3,8 @@ import { DEFAULT_SEGMENT_BYTES } from "../../../base/defaults.ts";
 import type { StateSnapshot } from "../../state/snapshot.ts";
 import type { Context } from "../context.ts";
 
+type Needs = Pick<Context, "parts" | "machine" | "clock" | "core" | "applier" | "status" | "step" | "state">;
+
 /** The pause after a failed attempt. On a full disk each attempt costs as much as a success. */
 const RETRY_MS = 2_000;
 /**
@@ -18,7 +20,7 @@ const EVERY_RECORDS = 16_384;
  * write about as much as the log does. It is due earlier if the disk has no room for such a log.
  */
 export class SnapshotTaker {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #everyBytes: number;
   #running: Promise<void> | null = null;
   /** The running snapshot fits on the disk beside this much log. */
@@ -26,7 +28,7 @@ export class SnapshotTaker {
   #requested = false;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: Context, everyBytes: number) {
+  constructor(context: Needs, everyBytes: number) {
     this.#context = context;
     this.#everyBytes = everyBytes;
   }
@@ -38,9 +40,9 @@ export class SnapshotTaker {
 
   /** A user's machine gets a last snapshot, so that new code replays nothing. It never throws. */
   async stop(): Promise<void> {
-    const { machine, applier, clock, fence, unverified, doubted } = this.#context;
+    const { machine, applier, clock, status } = this.#context;
     await this.#running;
-    if (!machine.runsUserCode || fence !== null || unverified || doubted) return;
+    if (!machine.runsUserCode || status.has("fenced") || status.has("hashUnchecked") || status.isDiverged) return;
     while (applier.midEntry && applier.run()) await new Promise<void>((resolve) => clock.defer(resolve));
     this.#start();
     await this.#running;
@@ -85,11 +87,11 @@ export class SnapshotTaker {
   }
 
   #start(): void {
-    const { clock, applier, core, state, disputed, doubted, unverified, fence, parts } = this.#context;
+    const { clock, applier, core, state, status, parts } = this.#context;
     const { slot, canSnapshot } = applier;
-    if (disputed || doubted || !canSnapshot || slot <= core.status().snapshotSlot) return;
+    if (status.has("forked") || status.isDiverged || !canSnapshot || slot <= core.status().snapshotSlot) return;
     // A snapshot would make a wrong replay permanent. But a full disk may need one before the replay can end.
-    if (unverified && (fence !== null || !parts.storage.stats().full)) return;
+    if (status.has("hashUnchecked") && (status.has("fenced") || !parts.storage.stats().full)) return;
     this.#requested = false;
     this.#maxLogBytes = 2 * this.#roomBytes;
     const mustSucceed = state.workSinceSnapshot === Infinity;

@@ -5,9 +5,11 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import type { Result } from "../../state-machine.ts";
 import { dataBytesOf } from "../../state/results.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
-import type { WriteRouter } from "./write-router.ts";
+import type { WriteAdmission } from "./write-admission.ts";
 import type { Context } from "../context.ts";
 import type { WriteDone, WriteSource } from "./write.ts";
+
+type Needs = Pick<Context, "machine" | "peers">;
 
 /** A message is sent once its answers hold this many bytes of data. One answer adds up to about 4 MiB. */
 const MESSAGE_BYTES = bound("answerMessageBytes", 256 * 1024);
@@ -29,13 +31,13 @@ interface Reply {
  * no message is too large for the link, and no write waits for a slow one that happens to share its batch.
  */
 export class ForwardedWrites {
-  readonly #context: Context;
-  readonly #router: WriteRouter;
+  readonly #context: Needs;
+  readonly #admission: WriteAdmission;
   readonly #unsent = new Set<Reply>();
 
-  constructor(context: Context, router: WriteRouter) {
+  constructor(context: Needs, admission: WriteAdmission) {
     this.#context = context;
-    this.#router = router;
+    this.#admission = admission;
   }
 
   /** Submits each command of batch `id`, and sends its outcome to `peer` exactly once. */
@@ -51,7 +53,7 @@ export class ForwardedWrites {
         if (missing === 0 || reply.bytes >= MESSAGE_BYTES.value) this.#send(reply);
         else this.#unsent.add(reply);
       };
-      this.#router.submit(command, done, source);
+      this.#admission.enqueue(command, done, source);
     });
   }
 

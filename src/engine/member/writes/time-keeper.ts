@@ -5,6 +5,11 @@ import type { Context } from "../context.ts";
 import { type Reading, RESOLUTION_MS } from "../time/log-clock.ts";
 import type { WriteRouter } from "./write-router.ts";
 
+type Needs = Pick<
+  Context,
+  "self" | "clock" | "core" | "applier" | "peers" | "logClock" | "status" | "state" | "mayPropose"
+>;
+
 /**
  * Keeps log time running while the state has deadlines and nobody writes (rule 25, leases).
  *
@@ -12,13 +17,13 @@ import type { WriteRouter } from "./write-router.ts";
  * it for their readers and for the next leader. They also confirm it, because only time with a working quorum counts.
  */
 export class TimeKeeper {
-  readonly #context: Context;
+  readonly #context: Needs;
   readonly #writes: WriteRouter;
   /** The last confirmation of this member and of each linked peer. */
   readonly #confirmations = new Map<MemberId, Reading>();
   #announcedAtMs = -Infinity;
 
-  constructor(context: Context, writes: WriteRouter) {
+  constructor(context: Needs, writes: WriteRouter) {
     this.#context = context;
     this.#writes = writes;
   }
@@ -52,11 +57,11 @@ export class TimeKeeper {
   }
 
   announced(from: MemberId, { timeMs, ballot }: Reading): void {
-    const { logClock, core, peers, self, fence } = this.#context;
+    const { logClock, core, peers, self, status } = this.#context;
     const order = compareBallots(ballot, core.ballot);
     // If this member logged a reading of a higher ballot, the state would ignore its own readings.
     if (order <= 0) logClock.hear({ timeMs, ballot });
-    if (order !== 0 || from !== ballot.memberId || fence !== null) return;
+    if (order !== 0 || from !== ballot.memberId || !status.votes) return;
     // Messages pass although a disk is stalled or full. So a member confirms only the time until its disk began to wait.
     const confirmation = { timeMs: Math.max(0, Math.floor(timeMs - core.status().diskWaitMs)), ballot };
     if (from === self) this.confirmed(self, confirmation);

@@ -1,40 +1,42 @@
-import { busyAtLimit } from "../../../base/limit-errors.ts";
-import { isWithinShare, Shares } from "../../../base/shares.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
-import { LIMITS } from "../../../base/limits.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../base/errors/table.ts";
+import { busyAtLimit } from "../../../base/limit-errors.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { ProposalFailure } from "../../../paxos/interface.ts";
 import type { Result } from "../../state-machine.ts";
 import { encodeEngineCommand, stampCommand } from "../../state/commands.ts";
-import { isForgotten } from "../../state/results.ts";
-import { weightOfSize } from "../../state/weight.ts";
-import type { ForwardedAnswer } from "../peers/peer-messages.ts";
-import { partyOf, WritePacer } from "./write-pacer.ts";
 import type { Context } from "../context.ts";
-import { ANSWERED, type Batch, type Write, type WriteDone, type WriteSource } from "./write.ts";
-import { defaultWriteLimits, type WriteLimits } from "./write-limits.ts";
-import type { MemoryQuota } from "../quota/memory-quota.ts";
+import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import type { SpaceGuard } from "../quota/space-guard.ts";
-import { MAX_UNSYNCED_BYTES } from "../health/member-health.ts";
+import { PROPOSAL_OVERHEAD_BYTES, type WriteAdmission } from "./write-admission.ts";
+import { ANSWERED, type Batch, type Write } from "./write.ts";
 
+type Needs = Pick<
+  Context,
+  | "parts"
+  | "machine"
+  | "commands"
+  | "clock"
+  | "core"
+  | "peers"
+  | "logClock"
+  | "state"
+  | "mayPropose"
+  | "linkedLeader"
+  | "linkedCandidate"
+  | "waitMs"
+>;
+
+/** The most commands and bytes in one proposal or forwarded batch. */
+export type BatchLimits = Readonly<Record<"batchCommands" | "batchBytes", number>>;
+const BATCH_COMMANDS = bound("batchCommands", 1_024);
+const BATCH_BYTES = bound("batchBytes", 256 * 1024);
 /** How long to skip a member that refused a batch because it does not lead. */
 const REFUSAL_MS = 10;
-/**
- * A forwarded write expires this much earlier on the leader, so that its refusal reaches the follower before the
- * follower reports the outcome as unknown.
- */
-const PEER_HEADSTART_MS = 500;
-/** The share of `maxBytes` that expensive writes may take while they wait. */
-const PACED_SHARE = 3 / 4;
-/** How many urgent writes a member accepts beyond `maxWrites`. */
-const URGENT_RESERVE = bound("renewalReserve", 4_096);
 /** An upper bound for the commands that advance log time in one proposal. A new leader needs two. */
 const LOG_TIME_BYTES = 2 * 36;
-/** An upper bound for the bytes that a proposal and its stamp add to each command, even when it holds only one. */
-const PROPOSAL_OVERHEAD_BYTES = 64;
 
 /**
  * These errors mean that the leader did not execute a write and never will, so it is safe to send the write to another
@@ -47,41 +49,28 @@ const NOT_SERVED: ReadonlySet<ErrorCode> = new Set([
   "SYNOD_ERR_FORKED",
 ]);
 
-/** More specific than the error's default message, which also covers disks. */
-const NO_MEMORY =
-  "The state has reached the members' memory quota. Nothing was changed. Delete data, or give the members more memory.";
-
 /**
- * Accepts writes from clients and peers, and answers each exactly once.
+ * Sends the writes that `WriteAdmission` admits to the leader, in batches, and finds out what became of them.
  *
  * - If this member leads, it proposes the write.
  * - If another member leads, it forwards the write to that leader. During an election it forwards to the candidate that
  *   this member promised, so that the write is there when the candidate wins.
  * - Otherwise the write waits for a leader until its deadline.
  *
- * A write that a leader may have received is sent again only if the machine says that the retry is safe (rule 22,
- * exactly once).
+ * A change of leader does not end a batch in flight. A proposal waits until its slot is chosen (`applied`), or the core
+ * gives up on it (`failed`). A forwarded batch waits for the old leader's answer (`forwarded`), or the end of its link
+ * (`linkClosed`). A write that was certainly not executed then goes to the next leader. One that may have been executed
+ * does so only if the machine says that a retry is safe (rule 22, exactly once). Otherwise its outcome is unknown.
  */
 export class WriteRouter {
-  readonly #context: Context;
+  readonly #context: Needs;
+  readonly #admission: WriteAdmission;
   readonly #space: SpaceGuard;
-  readonly #memory: MemoryQuota;
-  readonly #limits: WriteLimits;
-  /** Writes that have not been proposed or forwarded yet. */
-  #waiting: Write[] = [];
-  /** Whether `#waiting` must be sorted, because writes were put back into it. */
-  #disordered = false;
+  readonly #limits: BatchLimits;
   readonly #batches = new Map<number, Batch>();
   /** The ids of the proposals without an outcome. A batch ends earlier if all its writes expire. */
   readonly #proposals = new Set<number>();
-  /** By `Batch.leader`, so that writes to a leader that hangs do not hold up those to the next one. */
-  readonly #pacers = new Map<MemberId | null, WritePacer>();
   #nextId: number;
-  #nextOrder = 1;
-  #held = 0;
-  #heldBytes = 0;
-  /** The bytes of the writes that arrived while the queue was half full. Others are not counted, to keep them cheap. */
-  readonly #shares = new Shares();
   /** The last batch that only advanced log time. */
   #timeBatch = 0;
   /** How long the last batch took from leaving the queue until its outcome. */
@@ -89,18 +78,13 @@ export class WriteRouter {
   /** Members that refused a batch because they do not lead, and the time until which they are skipped. */
   readonly #refusals = new Map<MemberId, number>();
 
-  constructor(context: Context, space: SpaceGuard, memory: MemoryQuota, limits: Partial<WriteLimits> = {}) {
+  constructor(context: Needs, admission: WriteAdmission, space: SpaceGuard, limits: Partial<BatchLimits> = {}) {
     this.#context = context;
     this.#space = space;
-    this.#memory = memory;
+    this.#admission = admission;
+    this.#limits = { batchCommands: BATCH_COMMANDS.value, batchBytes: BATCH_BYTES.value, ...limits };
     // The first id is random, because a leader may answer a batch of the previous boot over a link of this one.
     this.#nextId = context.parts.nonceSeed;
-    this.#limits = { ...defaultWriteLimits(context.plan.writesBytes), ...limits };
-  }
-
-  /** The number of unanswered writes, and how many of them wait for a leader. */
-  get sizes(): { readonly held: number; readonly waiting: number } {
-    return { held: this.#held, waiting: this.#waiting.length };
   }
 
   /** The numbers of batches that wait for an outcome, and of proposals that have had none. */
@@ -108,113 +92,25 @@ export class WriteRouter {
     return { batches: this.#batches.size, proposals: this.#proposals.size };
   }
 
-  /** Whether writes wait for earlier ones to end. Expensive ones are first in the queue, as others pass them. */
-  get isPacing(): boolean {
-    const [first] = this.#waiting;
-    return first !== undefined && (first.weight > 0 || this.#exceedsWindow);
-  }
-
-  get #exceedsWindow(): boolean {
-    return this.#heldBytes > this.#limits.windowBytes;
-  }
-
-  #pacerFor(leader: MemberId | null): WritePacer {
-    let pacer = this.#pacers.get(leader);
-    if (pacer === undefined) this.#pacers.set(leader, (pacer = new WritePacer(this.#limits.windowBytes)));
-    return pacer;
-  }
-
-  /** Whether some writes may wait for long, although this member leads. */
-  get holdsBack(): boolean {
-    return this.isPacing || (this.#waiting.length > 0 && (this.#logIsFull || this.#memory.full));
-  }
-
-  /**
-   * Whether writes must wait, because a member could not hold more of the log. That concerns the room on the disk, the
-   * entries that wait for the disk, and those that a voter cannot apply yet.
-   */
-  get #logIsFull(): boolean {
-    const { parts, core } = this.#context;
-    const { waitingBytes } = parts.storage.stats();
-    return this.#space.holdsGrowth || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp;
-  }
-
   /** Whether `route` has writes to send and a member that may accept them. */
   get routable(): boolean {
     const { mayPropose, linkedLeader, linkedCandidate } = this.#context;
-    return this.#waiting.length > 0 && (mayPropose || linkedLeader !== null || linkedCandidate !== null);
-  }
-
-  /** Submits a command of this leader. If it loses its role, the next leader makes its own decision. */
-  submitOwn(command: Uint8Array, done: WriteDone): void {
-    this.submit(command, done, { isCongested: () => false });
-    this.#context.schedule();
-  }
-
-  /** Queues a write. The next turn calls `route`. */
-  submit(command: Uint8Array, done: WriteDone, source: WriteSource | null = null): void {
-    const { maxWrites, maxBytes } = this.#limits;
-    // A small write counts with this size, so that one number stands for both limits.
-    const leastBytes = Math.ceil(maxBytes / maxWrites);
-    const freeBytes = Math.min((maxWrites - this.#held) * leastBytes, maxBytes - this.#heldBytes);
-    const party = freeBytes < maxBytes / 2 ? partyOf(command, this.#context.commands.senderBytes(command)) : null;
-    const isFull =
-      this.#heldBytes + command.length > maxBytes ||
-      (party !== null && !isWithinShare(this.#shares.of(party), freeBytes));
-    const goesFirst = (isFull || this.#exceedsWindow) && this.#context.commands.isUrgent(command);
-    if (isFull && !(goesFirst && this.#held < maxWrites + URGENT_RESERVE.value))
-      return done(busyAtLimit("pendingWrites"));
-    this.#disordered ||= goesFirst;
-    this.#held += 1;
-    this.#heldBytes += command.length;
-    this.#waiting.push({
-      order: goesFirst ? 0 : this.#nextOrder,
-      command,
-      done: party === null ? done : this.#countUntil(done, party, Math.max(command.length, leastBytes)),
-      acceptedAtMs: this.#context.clock.nowMs(),
-      source,
-      weight: 0,
-      party: "",
-      maybeExecuted: false,
-      answered: false,
-    });
-    this.#nextOrder += 1;
-  }
-
-  #countUntil(done: WriteDone, party: string, bytes: number): WriteDone {
-    this.#shares.add(party, bytes);
-    return (outcome) => {
-      this.#shares.add(party, -bytes);
-      done(outcome);
-    };
+    return this.#admission.sizes.waiting > 0 && (mayPropose || linkedLeader !== null || linkedCandidate !== null);
   }
 
   /**
    * Proposes or forwards as many waiting writes as fit in one turn. Returns true if more can be sent in the next turn.
    */
   route(): boolean {
-    if (this.#waiting.length === 0) return false;
-    if (this.#disordered) this.#waiting.sort((a, b) => a.order - b.order);
-    this.#disordered = false;
+    if (this.#admission.sizes.waiting === 0) return false;
     if (this.#context.mayPropose) return this.#propose();
     if (this.#context.core.isCampaigning) return false;
-    this.#refuseForwarded();
+    this.#admission.refuseForwarded();
     // A member supports a candidate only until it hears a leader. So the candidate is the newer of the two.
     const next = [this.#context.linkedCandidate, this.#context.linkedLeader].find(
       (peer) => peer !== null && !this.#recentlyRefused(peer),
     );
-    return next !== undefined && next !== null && this.#waiting.length > 0 && this.#forward(next);
-  }
-
-  /**
-   * Refuses writes that a peer forwarded here. The peer can find the new leader itself, and forwarding again could go
-   * in circles.
-   */
-  #refuseForwarded(): void {
-    const refused = this.#waiting.filter((write) => write.source !== null);
-    if (refused.length === 0) return;
-    this.#waiting = this.#waiting.filter((write) => write.source === null);
-    for (const write of refused) this.#answer(write, new SynodError("SYNOD_ERR_NO_LEADER"));
+    return next !== undefined && next !== null && this.#admission.sizes.waiting > 0 && this.#forward(next);
   }
 
   /**
@@ -225,53 +121,14 @@ export class WriteRouter {
     return this.#context.clock.nowMs() < (this.#refusals.get(peer) ?? -Infinity);
   }
 
-  /**
-   * Refuses commands that are too new for `version` of the state. They must not get into the log before all members
-   * understand them: older members would refuse them, and their states would differ (rule 25a, rolling updates).
-   */
-  #refuseAbove(version: number): void {
-    if (version >= this.#context.machine.versions.newest) return;
-    const isTooNew = ({ command }: Write): boolean => this.#context.commands.versionOf(command) > version;
-    const refused = this.#waiting.filter(isTooNew);
-    if (refused.length === 0) return;
-    this.#waiting = this.#waiting.filter((write) => !isTooNew(write));
-    for (const write of refused) this.#answer(write, tooNewError(this.#context));
-  }
-
   #propose(): boolean {
-    this.#refuseAbove(this.#context.state.version);
-    const { full } = this.#memory;
-    if (full && this.#memory.exhausted) this.#refuseGrowth();
-    const held = full || this.#logIsFull ? this.#takeGrowing() : [];
-    const taken = this.#takeTurn(null, this.#context.core.roomBytes - LOG_TIME_BYTES);
-    this.#proposeTurn(taken);
-    const more = taken.length > 0 && this.#waiting.length > 0;
-    for (const write of held) this.#wait(write);
-    return more;
-  }
-
-  #refuseGrowth(): void {
-    const refused = this.#takeGrowing();
-    if (refused.length === 0) return;
-    this.#context.parts.observer.proposalsEnded("memoryFull", refused.length);
-    for (const write of refused) this.#answer(write, new SynodError("SYNOD_ERR_NO_SPACE", NO_MEMORY));
-  }
-
-  /** Removes the writes that grow the state from the queue. */
-  #takeGrowing(): Write[] {
-    const growing: Write[] = [];
-    const others: Write[] = [];
-    for (const write of this.#waiting) (this.#context.commands.grows(write.command) ? growing : others).push(write);
-    this.#waiting = others;
-    return growing;
-  }
-
-  #proposeTurn(taken: readonly Write[]): void {
+    const { writes: taken, hasMore } = this.#admission.takeToPropose(this.#context.core.roomBytes - LOG_TIME_BYTES);
     // With a full disk, commands that grow the state get proposals of their own, so that only those are refused.
     const full = this.#space.refusesGrowth;
     const isGrowing = ({ command }: Write): boolean => this.#context.commands.grows(command);
     const kinds = full ? [taken.filter(isGrowing), taken.filter((write) => !isGrowing(write))] : [taken];
     kinds.forEach((writes, kind) => this.#proposeAll(writes, full && kind === 1));
+    return hasMore;
   }
 
   #proposeAll(all: readonly Write[], shrinking: boolean): void {
@@ -282,51 +139,6 @@ export class WriteRouter {
       const proposalId = this.#open(writes, null, prefix.length);
       this.#context.core.step({ type: "propose", proposalId, commands, grows: !shrinking });
     }
-  }
-
-  /**
-   * Takes the waiting writes for one turn: at least one, even if it exceeds the per-turn byte limit, but never more
-   * than fit in `roomBytes`. Later writes overtake an expensive one that must wait.
-   */
-  #takeTurn(leader: MemberId | null, roomBytes: number): Write[] {
-    const pacer = this.#pacerFor(leader);
-    const taken: Write[] = [];
-    const passed: Write[] = [];
-    let bytes = 0;
-    for (const write of this.#waiting) {
-      const total = bytes + write.command.length;
-      if (total + (taken.length + 1) * PROPOSAL_OVERHEAD_BYTES > roomBytes || pacer.isWindowFullFor(write)) break;
-      if (taken.length > 0 && total > this.#limits.turnBytes) break;
-      if (this.#pace(write, pacer, leader)) {
-        taken.push(write);
-        bytes = total;
-      } else {
-        passed.push(write);
-      }
-    }
-    const rest = this.#waiting.slice(taken.length + passed.length);
-    const surplus = passed.splice(this.#countWithinShare(passed));
-    this.#waiting = passed.length === 0 ? rest : passed.concat(rest);
-    for (const write of surplus) this.#answer(write, busyAtLimit("pacedWrites"));
-    return taken;
-  }
-
-  /** How many of these expensive writes may keep waiting. They must leave room for the writes of other clients. */
-  #countWithinShare(writes: readonly Write[]): number {
-    let bytes = 0;
-    const first = writes.findIndex(({ command }) => (bytes += command.length) > this.#limits.maxBytes * PACED_SHARE);
-    return Math.min(first === -1 ? writes.length : first, LIMITS.pacedWrites.value);
-  }
-
-  /** Returns false if the write must wait. One that waits is weighed again only once its turn has come. */
-  #pace(write: Write, pacer: WritePacer, leader: MemberId | null): boolean {
-    if (!hasRoomFor(write, pacer)) return false;
-    // The leader paces the work of a write. At a follower only its size counts, because later writes share its link.
-    write.weight = leader === null ? this.#context.state.weigh(write.command) : weightOfSize(write.command.length);
-    if (write.weight > 0) write.party ||= partyOf(write.command, this.#context.commands.senderBytes(write.command));
-    if (!hasRoomFor(write, pacer)) return false;
-    pacer.add(write);
-    return true;
   }
 
   /** Proposes an entry that only advances log time, unless one is under way. */
@@ -351,9 +163,8 @@ export class WriteRouter {
 
   /** Returns true if more writes can be sent in the next turn. If the link is full, the next tick tries again. */
   #forward(leader: MemberId): boolean {
-    this.#refuseAbove(this.#context.peers.versionOf(leader) ?? this.#context.machine.versions.first);
     let accepted = true;
-    const taken = this.#takeTurn(leader, Infinity);
+    const { writes: taken, hasMore } = this.#admission.takeToForward(leader);
     for (const writes of this.#split(taken)) {
       const id = this.#open(writes, leader, 0);
       const commands = writes.map((write) => write.command);
@@ -361,7 +172,7 @@ export class WriteRouter {
       accepted = false;
       this.#requeue(id);
     }
-    return accepted && taken.length > 0 && this.#waiting.length > 0;
+    return accepted && hasMore;
   }
 
   *#split(writes: readonly Write[]): Generator<Write[]> {
@@ -400,33 +211,13 @@ export class WriteRouter {
     const batch = this.#batches.get(id);
     if (batch === undefined) return undefined;
     this.#batches.delete(id);
-    const pacer = this.#pacerFor(batch.leader);
-    for (const write of batch.writes) pacer.remove(write);
+    for (const write of batch.writes) this.#admission.release(write, batch.leader);
     return batch;
-  }
-
-  #answer(write: Write, outcome: Result | SynodError): void {
-    if (write.answered) return;
-    write.answered = true;
-    this.#held -= 1;
-    this.#heldBytes -= write.command.length;
-    assert(this.#held > 0 || this.#heldBytes === 0, "no bytes are held when no write is");
-    const isUncertain = outcome instanceof SynodError && write.maybeExecuted;
-    // The state does not remember these refusals, so another copy of the write may be executed, earlier or later.
-    const isUnreliable =
-      write.maybeExecuted && "type" in outcome && isForgotten(this.#context.machine.results, outcome);
-    write.done(isUncertain || isUnreliable ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : outcome);
   }
 
   /** Requeues a batch that was definitely not executed. Writes that a peer forwarded are refused in the next turn. */
   #requeue(id: number): void {
-    for (const write of this.#close(id)?.writes ?? []) this.#wait(write);
-  }
-
-  #wait(write: Write): void {
-    if (write.answered) return;
-    this.#waiting.push(write);
-    this.#disordered = true;
+    for (const write of this.#close(id)?.writes ?? []) this.#admission.requeue(write);
   }
 
   /** The batch was applied, with one result per command. */
@@ -442,7 +233,7 @@ export class WriteRouter {
       this.#context.parts.observer.proposalsEnded("chosen", batch.writes.length);
       this.#context.parts.observer.committed(this.#lastBatchMs / 1_000);
     }
-    batch.writes.forEach((write, index) => this.#answer(write, results[index + batch.prefix] as Result));
+    batch.writes.forEach((write, index) => this.#admission.answer(write, results[index + batch.prefix] as Result));
   }
 
   /** The core reports that the batch was not chosen, or that its outcome is unknown. */
@@ -465,7 +256,7 @@ export class WriteRouter {
   }
 
   #fail(id: number, error: SynodError): void {
-    for (const write of this.#close(id)?.writes ?? []) this.#answer(write, error);
+    for (const write of this.#close(id)?.writes ?? []) this.#admission.answer(write, error);
   }
 
   /**
@@ -478,8 +269,8 @@ export class WriteRouter {
 
   #retryIfSafe(write: Write): void {
     write.maybeExecuted = true;
-    if (this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);
-    else this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
+    if (this.#context.commands.isSafeToRetry(write.command)) this.#admission.requeue(write);
+    else this.#admission.answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
   }
 
   /** The leader answered some writes of a forwarded batch. */
@@ -493,10 +284,10 @@ export class WriteRouter {
       // A write that is sent to another leader must not be affected by what happens to the rest of this batch.
       batch.writes[index] = ANSWERED;
       batch.answered += 1;
-      this.#pacerFor(from).remove(write);
+      this.#admission.release(write, from);
       if (outcome instanceof SynodError && NOT_SERVED.has(outcome.code)) this.#waitForAnotherLeader(write, from);
       else if (outcome instanceof SynodError && outcome.code === "SYNOD_ERR_OUTCOME_UNKNOWN") this.#retryIfSafe(write);
-      else this.#answer(write, outcome);
+      else this.#admission.answer(write, outcome);
     }
     if (batch.answered < batch.writes.length) return;
     this.#close(id);
@@ -505,7 +296,7 @@ export class WriteRouter {
 
   #waitForAnotherLeader(write: Write, refusedBy: MemberId): void {
     this.#refusals.set(refusedBy, this.#context.clock.nowMs() + REFUSAL_MS);
-    this.#wait(write);
+    this.#admission.requeue(write);
   }
 
   /** A successor may have refused a write just before it heard that it should lead. */
@@ -521,13 +312,13 @@ export class WriteRouter {
   /** The link to `peer` closed, so batches forwarded over it will never be answered. */
   linkClosed(peer: MemberId): void {
     for (const [id, batch] of this.#batches) if (batch.leader === peer) this.#retryOrGiveUp(id);
-    this.#pacers.delete(peer);
+    this.#admission.linkClosed(peer);
     this.#refusals.delete(peer);
   }
 
   /** Answers writes whose deadline has passed. */
   expire(): void {
-    if (this.#held === 0 && this.#batches.size === 0) return;
+    if (this.#admission.sizes.held === 0 && this.#batches.size === 0) return;
     const timeoutMs = this.#context.waitMs("request");
     const cutoffMs = this.#context.clock.nowMs() - timeoutMs;
     for (const [id, batch] of this.#batches) if (batch.oldestAtMs <= cutoffMs) this.#expireIn(id, batch, cutoffMs);
@@ -535,19 +326,13 @@ export class WriteRouter {
     // leave just before its deadline, and no client would learn an outcome.
     const hasLeader = this.#context.mayPropose || this.#context.linkedLeader !== null;
     const neededMs = hasLeader ? Math.min(2 * this.#lastBatchMs, timeoutMs / 2) : 0;
-    const isExpired = ({ acceptedAtMs, source }: Write): boolean =>
-      acceptedAtMs - neededMs - (source === null ? 0 : PEER_HEADSTART_MS) <= cutoffMs;
-    if (!this.#waiting.some(isExpired)) return;
-    const expired = this.#waiting.filter(isExpired);
-    this.#waiting = this.#waiting.filter((write) => !isExpired(write));
-    for (const write of expired)
-      this.#answer(write, hasLeader ? busyAtLimit("writeWaitMs") : new SynodError("SYNOD_ERR_NO_LEADER"));
+    this.#admission.expire(cutoffMs + neededMs, hasLeader);
   }
 
   /** Answers the expired writes of a batch in progress. The other writes keep waiting for its result. */
   #expireIn(id: number, batch: Batch, cutoffMs: number): void {
     for (const write of batch.writes) {
-      if (write.acceptedAtMs <= cutoffMs) this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
+      if (write.acceptedAtMs <= cutoffMs) this.#admission.answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
     }
     batch.oldestAtMs = oldestAt(batch.writes);
     if (batch.oldestAtMs === Infinity) this.#close(id);
@@ -555,7 +340,7 @@ export class WriteRouter {
 
   /** Answers all writes. Waiting ones were not executed; for the others the outcome is unknown. */
   stop(): void {
-    for (const write of this.#waiting.splice(0)) this.#answer(write, new SynodError("SYNOD_ERR_STOPPING"));
+    this.#admission.stop();
     for (const id of [...this.#batches.keys()]) this.#fail(id, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
   }
 }
@@ -565,25 +350,5 @@ function oldestAt(writes: readonly Write[]): number {
   return writes.reduce(
     (first, { answered, acceptedAtMs }) => (answered ? first : Math.min(first, acceptedAtMs)),
     Infinity,
-  );
-}
-
-function hasRoomFor(write: Write, pacer: WritePacer): boolean {
-  return write.weight === 0 || (pacer.hasRoomFor(write) && write.source?.isCongested() !== true);
-}
-
-/** The error for a command that the state version does not support yet. It names the members to wait for. */
-export function tooNewError({ machine, newestVersion, state, others, peers }: Context): SynodError {
-  if (newestVersion === state.version && newestVersion < machine.versions.newest)
-    return new SynodError(
-      "SYNOD_ERR_UPDATING",
-      "The setting holdStateVersion keeps the cluster's state at an earlier version, which does not support this request. Nothing was changed. Remove that setting first.",
-    );
-  const awaited = others.filter(({ id }) => (peers.versionOf(id) ?? 0) <= state.version);
-  if (awaited.length === 0) return new SynodError("SYNOD_ERR_UPDATING");
-  const names = awaited.map(({ name }) => name).join(", ");
-  return new SynodError(
-    "SYNOD_ERR_UPDATING",
-    `The cluster cannot do this until all members run a release that supports it. Waiting for ${names}: update or start them, or remove them from the cluster. Nothing was changed.`,
   );
 }

@@ -1,11 +1,7 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
-import type { ProposalFailure } from "../../../paxos/interface.ts";
 import type { Result } from "../../state-machine.ts";
 import type { PacedWrite } from "./write-pacer.ts";
-
-/** How a batch of writes ended. `memoryFull`: it was refused before it was proposed. */
-export type WriteEnd = "chosen" | "memoryFull" | ProposalFailure;
 
 export type WriteDone<R = Result> = (outcome: R | SynodError) => void;
 

@@ -111,7 +111,7 @@ export class Host implements ComputerOwner {
       cluster: this.#record?.cluster ?? null,
       origin: this.#record?.origin,
       fence: this.fence,
-      ...(this.computer.member && { configuration: this.member.status().configuration }),
+      ...(this.computer.member && { configuration: this.member.core.status().configuration }),
       ...this.#start?.status(),
     };
   }
@@ -186,7 +186,7 @@ export class Host implements ComputerOwner {
 
   /** The earlier member that `caller` looks for at this address. */
   #dialledBy({ computer }: Host): MemberInfo | undefined {
-    return computer.member?.peers.find(({ id, address }) => address === this.flags.address && id !== this.self.id);
+    return computer.member?.core.peers.find(({ id, address }) => address === this.flags.address && id !== this.self.id);
   }
 
   get #callers(): Host[] {
@@ -271,7 +271,7 @@ export class Host implements ComputerOwner {
   write(command: Command): Promise<Result> {
     return new Promise((resolve) =>
       this.visit((member) =>
-        member.write(encodeCommand(command), (outcome) => {
+        member.writes.submit(encodeCommand(command), (outcome) => {
           this.#site.world.expectPromises();
           if (!(outcome instanceof SynodError)) resolve(outcome);
         }),

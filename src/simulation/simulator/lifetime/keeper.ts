@@ -102,9 +102,9 @@ function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader
   const deps = {
     self: id,
     fence,
-    disputed: member?.disputed ?? false,
+    disputed: member?.status.has("forked") ?? false,
     bootstrapped: true,
-    left: member?.left === true ? member.membersView() : null,
+    left: member?.status.has("removed") === true ? member.membersView() : null,
     force: true,
     knownMembers: async () => list.members,
     askMembers: async () => list,

@@ -21,7 +21,7 @@ export function put(computer: StoreComputer, bytes: number, done: (outcome: stri
   const value = new Uint8Array(bytes);
   const command = encodeCommand({ type: "put", key: KEY, value, prevRevision: null, retry: NO_RETRY });
   computer.whenAwake(computer.boot, () =>
-    computer.member?.write(command, (result) =>
+    computer.member?.writes.submit(command, (result) =>
       done(result instanceof SynodError || result.type === "refused" ? result.code : "ok"),
     ),
   );

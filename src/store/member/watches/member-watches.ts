@@ -54,7 +54,7 @@ export class MemberWatches extends WatchHub {
 
   /** Also runs every second. Otherwise the first watch would set the target, and fail on a busy follower. */
   noteFirstContact(): void {
-    const { inContact, ballot, leaderBallot, knownChosenThrough } = this.#member.status();
+    const { inContact, ballot, leaderBallot, knownChosenThrough } = this.#member.core.status();
     if (inContact && ballotsEqual(ballot, leaderBallot)) this.#firstChosen ??= knownChosenThrough;
   }
 
@@ -63,9 +63,10 @@ export class MemberWatches extends WatchHub {
    * keys are not changing (rule 24, watches without gaps).
    */
   #refusal(): SynodError | null {
-    const { refusal, awakeMs, electionMs } = this.#member;
+    const { awakeMs, electionMs } = this.#member;
+    const { refusal } = this.#member.status;
     if (refusal !== null) return refusal;
-    if (this.#member.status().inContact) this.#contactMs = awakeMs;
+    if (this.#member.core.status().inContact) this.#contactMs = awakeMs;
     else if (awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");
     return null;
   }

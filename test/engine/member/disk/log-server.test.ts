@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { MemberStatus } from "../../../../src/engine/member/status.ts";
 import { LogServer } from "../../../../src/engine/member/disk/log-server.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import type { LogRead, Input } from "../../../../src/paxos/interface.ts";
@@ -23,7 +24,7 @@ function start() {
     return read.promise;
   };
   const step = (input: Input): unknown => input.type === "logRead" && ends.push(input.read);
-  const context = { stopped: false, step, parts: { storage: { readValues }, observer: {} } };
+  const context = { status: new MemberStatus(), step, parts: { storage: { readValues }, observer: {} } };
   const server = new LogServer(
     fake(() => context),
     (why) => ends.push(why),
@@ -50,7 +51,7 @@ it("runs one read for each peer and type of request, and the next one after any 
 it("reports nothing after it has stopped", async () => {
   const { server, context, reads, ends } = start();
   for (const read of [CATCH_UP, PREPARE]) server.serve(read);
-  context.stopped = true;
+  context.status.stop();
   reads[0]?.resolve([commands("a")]);
   reads[1]?.reject("closed");
   await settled();

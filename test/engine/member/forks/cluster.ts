@@ -190,12 +190,12 @@ export class Cluster {
     const ask = (change: ConfigurationChange) =>
       this.answer((done) => member.requestMembers({ type: "change", change, plannedFrom: null, force: false }, done));
     await ask({ type: "addLearner", member: memberInfo(host.number) });
-    const { configuration, configurationSlot } = member.status();
+    const { configuration, configurationSlot } = member.core.status();
     await host.start({ configuration, configurationSlot });
     await this.passes(2_000);
     await ask({ type: "promote", memberId: host.member.self, replaces: null });
     await this.passes(600);
-    expect(host.member.status().role).toBe("follower");
+    expect(host.member.core.status().role).toBe("follower");
   }
 
   async elect({ member }: Host): Promise<void> {
@@ -222,7 +222,7 @@ export class Cluster {
   /** Writes `${prefix}0`, `${prefix}1` and so on. Returns at the moment of the last acknowledgement. */
   async write({ member }: Host, prefix: string, count = 1): Promise<void> {
     for (let index = 0; index < count; index++)
-      expect(await this.answer((done) => member.write(put(`${prefix}${index}`, "v"), done))).toMatchObject({
+      expect(await this.answer((done) => member.writes.submit(put(`${prefix}${index}`, "v"), done))).toMatchObject({
         type: "written",
       });
   }
@@ -238,8 +238,8 @@ export class Cluster {
   /** For each member: its fence or problem, and the names in its alarms. */
   get verdicts(): string[] {
     return this.hosts.map(
-      ({ member: { fenceNow, problem, forks } }) =>
-        fenceNow?.kind ?? [problem ?? "ready", ...forks.map(({ name }) => `!${name}`).sort()].join(" "),
+      ({ member: { status, problem, forks } }) =>
+        status.fence?.kind ?? [problem ?? "ready", ...forks.map(({ name }) => `!${name}`).sort()].join(" "),
     );
   }
 }

@@ -63,7 +63,7 @@ describe.each(["a", "b"] as const)("B went back in time after %s had led, and B 
     await cluster.passes(600);
     if (writes > 100) await restart(cluster, b, c);
     await a.start();
-    expect(c.member.status().snapshotSlot > a.member.status().lastSlot).toBe(writes > 100);
+    expect(c.member.core.status().snapshotSlot > a.member.core.status().lastSlot).toBe(writes > 100);
     expect(await cluster.answer((done) => a.member.read(done))).toBe("SYNOD_ERR_FORKED");
     await cluster.passes(3_000);
     expect(cluster.verdicts).toEqual(A_IS_OUT);
@@ -119,7 +119,7 @@ it("a fork is found although B used the same ballot on both sides", async () => 
     }
     await cluster.write(b, prefix, writes);
     await cluster.passes(600);
-    const { ballot } = b.member.status();
+    const { ballot } = b.member.core.status();
     for (const host of [b, other]) host.kill();
     return { ballot, own };
   };
@@ -150,7 +150,7 @@ it("both sides wait while neither has a quorum, and the alarm then lasts until i
   await restart(cluster, b, c);
   expect(cluster.verdicts).toEqual(A_IS_OUT);
   const fork = { id: a.member.self, name: "1" };
-  b.member.write(encodeCommand({ type: "setForkAlarm", fork, raised: false }), () => {});
+  b.member.writes.submit(encodeCommand({ type: "setForkAlarm", fork, raised: false }), () => {});
   await cluster.passes(3_000);
   expect(cluster.verdicts).toEqual(["forked", "ready", "ready"]);
 });
@@ -191,7 +191,7 @@ describe("a copy from before the cluster grew has a quorum of its own", () => {
     const [a, b, c, d, e] = hosts;
     await cluster.start(a, d, e);
     await cluster.passes(6_000);
-    expect(c.member.fenceNow?.kind).toBe("forked");
+    expect(c.member.status.fence?.kind).toBe("forked");
     expect(await cluster.answer((done) => b.member.read(done))).toMatch("SYNOD_ERR_");
     expect(a.member.forks).toHaveLength(2);
     await cluster.write(a, "later");
@@ -258,7 +258,7 @@ it.each([2, MAX_EPOCHS + 2])(
     const { cluster, a, b, c } = await founded();
     await cluster.elect(a);
     cluster.cut(a, b, c);
-    a.member.write(put("never chosen", "v"), () => {});
+    a.member.writes.submit(put("never chosen", "v"), () => {});
     await cluster.passes(2_000);
     for (let round = 0; round < elections; round++) await cluster.elect(round % 2 === 0 ? b : c);
     await cluster.write(b, "new", 150);
@@ -277,7 +277,7 @@ it("damage does not make one side of a fork disposable", async () => {
   await a.start();
   await cluster.passes(100);
   a.member.fence({ kind: "corrupt", reason: "a bit has flipped" });
-  expect(a.member.fenceNow?.kind).toBe("forked");
+  expect(a.member.status.fence?.kind).toBe("forked");
 });
 
 it.each([0, 0.2, 0.4, 0.6, 0.8, 1, 100])(
@@ -286,8 +286,8 @@ it.each([0, 0.2, 0.4, 0.6, 0.8, 1, 100])(
     const { cluster, a, b, c } = await rolledBack();
     cluster.cut(a, b, c);
     for (const host of [b, c]) await host.start();
-    const { round } = c.member.status().ballot;
-    await cluster.passes(5_000, () => [b, c].some(({ member }) => member.status().ballot.round > round));
+    const { round } = c.member.core.status().ballot;
+    await cluster.passes(5_000, () => [b, c].some(({ member }) => member.core.status().ballot.round > round));
     await cluster.passes(afterMs);
     cluster.linkAtOnce(a, c);
     await cluster.passes(20);
@@ -322,7 +322,7 @@ it("members report each election at once", async () => {
   await cluster.elect(a);
   for (const host of [b, c, b]) {
     await cluster.elect(host);
-    expect(reported).toEqual(host.member.status().ballot);
+    expect(reported).toEqual(host.member.core.status().ballot);
   }
 });
 

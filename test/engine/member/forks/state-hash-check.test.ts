@@ -33,7 +33,8 @@ async function running(size = 3) {
   for (const host of cluster.hosts) host.machine = RIGHT;
   await cluster.start(...cluster.hosts);
   await cluster.elect(a);
-  const write = ({ member }: Host, command: Uint8Array) => cluster.answer((done) => member.write(command, done));
+  const write = ({ member }: Host, command: Uint8Array) =>
+    cluster.answer((done) => member.writes.submit(command, done));
   await write(
     a,
     encode({ total: 0 }, "initial", (head) => head.u8(COMMAND.start).u32(1)),
@@ -75,7 +76,7 @@ describe("one member", () => {
   it.for(Object.entries(WRONG))("refuses a replay with another %s, and keeps nothing of it", async ([, next]) => {
     const { cluster, a, deploy, totals } = await running(1);
     await deploy(a, next, "kill");
-    expect(a.member.fenceNow?.reason).toContain("Start the earlier code again");
+    expect(a.member.status.fence?.reason).toContain("Start the earlier code again");
     await deploy(a, RIGHT);
     await deploy(a, next);
     expect([cluster.verdicts, totals()]).toEqual([["ready"], [100]]);
@@ -133,8 +134,8 @@ describe("a member that differs for the second time", () => {
     const snapshots = snapshotsOf(c);
     expect(cluster.verdicts).toEqual(["ready !3", "ready !3", "diverged !3"]);
     expect(await add(c, 1)).toBe("SYNOD_ERR_DIVERGED");
-    for (const read of ["read", "readLocally"] as const)
-      expect(await cluster.answer((done) => c.member[read](done))).toBe("SYNOD_ERR_DIVERGED");
+    expect(await cluster.answer((done) => c.member.read(done))).toBe("SYNOD_ERR_DIVERGED");
+    expect(c.member.status.refusal?.code).toBe("SYNOD_ERR_DIVERGED");
     a.member.transferLeadership(c.member.self);
     await cluster.passes(3_000, () => c.member.leads);
     cluster.cut(a, b);
@@ -153,7 +154,7 @@ describe("a member that differs for the second time", () => {
     const { cluster, c, outvote } = await running();
     await outvote(c);
     vi.spyOn(SnapshotTaker.prototype, "isOverdue", "get").mockReturnValueOnce(true);
-    await cluster.passes(900_000, () => c.member.fenceNow !== null);
+    await cluster.passes(900_000, () => c.member.status.fence !== null);
     expect(cluster.verdicts).toEqual(["ready !3", "ready !3", "disk"]);
   });
 
@@ -194,9 +195,9 @@ it("a leader that differs gives no result once it knows, and steps down", async 
 
 it("the right leader keeps its ballot while a follower differs", async () => {
   const { a, c, outvote } = await running();
-  const { ballot } = a.member.status();
+  const { ballot } = a.member.core.status();
   await outvote(c);
-  expect(a.member.status().ballot).toEqual(ballot);
+  expect(a.member.core.status().ballot).toEqual(ballot);
 });
 
 it.for(["a rollback", "the third member"])("two that differ serve nothing and take nothing, until %s", async (cure) => {
@@ -275,7 +276,7 @@ it("a member whose log differs is a fork, although the ballots agree", async () 
   };
   await add(a, 5.123);
   await cluster.passes(12_000);
-  expect([c.member.fenceNow?.kind, totalOf(c)]).toEqual(["forked", 106.123]);
+  expect([c.member.status.fence?.kind, totalOf(c)]).toEqual(["forked", 106.123]);
 });
 
 const SEEDS = Array.from({ length: Number(process.env["SYNOD_RANDOM_RUNS"] ?? 6) }, (_, seed) => seed);

@@ -44,17 +44,17 @@ describe("a follower whose sync never returns", () => {
     const codes = [
       await cluster.put(sick),
       await cluster.outcome(sick, (member, done) => member.read(done)),
-      await cluster.outcome(sick, (member, done) => member.readLocally(done)),
+      await cluster.outcome(sick, (member, done) => done(member.status.refusal)),
     ];
     expect(codes).toEqual(Array(3).fill("SYNOD_ERR_DISK_STALLED"));
   });
 
   it("buffers neither entries nor messages", async () => {
     const { cluster, leader, sick } = await withHungDisk(3);
-    const { lastSlot } = memberOf(sick).status();
+    const { lastSlot } = memberOf(sick).core.status();
     for (let count = 0; count < 20; count++) expect(await cluster.put(leader)).toBe("ok");
     await cluster.pass(20_000);
-    expect(memberOf(sick).status().lastSlot).toBe(lastSlot);
+    expect(memberOf(sick).core.status().lastSlot).toBe(lastSlot);
     expect(memberOf(sick).queues()["heldMessages"]).toBeLessThanOrEqual(16);
   });
 
@@ -73,10 +73,10 @@ it("a member stores no more entries while too many bytes wait for its disk", asy
   const lone = new LoneMember();
   lone.stats = { ...lone.stats, waitingBytes: MAX_UNSYNCED_BYTES.value };
   await lone.receive({ type: "paxos", message });
-  expect(lone.member.status().lastSlot).toBe(0);
+  expect(lone.member.core.status().lastSlot).toBe(0);
   lone.stats = { ...lone.stats, waitingBytes: MAX_UNSYNCED_BYTES.value - 1 };
   await lone.receive({ type: "paxos", message });
-  expect(lone.member.status().lastSlot).toBe(1);
+  expect(lone.member.core.status().lastSlot).toBe(1);
 });
 
 describe("a membership change", () => {
@@ -127,7 +127,7 @@ it("an entry that a member dropped while its disk hung is chosen when the disk r
   const { cluster, leader, healthy } = await withHungDisk(3);
   healthy.kill();
   expect(await cluster.put(leader)).not.toBe("ok");
-  const { lastSlot } = memberOf(leader).status();
+  const { lastSlot } = memberOf(leader).core.status();
   cluster.syncMs.clear();
   await cluster.pass(10_000);
   expect(memberOf(leader).appliedSlot).toBeGreaterThanOrEqual(lastSlot);

@@ -12,7 +12,8 @@ const RENEWAL = encodeCommand({ type: "renewLease", id: 7n });
 async function flood(cluster: SlowCluster, command: Uint8Array): Promise<{ outcomes: string[]; problems: unknown[] }> {
   const outcomes = new Set<string>();
   const problems = new Set<unknown>();
-  const write = (member: StoreMember): void => member.write(command, (outcome) => outcomes.add(outcomeOf(outcome)));
+  const write = (member: StoreMember): void =>
+    member.writes.submit(command, (outcome) => outcomes.add(outcomeOf(outcome)));
   for (let ms = 0; ms < RUN_MS; ms += 100) {
     for (const member of cluster.members) cluster.call(member, () => write(member));
     await cluster.pass(100);
@@ -53,7 +54,7 @@ describe.each(["the leader", "a follower"])("24 MB of writes arrive at %s, with 
       const command = put("key", "v".repeat(bytes));
       const outcomes = new Set<string>();
       for (let sent = 0; sent < 24e6; sent += bytes)
-        cluster.call(member, () => member.write(command, (outcome) => outcomes.add(outcomeOf(outcome))));
+        cluster.call(member, () => member.writes.submit(command, (outcome) => outcomes.add(outcomeOf(outcome))));
       await cluster.pass(100);
       const renewal = await cluster.write(member, RENEWAL);
       await cluster.pass(6_000);

@@ -51,7 +51,7 @@ export class SimulatedCluster {
 
   /** Puts a value of this size through `computer`. Returns "ok" or the code of the error. */
   put(computer: StoreComputer, bytes = 1): Promise<string> {
-    return this.outcome(computer, (member, done) => member.write(put("key", "v".repeat(bytes)), done));
+    return this.outcome(computer, (member, done) => member.writes.submit(put("key", "v".repeat(bytes)), done));
   }
 
   change(computer: StoreComputer, change: ConfigurationChange): Promise<string> {

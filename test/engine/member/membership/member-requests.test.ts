@@ -48,7 +48,7 @@ class World {
       parts: { nonceSeed: 100 },
       clock: { nowMs: () => this.time },
       waitMs: (wait) => waitMs(wait, { commitMs: this.commitMs, slowestVoteMs: this.commitMs }),
-      left: this.hasLeft,
+      status: { has: (condition) => condition === "removed" && this.hasLeft },
       linkedLeader: this.leader,
       core: {
         leads: this.isLeader,

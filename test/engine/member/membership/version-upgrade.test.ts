@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { VersionUpgrade } from "../../../../src/engine/member/membership/version-upgrade.ts";
 import type { PeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
-import { tooNewError } from "../../../../src/engine/member/writes/write-router.ts";
+import { MemberStatus } from "../../../../src/engine/member/status.ts";
+import { tooNewError } from "../../../../src/engine/member/writes/write-admission.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { decodeCommand } from "../../../../src/store/commands.ts";
@@ -31,6 +32,7 @@ class Leader {
   endProposal: () => void = () => {};
   readonly context = fake<Context>(() => ({
     newestVersion: 2,
+    status: new MemberStatus(),
     core: { leads: this.leads },
     others: this.peers.map((id, index) => ({ id, name: `m${index + 2}`, address: "" })),
     peers: { versionOf: (peer) => this.understood.get(peer) ?? null, send: (...sent) => this.sent.push(sent) > 0 },
@@ -50,7 +52,7 @@ class Leader {
   readonly upgrade = new VersionUpgrade(
     this.context,
     fake(() => ({
-      submitOwn: (bytes, done) => {
+      submitAsLeader: (bytes, done) => {
         const command = decodeCommand(bytes);
         if (command.type === "upgradeStateVersion") this.proposed.push(command.version);
         this.endProposal = done as () => void;

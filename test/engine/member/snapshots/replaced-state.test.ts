@@ -56,11 +56,11 @@ it("a member discards its state before it restores a snapshot, and serves again 
   const { lone, readable } = await replacing();
   const answers: unknown[] = [];
   lone.member.read((error) => answers.push(error));
-  lone.member.write(del("k"), (outcome) => answers.push(outcome));
+  lone.member.writes.submit(del("k"), (outcome) => answers.push(outcome));
   expect(answers).toMatchObject([{ code: "SYNOD_ERR_STARTING" }, { code: "SYNOD_ERR_STARTING" }]);
-  expect([lone.member.refusal?.code, lone.member.state.counts.keys]).toEqual(["SYNOD_ERR_STARTING", 0]);
+  expect([lone.member.status.refusal?.code, lone.member.state.counts.keys]).toEqual(["SYNOD_ERR_STARTING", 0]);
   await readable();
-  expect([lone.member.refusal, lone.member.appliedSlot, lone.member.state.counts.keys]).toEqual([null, 10, 1]);
+  expect([lone.member.status.refusal, lone.member.appliedSlot, lone.member.state.counts.keys]).toEqual([null, 10, 1]);
 });
 
 it("nothing keeps the old state in memory while its successor is restored", async () => {
@@ -93,7 +93,7 @@ it("a proposal that is chosen while a snapshot loads gets its outcome, although 
   const answers: unknown[] = [];
   const { lone, readable } = await replacing(async (disk) => {
     const leader = await startLeader({}, disk);
-    leader.member.write(put("k", "v"), (outcome) => answers.push(outcome));
+    leader.member.writes.submit(put("k", "v"), (outcome) => answers.push(outcome));
     await leader.passes(0);
     const ballot = { round: 9, memberId: LEADER };
     await leader.receive({ type: "paxos", message: { type: "heartbeat", ballot, chosenThrough: slot(10), nonce: 1 } });

@@ -46,7 +46,7 @@ it("writes wait for a slow snapshot only when they would take its room on the di
   };
   for (const mib of [64, 1_999, 2_000]) {
     lone.stats = { ...lone.stats, bytesSinceSnapshot: mib * MIB };
-    lone.member.write(put("k", "v"), () => answered.push(mib));
+    lone.member.writes.submit(put("k", "v"), () => answered.push(mib));
     await run();
   }
   const during = await run();

@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import type { Context } from "../../../../src/engine/member/context.ts";
 import { Repair } from "../../../../src/engine/member/disk/repair.ts";
 import { SnapshotTaker } from "../../../../src/engine/member/snapshots/snapshot-taker.ts";
+import { MemberStatus } from "../../../../src/engine/member/status.ts";
 import { corrupt } from "../../../../src/engine/storage/errors.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { counterMachine } from "../../counter.ts";
@@ -10,16 +11,14 @@ import { fake } from "../fake.ts";
 
 // A snapshot replaces the log. So a snapshot of a wrong, partial or discarded state loses writes for good.
 
-const SOUND = {
-  canSnapshot: true,
-  doubted: false,
-  disputed: false,
-  unverified: false,
-  fence: null as Context["fence"],
-};
+interface Moment {
+  readonly canSnapshot?: boolean;
+  readonly enter?: (status: MemberStatus) => void;
+}
 
-function memberWith(moment: Partial<typeof SOUND>) {
-  const { canSnapshot, ...flags } = { ...SOUND, ...moment };
+function memberWith({ canSnapshot = true, enter }: Moment) {
+  const status = new MemberStatus();
+  enter?.(status);
   const written: string[] = [];
   const storage = {
     stats: () => ({ full: false, snapshotBytes: 0 }),
@@ -29,7 +28,7 @@ function memberWith(moment: Partial<typeof SOUND>) {
     writeSnapshot: async () => void written.push("snapshot"),
   };
   const context = {
-    ...flags,
+    status,
     machine: { runsUserCode: true },
     state: counterMachine().create(),
     applier: { canSnapshot, slot: slot(5), handle: () => snapshotHandle(5) },
@@ -52,19 +51,20 @@ const OCCASIONS: Record<string, (member: ReturnType<typeof memberWith>) => unkno
       context,
       fake(() => ({ rewrite: () => taker.take() })),
       fake(() => ({})),
-      () => {},
+      fake(() => ({})),
     );
     repair.found(corrupt("1.log", 0, "wrong"));
     return repair.stop();
   },
 };
 
-it.each<[string, string[], Partial<typeof SOUND>]>([
+it.each<[string, string[], Moment]>([
   ["is sound", ["request", "stop", "repair"], {}],
   ["is discarded, or in the middle of an entry", [], { canSnapshot: false }],
-  ["differs from that of the peers", [], { doubted: true }],
-  ["is one side of a fork", ["repair"], { disputed: true }],
-  ["comes from an unverified replay", ["repair"], { unverified: true }],
+  ["differs from that of the peers", [], { enter: (status) => status.setHashVerdict("diverged") }],
+  ["may differ from that of the peers", [], { enter: (status) => status.setHashVerdict("maybeDiverged") }],
+  ["is one side of a fork", ["repair"], { enter: (status) => status.enterFork() }],
+  ["comes from an unverified replay", ["repair"], { enter: (status) => status.setHashVerdict("hashUnchecked") }],
 ])("a state that %s is written on %j", async (_, expected, moment) => {
   for (const [name, occasion] of Object.entries(OCCASIONS)) {
     const member = memberWith(moment);
@@ -74,7 +74,9 @@ it.each<[string, string[], Partial<typeof SOUND>]>([
 });
 
 it.each(["stop", "repair"])("a fenced member writes no state on a %s", async (name) => {
-  const member = memberWith({ fence: { kind: "forked", reason: "its history differs" } });
+  const member = memberWith({
+    enter: (status) => status.enterFence({ kind: "forked", reason: "its history differs" }),
+  });
   await OCCASIONS[name]?.(member);
   expect(member.written).toEqual([]);
 });

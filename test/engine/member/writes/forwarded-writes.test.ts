@@ -36,7 +36,7 @@ class Leader {
       },
     })),
     fake(() => ({
-      submit: (command, done, source) =>
+      enqueue: (command, done, source) =>
         void this.submitted.set(command[0] as number, { done, source: source as WriteSource }),
     })),
   );

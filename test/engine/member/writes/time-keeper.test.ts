@@ -10,13 +10,15 @@ const RENEW = encodeCommand({ type: "renewLease", id: 7n });
 async function start(ttlMs: number) {
   const cluster = new SimulatedCluster(3);
   const [leader, ...followers] = await cluster.elect();
-  const write = (command: Uint8Array) => cluster.outcome(leader, (member, done) => member.write(command, done));
+  const write = (command: Uint8Array) => cluster.outcome(leader, (member, done) => member.writes.submit(command, done));
   const grantedAtMs = cluster.world.nowMs;
   await write(encodeCommand({ type: "grantLease", id: 7n, ttlMs, nonce: 1, retry: NO_RETRY }));
   const hasEnded = (): boolean =>
     cluster.computers.some(
       ({ member }) =>
-        member?.status().ready && member.appliedSlot === member.status().lastSlot && !member.state.hasDeadlines,
+        member?.core.status().ready &&
+        member.appliedSlot === member.core.status().lastSlot &&
+        !member.state.hasDeadlines,
     );
   async function livedMs(): Promise<number> {
     await cluster.pass(2 * ttlMs, hasEnded);

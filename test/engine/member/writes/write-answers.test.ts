@@ -44,7 +44,7 @@ describe("a write that was certainly not executed", () => {
     world.router.route();
     world.router.failed(world.lastId, failure);
     expect(answers).toEqual([]);
-    expect(world.router.sizes).toEqual({ held: 1, waiting: 1 });
+    expect(world.admission.sizes).toEqual({ held: 1, waiting: 1 });
     world.leads = false;
     world.router.route();
     expect(world.sent.map(({ to }) => to)).toEqual([null, LEADER]);
@@ -63,7 +63,7 @@ describe("a write that was certainly not executed", () => {
     world.router.failed(world.lastId, failure);
     expect(answers).toEqual([code]);
     expect(world.ended).toEqual([{ outcome: failure, commands: 1, seconds: 0 }]);
-    expect(world.router.sizes).toEqual({ held: 0, waiting: 0 });
+    expect(world.admission.sizes).toEqual({ held: 0, waiting: 0 });
   });
 });
 
@@ -76,7 +76,7 @@ describe.each(UNKNOWN_ENDS)("a write with an unknown outcome, because %s,", (_, 
     expect(answers).toEqual(["SYNOD_ERR_OUTCOME_UNKNOWN"]);
     world.router.route();
     expect(world.sent).toHaveLength(1);
-    expect(world.router.sizes).toEqual({ held: 0, waiting: 0 });
+    expect(world.admission.sizes).toEqual({ held: 0, waiting: 0 });
   });
 
   it.each(REPEATABLE)("is sent again and gets the result if %s makes that safe", (_, command) => {
@@ -149,7 +149,7 @@ describe("a forwarded write", () => {
     world.forwarded(memberIdOf(2), world.lastId, [WRITTEN]);
     world.router.linkClosed(memberIdOf(2));
     expect(answers).toEqual([]);
-    expect(world.router.sizes).toEqual({ held: 1, waiting: 0 });
+    expect(world.admission.sizes).toEqual({ held: 1, waiting: 0 });
     world.forwarded(LEADER, world.lastId, [WRITTEN]);
     expect(answers).toEqual([WRITTEN]);
   });
@@ -209,7 +209,7 @@ describe("an expired write", () => {
     world.router.route();
     expect(answers).toHaveLength(1);
     expect(world.sent).toHaveLength(1);
-    expect(world.router.sizes).toEqual({ held: 0, waiting: 0 });
+    expect(world.admission.sizes).toEqual({ held: 0, waiting: 0 });
   });
 });
 
@@ -221,7 +221,7 @@ describe("a member that stops", () => {
     world.router.route();
     world.router.stop();
     expect({ underWay, waiting }).toEqual({ underWay: ["SYNOD_ERR_OUTCOME_UNKNOWN"], waiting: ["SYNOD_ERR_STOPPING"] });
-    expect(world.router.sizes).toEqual({ held: 0, waiting: 0 });
+    expect(world.admission.sizes).toEqual({ held: 0, waiting: 0 });
   });
 });
 
@@ -239,7 +239,7 @@ describe("the deadline of a write", () => {
     expect({ old, fresh }).toEqual({ old: ["SYNOD_ERR_OUTCOME_UNKNOWN"], fresh: [] });
     world.forwarded(LEADER, world.lastId, [WRITTEN, WRITTEN]);
     expect({ old, fresh }).toEqual({ old: ["SYNOD_ERR_OUTCOME_UNKNOWN"], fresh: [WRITTEN] });
-    expect(world.router.sizes).toEqual({ held: 0, waiting: 0 });
+    expect(world.admission.sizes).toEqual({ held: 0, waiting: 0 });
   });
 
   it("also holds for an older write that was queued again behind a newer one", () => {

@@ -48,7 +48,7 @@ describe("a leader with expensive writes", () => {
         outcomes.add(isLate ? "late" : outcome instanceof SynodError ? outcome.code : outcome.type);
         keepWriting();
       };
-      world.router.submit(put("heavy", ""), done, fromPeer ? world.peer : null);
+      world.admission.enqueue(put("heavy", ""), done, fromPeer ? world.peer : null);
     };
     for (let client = 0; client < 16; client++) keepWriting();
     for (; world.nowMs < 30_000; world.nowMs += 50) {
@@ -62,7 +62,7 @@ describe("a leader with expensive writes", () => {
   it("proposes one heavy write at a time, and lets the others overtake", () => {
     const world = leader();
     submit(world, "heavy", "heavy", "light", "free", "heavy");
-    expect(world.router.isPacing).toBe(true);
+    expect(world.admission.isPacing).toBe(true);
     applyLast(world);
     submit(world, "free");
     expect(world.sentKeys).toEqual([
@@ -144,10 +144,10 @@ describe("a leader with expensive writes", () => {
   it("says that it holds writes back, also while its log is full", () => {
     const world = leader();
     submit(world, "free");
-    expect(world.router.holdsBack).toBe(false);
+    expect(world.admission.holdsBack).toBe(false);
     world.logFull = true;
     submit(world, "free");
-    expect(world.router.holdsBack).toBe(true);
+    expect(world.admission.holdsBack).toBe(true);
   });
 
   it("holds back those of a follower that is still receiving answers", () => {

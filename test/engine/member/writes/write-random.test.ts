@@ -145,7 +145,7 @@ describe("writes under random events", () => {
         const play = new Play();
         for (const step of steps) play.step(step);
         play.world.router.stop();
-        expect(play.world.router.sizes).toEqual({ held: 0, waiting: 0 });
+        expect(play.world.admission.sizes).toEqual({ held: 0, waiting: 0 });
         for (const { repeatable, answers, sent, undone } of play.writes.values()) {
           expect(answers).toHaveLength(1);
           const maybeExecuted = sent > undone;

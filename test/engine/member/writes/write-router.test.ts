@@ -7,12 +7,11 @@ import { encodeCommand } from "../../../../src/store/commands.ts";
 import { del, put } from "../../../store/helpers.ts";
 import { addNextVersion, asNextPut } from "../../../support/next-release/next-version.ts";
 import { writesIn, WriteWorld } from "./write-world.ts";
-import type { WriteLimits } from "../../../../src/engine/member/writes/write-limits.ts";
 
 const SIZE = put("a", "").length;
 const NO_LEADER = new SynodError("SYNOD_ERR_NO_LEADER");
 
-function leading(limits: Partial<WriteLimits> = {}): WriteWorld {
+function leading(limits: ConstructorParameters<typeof WriteWorld>[0] = {}): WriteWorld {
   const world = new WriteWorld(limits);
   world.leads = true;
   return world;
@@ -110,7 +109,7 @@ describe("a leader's writes", () => {
           more = world.router.route();
           const turn = world.sent.slice(before).flatMap(({ commands }) => writesIn(commands));
           expect(turn.length === 1 || bytesOf(turn) <= bounds.turnBytes).toBe(true);
-          expect(more).toBe(world.router.sizes.waiting > 0);
+          expect(more).toBe(world.admission.sizes.waiting > 0);
         }
         expect(world.sentKeys.flat()).toEqual(sizes.map((_, index) => String(index)));
         for (const batch of world.sent.map(({ commands }) => writesIn(commands))) {
@@ -198,7 +197,7 @@ describe("the limits on unanswered writes", () => {
     submitAll(world, "ab");
     expect(world.submit(put("c", "x"))).toEqual(["SYNOD_ERR_BUSY"]);
     expect(world.submit(put("d", ""))).toEqual([]);
-    expect(world.router.sizes).toEqual({ held: 3, waiting: 3 });
+    expect(world.admission.sizes).toEqual({ held: 3, waiting: 3 });
     world.router.route();
     expect(world.sentKeys).toEqual([["a", "b", "d"]]);
   });
@@ -245,7 +244,7 @@ describe("a follower's writes", () => {
     submitAll(world, "ab");
     world.linkTakesMore = false;
     expect(world.router.route()).toBe(false);
-    expect(world.router.sizes).toEqual({ held: 2, waiting: 2 });
+    expect(world.admission.sizes).toEqual({ held: 2, waiting: 2 });
     world.linkTakesMore = true;
     world.router.route();
     expect(world.sentKeys).toEqual([["a"]]);

@@ -1,6 +1,6 @@
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../../src/base/errors/table.ts";
-import { WriteRouter } from "../../../../src/engine/member/writes/write-router.ts";
+import { type BatchLimits, WriteRouter } from "../../../../src/engine/member/writes/write-router.ts";
 import { withEngineCommands } from "../../../../src/engine/state/commands.ts";
 import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
 import type { MemberId } from "../../../../src/paxos/ids.ts";
@@ -12,8 +12,10 @@ import { STORE } from "../../../../src/store/store-state.ts";
 import { withoutCaller } from "../../../../src/store/etcd-users/caller.ts";
 import { plain } from "../outcome.ts";
 import { TIME_BALLOT } from "../../../store/helpers.ts";
-import type { WriteEnd } from "../../../../src/engine/member/writes/write.ts";
-import type { WriteLimits } from "../../../../src/engine/member/writes/write-limits.ts";
+import type { WriteEnd } from "../../../../src/engine/member/member-parts.ts";
+import { WriteAdmission, type WriteLimits } from "../../../../src/engine/member/writes/write-admission.ts";
+import type { Context } from "../../../../src/engine/member/context.ts";
+import type { SpaceGuard } from "../../../../src/engine/member/quota/space-guard.ts";
 import { fake } from "../fake.ts";
 import { LARGE_MEMORY } from "../../../../src/engine/member/memory-plan.ts";
 
@@ -30,6 +32,7 @@ export interface SentBatch {
 
 /** A router with a fake member that tests control. It starts as a follower of member 1. */
 export class WriteWorld {
+  readonly admission: WriteAdmission;
   readonly router: WriteRouter;
   nowMs = 0;
   wallMs = 0;
@@ -57,63 +60,70 @@ export class WriteWorld {
     readonly seconds: number;
   }[] = [];
 
-  constructor({ timeoutMs = 5_000, ...limits }: Partial<WriteLimits & { timeoutMs: number }> = {}, firstId = 1) {
-    this.router = new WriteRouter(
-      fake(() => ({
-        clock: { nowMs: () => this.nowMs, wallMs: () => this.wallMs },
-        waitMs: () => timeoutMs,
-        logClock: {
-          readingsToLog: (_ballot, _state, nowMs, exact) =>
-            exact || nowMs - this.#loggedAtMs >= 1_000
-              ? [{ timeMs: (this.#loggedAtMs = nowMs), ballot: TIME_BALLOT }]
-              : [],
+  constructor(
+    { timeoutMs = 5_000, ...limits }: Partial<WriteLimits & BatchLimits & { timeoutMs: number }> = {},
+    firstId = 1,
+  ) {
+    const context = fake<Context>(() => ({
+      schedule: () => {},
+      clock: { nowMs: () => this.nowMs, wallMs: () => this.wallMs },
+      waitMs: () => timeoutMs,
+      logClock: {
+        readingsToLog: (_ballot, _state, nowMs, exact) =>
+          exact || nowMs - this.#loggedAtMs >= 1_000
+            ? [{ timeMs: (this.#loggedAtMs = nowMs), ballot: TIME_BALLOT }]
+            : [],
+      },
+      plan: LARGE_MEMORY,
+      machine: STORE,
+      commands: COMMAND_RULES,
+      others: [],
+      mayPropose: this.leads,
+      linkedLeader: this.leader,
+      linkedCandidate: this.candidate,
+      state: {
+        version: this.stateVersion,
+        weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
+      },
+      core: {
+        ballot: ZERO_BALLOT,
+        roomBytes: this.roomBytes,
+        isCampaigning: this.campaigns,
+        waitsForCatchUp: this.logFull,
+        step: (input) =>
+          input.type === "propose" &&
+          this.sent.push({ id: input.proposalId, to: null, commands: input.commands, grows: input.grows === true }),
+      },
+      peers: {
+        versionOf: () => this.understood,
+        send: (to, sent) =>
+          this.linkTakesMore &&
+          sent.type === "forward" &&
+          this.sent.push({ id: sent.id, to, commands: sent.commands }) > 0,
+      },
+      parts: {
+        nonceSeed: firstId,
+        storage: { stats: () => fake(() => ({ bytesSinceSnapshot: 0, waitingBytes: 0 })) },
+        observer: {
+          proposalsEnded: (outcome, commands) => this.ended.push({ outcome, commands, seconds: 0 }),
+          committed: (seconds) => Object.assign(this.ended.at(-1) ?? {}, { seconds }),
         },
-        plan: LARGE_MEMORY,
-        machine: STORE,
-        commands: COMMAND_RULES,
-        others: [],
-        mayPropose: this.leads,
-        linkedLeader: this.leader,
-        linkedCandidate: this.candidate,
-        state: {
-          version: this.stateVersion,
-          weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
-        },
-        core: {
-          ballot: ZERO_BALLOT,
-          roomBytes: this.roomBytes,
-          isCampaigning: this.campaigns,
-          waitsForCatchUp: this.logFull,
-          step: (input) =>
-            input.type === "propose" &&
-            this.sent.push({ id: input.proposalId, to: null, commands: input.commands, grows: input.grows === true }),
-        },
-        peers: {
-          versionOf: () => this.understood,
-          send: (to, sent) =>
-            this.linkTakesMore &&
-            sent.type === "forward" &&
-            this.sent.push({ id: sent.id, to, commands: sent.commands }) > 0,
-        },
-        parts: {
-          nonceSeed: firstId,
-          storage: { stats: () => fake(() => ({ bytesSinceSnapshot: 0, waitingBytes: 0 })) },
-          observer: {
-            proposalsEnded: (outcome, commands) => this.ended.push({ outcome, commands, seconds: 0 }),
-            committed: (seconds) => Object.assign(this.ended.at(-1) ?? {}, { seconds }),
-          },
-        },
-      })),
-      fake(() => ({ refusesGrowth: this.full })),
+      },
+    }));
+    const space = fake<SpaceGuard>(() => ({ refusesGrowth: this.full }));
+    this.admission = new WriteAdmission(
+      context,
+      space,
       fake(() => ({ full: this.memoryFull, exhausted: this.memoryFull })),
       limits,
     );
+    this.router = new WriteRouter(context, this.admission, space, limits);
   }
 
   /** Submits a write. Returns its answers, including later ones. */
   submit(command: Uint8Array, fromPeer = false): (Result | ErrorCode)[] {
     const answers: (Result | ErrorCode)[] = [];
-    this.router.submit(
+    this.admission.enqueue(
       command,
       (outcome) => void answers.push(plain(outcome as Result | SynodError)),
       fromPeer ? this.peer : null,

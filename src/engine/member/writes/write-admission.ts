@@ -1,0 +1,364 @@
+import { assert } from "../../../base/codec/assert.ts";
+import { bound } from "../../../base/codec/bound.ts";
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import { busyAtLimit } from "../../../base/limit-errors.ts";
+import { LIMITS } from "../../../base/limits.ts";
+import { isWithinShare, Shares } from "../../../base/shares.ts";
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { Result } from "../../state-machine.ts";
+import { isForgotten } from "../../state/results.ts";
+import { weightOfSize } from "../../state/weight.ts";
+import type { Context } from "../context.ts";
+import { MAX_UNSYNCED_BYTES } from "../health/member-health.ts";
+import type { MemoryQuota } from "../quota/memory-quota.ts";
+import type { SpaceGuard } from "../quota/space-guard.ts";
+import { partyOf, WritePacer } from "./write-pacer.ts";
+import type { Write, WriteDone, WriteSource } from "./write.ts";
+
+type Needs = Pick<
+  Context,
+  | "parts"
+  | "machine"
+  | "commands"
+  | "clock"
+  | "plan"
+  | "core"
+  | "peers"
+  | "newestVersion"
+  | "status"
+  | "schedule"
+  | "state"
+  | "others"
+>;
+
+/** Limits on the client writes that a member holds. */
+export interface WriteLimits {
+  /** The maximum number of unanswered writes. Further ones are refused as busy. */
+  readonly maxWrites: number;
+  readonly maxBytes: number;
+  /**
+   * The maximum bytes of commands sent in one turn, so that large values do not block the event loop (rule 26, bounded
+   * work).
+   */
+  readonly turnBytes: number;
+  /**
+   * The maximum bytes of small commands that are proposed, or forwarded to one leader, and have no outcome yet. The
+   * slowest link must carry them in time. Further writes wait here, where they can still be refused with a known
+   * outcome.
+   */
+  readonly windowBytes: number;
+}
+
+const MAX_WRITES = bound("pendingWrites", LIMITS.pendingWrites.value, 4);
+const TURN_BYTES = bound("turnBytes", 1024 * 1024);
+const WINDOW_BYTES = bound("writeWindowBytes", 4 * 1024 * 1024, 500);
+/**
+ * A forwarded write expires this much earlier on the leader, so that its refusal reaches the follower before the
+ * follower reports the outcome as unknown.
+ */
+const PEER_HEADSTART_MS = 500;
+/** The share of `maxBytes` that expensive writes may take while they wait. */
+const PACED_SHARE = 3 / 4;
+/** How many urgent writes a member accepts beyond `maxWrites`. */
+const URGENT_RESERVE = bound("renewalReserve", 4_096);
+/** An upper bound for the bytes that a proposal and its stamp add to each command, even when it holds only one. */
+export const PROPOSAL_OVERHEAD_BYTES = 64;
+/** More specific than the error's default message, which also covers disks. */
+const NO_MEMORY =
+  "The state has reached the members' memory quota. Nothing was changed. Delete data, or give the members more memory.";
+
+/** Writes that may leave the queue now, and whether the next turn of the event loop could take more. */
+export interface Admitted {
+  readonly writes: readonly Write[];
+  readonly hasMore: boolean;
+}
+
+/**
+ * Decides whether a write may enter, and whose turn it is. A write waits here until `WriteRouter` takes it, and every
+ * outcome reaches its client through `answer`, exactly once. A write is refused, with nothing changed:
+ *
+ * - in `submit`, if the member's status serves no clients (see the table in `status.ts`)
+ * - in `enqueue`, if the member holds too many writes, or too many of this party
+ * - in `takeToPropose`, if it would grow a state that has reached the memory quota
+ * - there and in `takeToForward`, if it is too new for the state's version, or too many expensive writes wait
+ * - in `expire`, if no leader took it in time, and in `stop`, if the member stops or is fenced
+ *
+ * The core can still refuse a proposal, for a full disk or backlog: see `WriteRouter.failed`.
+ */
+export class WriteAdmission {
+  readonly #context: Needs;
+  readonly #space: SpaceGuard;
+  readonly #memory: MemoryQuota;
+  readonly #limits: WriteLimits;
+  /** Writes that have not been proposed or forwarded yet. */
+  #waiting: Write[] = [];
+  /** Whether `#waiting` must be sorted, because writes were put back into it. */
+  #disordered = false;
+  /** By the leader that gets the writes, null for this member, so that one that hangs does not hold up the next. */
+  readonly #pacers = new Map<MemberId | null, WritePacer>();
+  #nextOrder = 1;
+  #held = 0;
+  #heldBytes = 0;
+  /** The bytes of the writes that arrived while the queue was half full. Others are not counted, to keep them cheap. */
+  readonly #shares = new Shares();
+
+  constructor(context: Needs, space: SpaceGuard, memory: MemoryQuota, limits: Partial<WriteLimits> = {}) {
+    this.#context = context;
+    this.#space = space;
+    this.#memory = memory;
+    const defaults = { maxWrites: MAX_WRITES.value, turnBytes: TURN_BYTES.value, windowBytes: WINDOW_BYTES.value };
+    this.#limits = { ...defaults, maxBytes: context.plan.writesBytes, ...limits };
+  }
+
+  /** The number of unanswered writes, and how many of them wait for a leader. */
+  get sizes(): { readonly held: number; readonly waiting: number } {
+    return { held: this.#held, waiting: this.#waiting.length };
+  }
+
+  /** Whether writes wait for earlier ones to end. Expensive ones are first in the queue, as others pass them. */
+  get isPacing(): boolean {
+    const [first] = this.#waiting;
+    return first !== undefined && (first.weight > 0 || this.#exceedsWindow);
+  }
+
+  get #exceedsWindow(): boolean {
+    return this.#heldBytes > this.#limits.windowBytes;
+  }
+
+  #pacerFor(leader: MemberId | null): WritePacer {
+    let pacer = this.#pacers.get(leader);
+    if (pacer === undefined) this.#pacers.set(leader, (pacer = new WritePacer(this.#limits.windowBytes)));
+    return pacer;
+  }
+
+  /** Whether some writes may wait for long, although this member leads. */
+  get holdsBack(): boolean {
+    return this.isPacing || (this.#waiting.length > 0 && (this.#logIsFull || this.#memory.full));
+  }
+
+  /**
+   * Whether writes must wait, because a member could not hold more of the log. That concerns the room on the disk, the
+   * entries that wait for the disk, and those that a voter cannot apply yet.
+   */
+  get #logIsFull(): boolean {
+    const { parts, core } = this.#context;
+    const { waitingBytes } = parts.storage.stats();
+    return this.#space.holdsGrowth || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp;
+  }
+
+  /** Submits a client's validated command. `done` is called exactly once. */
+  submit(command: Uint8Array, done: WriteDone): void {
+    const { refusal } = this.#context.status;
+    if (refusal === null) this.enqueue(command, done, null);
+    else done(refusal);
+  }
+
+  /** Submits a command that this member decided on as the leader. It is refused rather than forwarded. */
+  submitAsLeader(command: Uint8Array, done: WriteDone): void {
+    this.enqueue(command, done, { isCongested: () => false });
+  }
+
+  /** Queues a write whatever this member's status, as it does for peers and for the member's own commands. */
+  enqueue(command: Uint8Array, done: WriteDone, source: WriteSource | null): void {
+    const { maxWrites, maxBytes } = this.#limits;
+    // A small write counts with this size, so that one number stands for both limits.
+    const leastBytes = Math.ceil(maxBytes / maxWrites);
+    const freeBytes = Math.min((maxWrites - this.#held) * leastBytes, maxBytes - this.#heldBytes);
+    const party = freeBytes < maxBytes / 2 ? partyOf(command, this.#context.commands.senderBytes(command)) : null;
+    const isFull =
+      this.#heldBytes + command.length > maxBytes ||
+      (party !== null && !isWithinShare(this.#shares.of(party), freeBytes));
+    const goesFirst = (isFull || this.#exceedsWindow) && this.#context.commands.isUrgent(command);
+    if (isFull && !(goesFirst && this.#held < maxWrites + URGENT_RESERVE.value))
+      return done(busyAtLimit("pendingWrites"));
+    this.#disordered ||= goesFirst;
+    this.#held += 1;
+    this.#heldBytes += command.length;
+    this.#waiting.push({
+      order: goesFirst ? 0 : this.#nextOrder,
+      command,
+      done: party === null ? done : this.#countUntil(done, party, Math.max(command.length, leastBytes)),
+      acceptedAtMs: this.#context.clock.nowMs(),
+      source,
+      weight: 0,
+      party: "",
+      maybeExecuted: false,
+      answered: false,
+    });
+    this.#nextOrder += 1;
+    this.#context.schedule();
+  }
+
+  #countUntil(done: WriteDone, party: string, bytes: number): WriteDone {
+    this.#shares.add(party, bytes);
+    return (outcome) => {
+      this.#shares.add(party, -bytes);
+      done(outcome);
+    };
+  }
+
+  /** Takes the writes that this leader may propose now. Those that grow the state wait while log or memory is full. */
+  takeToPropose(roomBytes: number): Admitted {
+    this.#refuseAbove(this.#context.state.version);
+    const { full } = this.#memory;
+    const grows = ({ command }: Write): boolean => this.#context.commands.grows(command);
+    if (full && this.#memory.exhausted) this.#refuseForQuota(this.#remove(grows));
+    const growing = full || this.#logIsFull ? this.#remove(grows) : [];
+    const admitted = this.#takeTurn(null, roomBytes);
+    for (const write of growing) this.requeue(write);
+    return admitted;
+  }
+
+  #refuseForQuota(writes: readonly Write[]): void {
+    if (writes.length > 0) this.#context.parts.observer.proposalsEnded("memoryFull", writes.length);
+    for (const write of writes) this.answer(write, new SynodError("SYNOD_ERR_NO_SPACE", NO_MEMORY));
+  }
+
+  /** Takes the writes that this member may forward to `leader` now. */
+  takeToForward(leader: MemberId): Admitted {
+    this.#refuseAbove(this.#context.peers.versionOf(leader) ?? this.#context.machine.versions.first);
+    return this.#takeTurn(leader, Infinity);
+  }
+
+  /**
+   * Refuses writes that a peer forwarded here. The peer can find the new leader itself, and forwarding again could go
+   * in circles.
+   */
+  refuseForwarded(): void {
+    for (const write of this.#remove(({ source }) => source !== null))
+      this.answer(write, new SynodError("SYNOD_ERR_NO_LEADER"));
+  }
+
+  /**
+   * Refuses commands that are too new for `version` of the state. They must not get into the log before all members
+   * understand them: older members would refuse them, and their states would differ (rule 25a, rolling updates).
+   */
+  #refuseAbove(version: number): void {
+    if (version >= this.#context.machine.versions.newest) return;
+    for (const write of this.#remove(({ command }) => this.#context.commands.versionOf(command) > version))
+      this.answer(write, tooNewError(this.#context));
+  }
+
+  /** Removes the matching writes from the queue, and returns them in their order. */
+  #remove(matches: (write: Write) => boolean): Write[] {
+    this.#sort();
+    if (!this.#waiting.some(matches)) return [];
+    const [removed, others]: [Write[], Write[]] = [[], []];
+    for (const write of this.#waiting) (matches(write) ? removed : others).push(write);
+    this.#waiting = others;
+    return removed;
+  }
+
+  #sort(): void {
+    if (this.#disordered) this.#waiting.sort((a, b) => a.order - b.order);
+    this.#disordered = false;
+  }
+
+  /**
+   * Takes the waiting writes for one turn: at least one, even if it exceeds the per-turn byte limit, but never more
+   * than fit in `roomBytes`. Later writes overtake an expensive one that must wait.
+   */
+  #takeTurn(leader: MemberId | null, roomBytes: number): Admitted {
+    this.#sort();
+    const pacer = this.#pacerFor(leader);
+    const taken: Write[] = [];
+    const passed: Write[] = [];
+    let bytes = 0;
+    for (const write of this.#waiting) {
+      const total = bytes + write.command.length;
+      if (total + (taken.length + 1) * PROPOSAL_OVERHEAD_BYTES > roomBytes || pacer.isWindowFullFor(write)) break;
+      if (taken.length > 0 && total > this.#limits.turnBytes) break;
+      if (this.#pace(write, pacer, leader)) {
+        taken.push(write);
+        bytes = total;
+      } else {
+        passed.push(write);
+      }
+    }
+    const rest = this.#waiting.slice(taken.length + passed.length);
+    const surplus = passed.splice(this.#countWithinShare(passed));
+    this.#waiting = passed.length === 0 ? rest : passed.concat(rest);
+    for (const write of surplus) this.answer(write, busyAtLimit("pacedWrites"));
+    return { writes: taken, hasMore: taken.length > 0 && this.#waiting.length > 0 };
+  }
+
+  /** How many of these expensive writes may keep waiting. They must leave room for the writes of other clients. */
+  #countWithinShare(writes: readonly Write[]): number {
+    let bytes = 0;
+    const first = writes.findIndex(({ command }) => (bytes += command.length) > this.#limits.maxBytes * PACED_SHARE);
+    return Math.min(first === -1 ? writes.length : first, LIMITS.pacedWrites.value);
+  }
+
+  /** Returns false if the write must wait. One that waits is weighed again only once its turn has come. */
+  #pace(write: Write, pacer: WritePacer, leader: MemberId | null): boolean {
+    if (!hasRoomFor(write, pacer)) return false;
+    // The leader paces the work of a write. At a follower only its size counts, because later writes share its link.
+    write.weight = leader === null ? this.#context.state.weigh(write.command) : weightOfSize(write.command.length);
+    if (write.weight > 0) write.party ||= partyOf(write.command, this.#context.commands.senderBytes(write.command));
+    if (!hasRoomFor(write, pacer)) return false;
+    pacer.add(write);
+    return true;
+  }
+
+  /** A write that went to `leader` is no longer in flight, which makes room for others. */
+  release(write: Write, leader: MemberId | null): void {
+    this.#pacerFor(leader).remove(write);
+  }
+
+  linkClosed(peer: MemberId): void {
+    this.#pacers.delete(peer);
+  }
+
+  /** Puts a write back into the queue, at the place of its arrival. */
+  requeue(write: Write): void {
+    if (write.answered) return;
+    this.#waiting.push(write);
+    this.#disordered = true;
+  }
+
+  /** Gives a write its outcome. A refusal becomes an unknown outcome if an earlier attempt may have been executed. */
+  answer(write: Write, outcome: Result | SynodError): void {
+    if (write.answered) return;
+    write.answered = true;
+    this.#held -= 1;
+    this.#heldBytes -= write.command.length;
+    assert(this.#held > 0 || this.#heldBytes === 0, "no bytes are held when no write is");
+    const isUncertain = outcome instanceof SynodError && write.maybeExecuted;
+    // The state does not remember these refusals, so another copy of the write may be executed, earlier or later.
+    const isUnreliable =
+      write.maybeExecuted && "type" in outcome && isForgotten(this.#context.machine.results, outcome);
+    write.done(isUncertain || isUnreliable ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : outcome);
+  }
+
+  /** Refuses the waiting writes that arrived at `cutoffMs` or before. */
+  expire(cutoffMs: number, hasLeader: boolean): void {
+    const isExpired = ({ acceptedAtMs, source }: Write): boolean =>
+      acceptedAtMs - (source === null ? 0 : PEER_HEADSTART_MS) <= cutoffMs;
+    for (const write of this.#remove(isExpired))
+      this.answer(write, hasLeader ? busyAtLimit("writeWaitMs") : new SynodError("SYNOD_ERR_NO_LEADER"));
+  }
+
+  stop(): void {
+    for (const write of this.#waiting.splice(0)) this.answer(write, new SynodError("SYNOD_ERR_STOPPING"));
+  }
+}
+
+function hasRoomFor(write: Write, pacer: WritePacer): boolean {
+  return write.weight === 0 || (pacer.hasRoomFor(write) && write.source?.isCongested() !== true);
+}
+
+/** The error for a command that the state version does not support yet. It names the members to wait for. */
+export function tooNewError({ machine, newestVersion, state, others, peers }: Needs): SynodError {
+  if (newestVersion === state.version && newestVersion < machine.versions.newest)
+    return new SynodError(
+      "SYNOD_ERR_UPDATING",
+      "The setting holdStateVersion keeps the cluster's state at an earlier version, which does not support this request. Nothing was changed. Remove that setting first.",
+    );
+  const awaited = others.filter(({ id }) => (peers.versionOf(id) ?? 0) <= state.version);
+  if (awaited.length === 0) return new SynodError("SYNOD_ERR_UPDATING");
+  const names = awaited.map(({ name }) => name).join(", ");
+  return new SynodError(
+    "SYNOD_ERR_UPDATING",
+    `The cluster cannot do this until all members run a release that supports it. Waiting for ${names}: update or start them, or remove them from the cluster. Nothing was changed.`,
+  );
+}

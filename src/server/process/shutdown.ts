@@ -1,0 +1,58 @@
+import type { Logger } from "pino";
+import { drain, handOver } from "../../engine/member/shutdown.ts";
+import type { PinnedFolder } from "../../engine/storage/disk/pinned-folder.ts";
+import type { Transport } from "../../engine/transport/transport.ts";
+import type { Api } from "../http/server.ts";
+import type { LimitReports } from "../metrics/limit-reports.ts";
+import type { MemberService } from "../service/member-service.ts";
+import type { LogOutput } from "./log-output.ts";
+import type { Folder } from "./open-folder.ts";
+import type { AttachedPlugin } from "./plugin.ts";
+
+/** How long a stopping process waits until its last log lines are written. */
+const LOG_FLUSH_MS = 500;
+
+export interface ShutdownParts {
+  readonly log: Logger;
+  readonly output: LogOutput;
+  readonly service: MemberService;
+  readonly api: Api;
+  readonly plugin: AttachedPlugin | undefined;
+  readonly limits: LimitReports;
+  readonly folder: Folder;
+  readonly pinned: PinnedFolder;
+  /** A bootstrap that is under way can still replace it. */
+  transport(): Transport | null;
+  /** Ends the attempts to join a cluster, and the monitors. */
+  stopBackground(): void;
+  stopCollecting(): void;
+}
+
+/** Stops a process gracefully: moves its clients and its leadership away, answers open requests, and closes all. */
+export async function shutDown(parts: ShutdownParts): Promise<void> {
+  const { log, output, service, api, plugin, limits, folder, pinned } = parts;
+  log.info("stopping");
+  parts.stopBackground();
+  await service.endBootstraps();
+  const [{ member }, transport] = [service, parts.transport()];
+  if (transport?.links().some(({ state }) => state === "up") === true) await api.dismissClients();
+  if (member !== null) await handOver(member);
+  // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
+  // until they are answered.
+  const answered = Promise.withResolvers<void>();
+  const closed = api.close(answered.promise);
+  plugin?.drain();
+  if (member !== null) await drain(member);
+  await member?.stop();
+  await plugin?.close();
+  parts.stopCollecting();
+  await transport?.close();
+  answered.resolve();
+  await closed;
+  limits.stop();
+  service.close();
+  await folder.close().finally(() => pinned.close());
+  log.info("stopped");
+  if (!(await output.flush(LOG_FLUSH_MS)))
+    throw new Error("The last log lines are lost: nothing reads the log output any more.");
+}
