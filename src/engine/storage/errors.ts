@@ -32,3 +32,14 @@ const DAMAGE_CODE = /^(SYNOD_ERR_CORRUPT|ENOENT|EIO|ENODATA|EILSEQ|EBADMSG|UNKNO
 export function isDamage(error: unknown): error is Error {
   return error instanceof Error && "code" in error && DAMAGE_CODE.test(String(error.code));
 }
+
+/**
+ * Repeats `read` while it reports damage, because a disk may return wrong bytes once for an intact file (rule 14,
+ * corrupt disk). `read` must check what it reads, and change nothing.
+ */
+export function reread<T>(read: () => Promise<T>, attempts = 3): Promise<T> {
+  return read().catch((error: unknown) => {
+    if (attempts === 1 || !isDamage(error)) throw error;
+    return reread(read, attempts - 1);
+  });
+}

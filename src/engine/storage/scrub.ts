@@ -35,7 +35,7 @@ export async function* scrubFolder(scrubbed: ScrubbedFolder): Steps {
   const scrub = { ...scrubbed, memory: new Uint8Array(STEP_BYTES.value + 2 * CHUNK_BYTES) };
   const { folder, log, segments } = scrub;
   for (const path of scrub.documents.map((name) => join(folder, name)))
-    await reread(scrub, path, async (file) => unseal(path, await file.read(0, await file.size())));
+    await readDirect(scrub, path, async (file) => unseal(path, await file.read(0, await file.size())));
   for (const entry of segments.all.toReversed()) yield* asLongAs(() => segments.keeps(entry), batches(scrub, entry));
   const { newest } = scrub.snapshots;
   if (newest !== null) yield* asLongAs(() => scrub.snapshots.newest === newest, chunks(scrub, newest.slot));
@@ -60,7 +60,7 @@ async function* batches(scrub: Scrub, { segment, index: { end } }: SegmentEntry)
   for (let offset = 0, most = STEP_BYTES.value; offset < end;) {
     const start = offset;
     const length = Math.min(most, end - start);
-    const bytes = await rereadPart(scrub, path, start, length);
+    const bytes = await readPart(scrub, path, start, length);
     while (offset < start + length) {
       const read = readBatch(bytes, { memberId: scrub.memberId, segment, offset }, offset - start);
       if (read.kind === "batch") offset = start + read.end;
@@ -75,12 +75,12 @@ async function* batches(scrub: Scrub, { segment, index: { end } }: SegmentEntry)
 
 async function* chunks(scrub: Scrub, slot: number): Steps {
   const path = join(join(scrub.folder, SNAPSHOT_FOLDER), snapshotName(slot));
-  const shape = await reread(scrub, path, (file) => readSnapshotHeader(path, file));
+  const shape = await readDirect(scrub, path, (file) => readSnapshotHeader(path, file));
   if (shape.header.handle.slot !== slot) throw corrupt(path, 0, "this is the snapshot of another slot");
   const count = Math.ceil(shape.header.size / CHUNK_BYTES);
   for (let index = 0; index < count;) {
     const range = [index, Math.min(count, index + Math.ceil(STEP_BYTES.value / CHUNK_BYTES))] as const;
-    const read = await reread(scrub, path, (file) => readChunks(path, file, shape, range, scrub.memory));
+    const read = await readDirect(scrub, path, (file) => readChunks(path, file, shape, range, scrub.memory));
     index += read.length;
     yield read.length * CHUNK_BYTES;
   }
@@ -89,7 +89,7 @@ async function* chunks(scrub: Scrub, slot: number): Steps {
 async function* zeros(scrub: Scrub, range: BlankRange): Steps {
   const path = join(join(scrub.folder, LOG_FOLDER), range.name);
   for (let at = range.from; at < range.to; at += STEP_BYTES.value) {
-    const bytes = await rereadPart(scrub, path, at, Math.min(STEP_BYTES.value, range.to - at));
+    const bytes = await readPart(scrub, path, at, Math.min(STEP_BYTES.value, range.to - at));
     // The log may have grown during the read.
     if (!isZero(bytes, Math.max(0, range.from - at), bytes.length))
       throw corrupt(path, at, "there is data in space that was never written");
@@ -97,14 +97,14 @@ async function* zeros(scrub: Scrub, range: BlankRange): Steps {
   }
 }
 
-async function rereadPart(scrub: Scrub, path: string, at: number, length: number): Promise<Uint8Array> {
+async function readPart(scrub: Scrub, path: string, at: number, length: number): Promise<Uint8Array> {
   const into = length <= scrub.memory.length ? scrub.memory : undefined;
-  const bytes = await reread(scrub, path, (file) => file.read(at, length, into));
+  const bytes = await readDirect(scrub, path, (file) => file.read(at, length, into));
   if (bytes.length < length) throw corrupt(path, at + bytes.length, "the file is too short");
   return bytes;
 }
 
-async function reread<T>({ fileSystem }: Scrub, path: string, read: (file: FileHandle) => Promise<T>): Promise<T> {
+async function readDirect<T>({ fileSystem }: Scrub, path: string, read: (file: FileHandle) => Promise<T>): Promise<T> {
   let file: FileHandle | undefined;
   try {
     file = await fileSystem.open(path, "reread");

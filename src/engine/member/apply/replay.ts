@@ -4,6 +4,7 @@ import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { StateMachine } from "../../state-machine.ts";
 import type { ReplicatedState } from "../../state/replicated-state.ts";
+import { reread } from "../../storage/errors.ts";
 import type { Storage } from "../../storage/interface.ts";
 import type { EventLoop, Timers } from "../../../base/time/clock.ts";
 import { Applier } from "./applier.ts";
@@ -29,7 +30,8 @@ export async function replay(
   const applier = new Applier(clock, { state: await restoreState(storage, machine), snapshot, bootstrap });
   while (applier.slot < chosenThrough) {
     if (signal?.aborted === true) throw new SynodError("SYNOD_ERR_STOPPING");
-    applier.pushValues(await storage.readValues((applier.slot + 1) as Slot, chosenThrough, READ_BYTES.value));
+    const from = (applier.slot + 1) as Slot;
+    applier.pushValues(await reread(() => storage.readValues(from, chosenThrough, READ_BYTES.value)));
     assert(applier.waiting > 0, "the log holds every chosen slot above the snapshot");
     // The process answers its probes in between.
     while (applier.run()) await new Promise<void>((resolve) => clock.defer(resolve));

@@ -3,7 +3,7 @@ import { DecodeError } from "../../../base/codec/byte-reader.ts";
 import type { StateMachine } from "../../state-machine.ts";
 import type { ReplicatedState } from "../../state/replicated-state.ts";
 import { StateRestorer } from "../../state/restorer.ts";
-import { decodeOrCorrupt } from "../../storage/errors.ts";
+import { decodeOrCorrupt, reread } from "../../storage/errors.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 
 /** Restoring this much takes a few milliseconds (rule 26, bounded work). */
@@ -32,7 +32,7 @@ async function restore<S extends ReplicatedState>(reader: SnapshotReader, machin
   // The disk reads the next part while this one is restored, so there are two buffers.
   const length = Math.min(READ_BYTES.value, reader.size);
   const buffers = [new Uint8Array(length), new Uint8Array(length)];
-  const read = (offset: number): Promise<Uint8Array> => reader.read(offset, length, buffers.reverse()[0]);
+  const read = (offset: number, into = buffers.reverse()[0]) => reread(() => reader.read(offset, length, into));
   let next = read(0);
   try {
     for (let offset = 0; offset < reader.size;) {

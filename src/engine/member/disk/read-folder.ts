@@ -6,7 +6,7 @@ import { restoreState } from "../apply/restore-state.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { encodeValue } from "../../../paxos/value.ts";
-import { isDamage } from "../../storage/errors.ts";
+import { isDamage, reread } from "../../storage/errors.ts";
 import { loadBootstrap } from "../../storage/folder/bootstrap-file.ts";
 import { type Fence, readFence } from "../../storage/folder/fence-file.ts";
 import {
@@ -25,7 +25,6 @@ import { foundedAt } from "../../storage/folder/origin.ts";
 import { readProgress } from "../../storage/folder/progress-file.ts";
 import type { BootstrapRecord, FileSystem, Identity } from "../../storage/interface.ts";
 import { type LogFolder, readRun } from "../../storage/log/read-run.ts";
-import type { SlotRun } from "../../storage/log/segment-index.ts";
 import { readLog } from "../../storage/recovery/recover-log.ts";
 import { type SalvagedLog, salvageLog } from "../../storage/recovery/salvage-log.ts";
 import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";
@@ -168,18 +167,12 @@ async function applyAll(applier: Applier, log: LogFolder & Pick<SalvagedLog, "se
   while (applier.slot < last) {
     const run = log.segments.find(applier.slot + 1, last);
     if (run === null) missing.push((applier.slot + 1) as Slot);
-    applier.pushValues(run === null ? [encodeValue({ kind: "noop" })] : await reread(log, run));
+    // These bytes were valid a moment ago, and may be the last copy. So they get more attempts than usual.
+    const values = run && (await reread(() => readRun(log, run, Infinity), 5));
+    applier.pushValues(values ?? [encodeValue({ kind: "noop" })]);
     while (applier.run());
   }
   return missing;
-}
-
-/** These bytes were valid a moment ago. A failing disk often gives them at another attempt. */
-function reread(log: LogFolder, run: SlotRun, attempts = 5): Promise<Uint8Array[]> {
-  return readRun(log, run, Infinity).catch((error: unknown) => {
-    if (attempts === 1 || !isDamage(error)) throw error;
-    return reread(log, run, attempts - 1);
-  });
 }
 
 function unlessDamaged<T>({ damage }: Reading, read: Promise<T>): Promise<T | null> {

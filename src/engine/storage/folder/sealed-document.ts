@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { corrupt } from "../errors.ts";
+import { corrupt, reread } from "../errors.ts";
 import type { FileSystem } from "../interface.ts";
 import { replaceFile } from "../disk/replace-file.ts";
 import { anyObject, type Check } from "../../../base/input/checks.ts";
@@ -21,12 +21,8 @@ export function writeSealed(
  * Reads and verifies a document that `writeSealed` wrote; null when the file does not exist. Throws
  * `SYNOD_ERR_CORRUPT`.
  */
-export async function readSealed(
-  fileSystem: FileSystem,
-  path: string,
-): Promise<Readonly<Record<string, unknown>> | null> {
-  const bytes = await fileSystem.readFile(path);
-  return bytes === null ? null : unseal(path, bytes);
+export function readSealed(fileSystem: FileSystem, path: string): Promise<Readonly<Record<string, unknown>> | null> {
+  return reread(() => fileSystem.readFile(path).then((bytes) => bytes && unseal(path, bytes)));
 }
 
 /** Verifies the bytes of a document. Throws `SYNOD_ERR_CORRUPT`. */

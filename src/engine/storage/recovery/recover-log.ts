@@ -1,6 +1,7 @@
+import { crc32 } from "node:zlib";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
 import type { LogPosition } from "../log/batch-codec.ts";
-import { corrupt } from "../errors.ts";
+import { corrupt, reread } from "../errors.ts";
 import { join, segmentName, segmentNumbers } from "../folder/folder-layout.ts";
 import type { LogSize } from "../interface.ts";
 import type { SegmentHeader } from "../log/segment-header.ts";
@@ -58,6 +59,11 @@ interface OpenedSegment {
 /** All segments are read into the same memory, so only the one that was read last is valid. */
 interface LogScan extends LogFolder {
   memory: Uint8Array;
+  /**
+   * The checksums of the first read of the newest segments. Wrong zeros there would pass for a torn tail or an unopened
+   * segment, so the second read must agree. It is undefined without the lock, because a member may then be writing.
+   */
+  readonly checksums: Map<number, number> | undefined;
 }
 
 /**
@@ -74,15 +80,20 @@ interface LogScan extends LogFolder {
  * of that segment says that the log before it ends where the tail began.
  */
 export async function recoverLog(log: LogFolder, evidence: LogEvidence): Promise<RecoveredLog> {
-  const recovered = await readLog(log, evidence);
+  const recovered = await reread(() => readLog(log, evidence, new Map()));
   for (const { segment } of recovered.segments) await syncSegment(log, segment);
   return recovered;
 }
 
 /** Like `recoverLog`, but it only reads. */
-export async function readLog(log: LogFolder, { snapshot, bootstrapped, mark }: LogEvidence): Promise<RecoveredLog> {
+export async function readLog(
+  log: LogFolder,
+  evidence: LogEvidence,
+  checksums?: Map<number, number>,
+): Promise<RecoveredLog> {
   const { fileSystem, folder } = log;
-  const scan = { ...log, memory: new Uint8Array() };
+  const { snapshot, bootstrapped, mark } = evidence;
+  const scan = { ...log, memory: new Uint8Array(), checksums };
   const numbers = segmentNumbers(await fileSystem.list(folder));
   const nextSegment = (numbers.at(-1) ?? 0) + 1;
   const builder = new RecoveredStateBuilder(snapshot);
@@ -142,6 +153,7 @@ async function readChain(scan: LogScan, numbers: readonly number[], snapshotSlot
   for (const segment of numbers.toReversed()) {
     if (segment > expected) continue;
     const source = await readSegment(scan, segment);
+    if (chain.length === 0) scan.checksums?.set(segment, crc32(source.bytes));
     const start = readSegmentStart(source, scan.memberId);
     if (start !== null) {
       if (chain.length > 0 && segment !== expected)
@@ -169,7 +181,10 @@ async function readSegment(scan: LogScan, segment: number): Promise<SegmentBytes
   try {
     const size = await handle.size();
     if (size > scan.memory.length) scan.memory = new Uint8Array(size);
-    return { file, segment, bytes: await handle.read(0, size, scan.memory) };
+    const bytes = await handle.read(0, size, scan.memory);
+    const first = scan.checksums?.get(segment);
+    if (first !== undefined && first !== crc32(bytes)) throw corrupt(file, 0, "two reads gave different bytes");
+    return { file, segment, bytes };
   } finally {
     await handle.close();
   }

@@ -1,4 +1,5 @@
 import type { SnapshotHandle } from "../../../paxos/records.ts";
+import { reread } from "../errors.ts";
 import { join, SNAPSHOT_FOLDER, snapshotName, snapshotSlots } from "../folder/folder-layout.ts";
 import type { FileSystem, SnapshotReader } from "../interface.ts";
 import { replaceFile } from "../disk/replace-file.ts";
@@ -24,11 +25,8 @@ export class SnapshotStore {
     const folder = join(dataFolder, SNAPSHOT_FOLDER);
     const slot = snapshotSlots(await fileSystem.list(folder)).at(-1);
     if (slot === undefined) return new SnapshotStore(fileSystem, folder, null);
-    return new SnapshotStore(
-      fileSystem,
-      folder,
-      await SnapshotFile.open(fileSystem, join(folder, snapshotName(slot)), slot),
-    );
+    const newest = await reread(() => SnapshotFile.open(fileSystem, join(folder, snapshotName(slot)), slot));
+    return new SnapshotStore(fileSystem, folder, newest);
   }
 
   get newest(): SnapshotHandle | null {
