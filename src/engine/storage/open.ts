@@ -67,7 +67,8 @@ const DEFAULTS = { segmentBytes: DEFAULT_SEGMENT_BYTES, markAfterMs: 50, timers:
  * - `SYNOD_ERR_FOLDER_LOCKED` while another process uses the folder
  * - `SYNOD_ERR_VERSION` when the folder has another format, or a state version that this release does not know
  * - `SYNOD_ERR_OTHER_MACHINE` when the folder holds the data of another state machine
- * - `SYNOD_ERR_CORRUPT` when data that was once durable is damaged, and `SYNOD_ERR_FENCED` on every later attempt
+ * - `SYNOD_ERR_CORRUPT` when data that was once durable is damaged in every read, and `SYNOD_ERR_FENCED` on every later
+ *   attempt
  * - `SYNOD_ERR_NO_SPACE` when the disk has no space for a log segment
  * - `SYNOD_ERR_DISK` for all other disk errors
  */

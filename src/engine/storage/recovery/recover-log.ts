@@ -85,7 +85,7 @@ export async function recoverLog(log: LogFolder, evidence: LogEvidence): Promise
   return recovered;
 }
 
-/** Like `recoverLog`, but it only reads. */
+/** Like `recoverLog`, but it only reads, and makes one attempt. */
 export async function readLog(
   log: LogFolder,
   evidence: LogEvidence,
