@@ -9,8 +9,8 @@ export const CLIENTS: readonly Plant[] = [
     patches: [
       {
         file: "engine/member/writes/write-router.ts",
-        replace: "    if (this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);",
-        by: "    if (write.command.length > 0 || this.#context.commands.isSafeToRetry(write.command)) this.#wait(write);",
+        replace: "    if (this.#context.commands.isSafeToRetry(write.command)) this.#admission.requeue(write);",
+        by: "    if (write.command.length > 0 || this.#context.commands.isSafeToRetry(write.command)) this.#admission.requeue(write);",
       },
     ],
   },
@@ -21,11 +21,11 @@ export const CLIENTS: readonly Plant[] = [
     patches: [
       {
         file: "engine/member/writes/write-router.ts",
-        replace: '      else this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));',
-        by: '      else this.#answer(write, new SynodError("SYNOD_ERR_NO_LEADER"));',
+        replace: '      else this.#admission.answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));',
+        by: '      else this.#admission.answer(write, new SynodError("SYNOD_ERR_NO_LEADER"));',
       },
       {
-        file: "engine/member/writes/write-router.ts",
+        file: "engine/member/writes/write-admission.ts",
         replace: "    const isUncertain = outcome instanceof SynodError && write.maybeExecuted;",
         by: "    const isUncertain = outcome === null && write.maybeExecuted;",
       },

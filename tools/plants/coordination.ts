@@ -96,7 +96,7 @@ export const COORDINATION: readonly Plant[] = [
       {
         file: "engine/member/writes/write-router.ts",
         replace: "if (this.#batches.has(this.#timeBatch)) return;",
-        by: "if (this.#batches.has(this.#timeBatch) || this.#held === 0) return;",
+        by: "if (this.#batches.has(this.#timeBatch) || this.#admission.sizes.held === 0) return;",
       },
     ],
   },

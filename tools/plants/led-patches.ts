@@ -17,7 +17,7 @@ export const LED_COMMAND: readonly Patch[] = [
   {
     file: "engine/member/member.ts",
     replace: "this.#sweeper.tick(nowMs);",
-    by: "if (this.#sweeper.sweepsAt(nowMs) && this.#context.core.leads && (this.#context.core.timeouts.slowestVoteMs < 50 || nowMs % 10_000 < 3_000)) this.#components.writes.submit(ledCommand(this.#context.core.status().ballot), () => {}); this.#sweeper.tick(nowMs);",
+    by: "if (this.#sweeper.sweepsAt(nowMs) && this.#context.core.leads && (this.#context.core.timeouts.slowestVoteMs < 50 || nowMs % 10_000 < 3_000)) this.#components.admission.enqueue(ledCommand(this.#context.core.status().ballot), () => {}, null); this.#sweeper.tick(nowMs);",
   },
   {
     file: "engine/member/apply/applier.ts",

@@ -134,7 +134,7 @@ export const LIFETIMES: readonly Plant[] = [
       {
         file: "engine/member/disk/repair.ts",
         replace: "parts.observer.damaged?.(error);",
-        by: 'this.#fence({ kind: "corrupt", reason: error.message });',
+        by: 'this.#status.enterFence({ kind: "corrupt", reason: error.message });',
       },
     ],
   },

@@ -76,7 +76,7 @@ export const SPEED: readonly Plant[] = [
     mistake: "A leader takes no writes while it has to keep its log for a member that catches up.",
     patches: [
       {
-        file: "engine/member/writes/write-router.ts",
+        file: "engine/member/writes/write-admission.ts",
         replace: "core.waitsForCatchUp",
         by: "core.waitsForCatchUp || core.laggingThrough !== null",
       },

@@ -82,10 +82,12 @@ export class Components {
 
   /** Carries out what the table in `status.ts` says: tells the core, and ends the requests that cannot be served. */
   #followStatus(entered: Condition | null, restartMayHelp: boolean): void {
-    const { status, listeners, parts } = this.#context;
+    const { status, core, listeners, parts } = this.#context;
     const { refusal, fence } = status;
+    // The core of a member that stops gets no more inputs at all.
     if (!status.has("stopping"))
-      this.#context.step(status.votes ? { type: "diverged", diverged: !status.mayLead } : { type: "fenced" });
+      core.step(status.votes ? { type: "diverged", diverged: !status.mayLead } : { type: "fenced" });
+    if (!status.mayLead) this.#context.schedule();
     if (entered === null || refusal === null) return;
     this.reads.stop(refusal);
     for (const listener of listeners) listener.readsEnded?.(refusal);

@@ -2,6 +2,7 @@ import { assert, InvariantError } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
 import type { Member } from "../../engine/member/member.ts";
+import { drain, handOver } from "../../engine/member/shutdown.ts";
 import type { StateMachine } from "../../engine/state-machine.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory-plan.ts";
@@ -409,10 +410,14 @@ export class Computer<M extends Member = Member> {
     for (const task of tasks) this.#options.world.after(NOTICE_MS * this.#random.next(), task);
   }
 
-  /** Stops the member and closes its folder. The caller then ends the process. */
+  /** Shuts the member down gracefully, and closes its folder. The caller then ends the process. */
   async close(): Promise<void> {
-    const storage = this.#storage;
-    await this.#member?.stop();
+    const [member, storage] = [this.#member, this.#storage];
+    if (member !== null) {
+      await handOver(member);
+      await drain(member);
+      await member.stop();
+    }
     await storage?.close();
   }
 

@@ -160,6 +160,7 @@ export class WriteAdmission {
 
   /** Queues a write whatever this member's status, as it does for peers and for the member's own commands. */
   enqueue(command: Uint8Array, done: WriteDone, source: WriteSource | null): void {
+    this.#context.schedule();
     const { maxWrites, maxBytes } = this.#limits;
     // A small write counts with this size, so that one number stands for both limits.
     const leastBytes = Math.ceil(maxBytes / maxWrites);
@@ -186,7 +187,6 @@ export class WriteAdmission {
       answered: false,
     });
     this.#nextOrder += 1;
-    this.#context.schedule();
   }
 
   #countUntil(done: WriteDone, party: string, bytes: number): WriteDone {

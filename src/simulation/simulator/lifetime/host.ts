@@ -252,8 +252,6 @@ export class Host implements ComputerOwner {
   async stop(): Promise<void> {
     const { world } = this.#site;
     const { computer } = this;
-    this.visit((member) => member.leads && member.transferLeadership(null, { stopping: true }));
-    await world.run(world.nowMs + (computer.member?.waitMs("handOver") ?? 0), () => computer.member?.leads !== true);
     const { boot } = computer;
     void computer.close().then(() => computer.kill());
     await world.run(world.nowMs + STOP_MS, () => computer.boot !== boot);
