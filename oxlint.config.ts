@@ -30,7 +30,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
 /** The layers of `src/engine/member`, the lowest first. Each directory or file may import only those before it. */
 const MEMBER_LAYERS = `status.ts request-timeouts.ts memory-plan.ts time apply peers member-parts.ts context.ts
   reads snapshots health quota writes disk forks membership
-  ticker.ts leader-timers.ts components.ts sweeper.ts member.ts boot.ts shutdown.ts`.split(/\s+/);
+  leader-timers.ts components.ts sweeper.ts ticker.ts member.ts boot.ts shutdown.ts`.split(/\s+/);
 const MEMBER = "engine/member";
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

@@ -112,7 +112,7 @@ const MACHINE = {
 /** The limits in the groups of docs/reference/limits.md, which `npm run generate limits` writes from them. */
 export const LIMIT_GROUPS = { state: STATE, request: REQUEST, member: MEMBER, machine: MACHINE };
 
-/** Every fixed limit that a client can reach. The quota follows from engine/member/memory/memory-plan.ts instead. */
+/** Every fixed limit that a client can reach. The quota follows from engine/member/memory-plan.ts instead. */
 export const LIMITS = { ...STATE, ...REQUEST, ...MEMBER, ...MACHINE } satisfies Record<string, Limit>;
 
 /** The most voters in a cluster, and also the most learners. */

@@ -10,14 +10,20 @@ const COMMAND = "../tools/plants/led-command.ts";
  */
 export const LED_COMMAND: readonly Patch[] = [
   {
-    file: "engine/member/member.ts",
-    replace: "export class Member<",
-    by: `import { ledCommand } from "../../${COMMAND}";\nexport class Member<`,
+    file: "engine/member/components.ts",
+    replace: "export class Components {",
+    by: `import { ledCommand } from "../../${COMMAND}";
+export class Components {
+  submitLedCommand(nowMs: number): void {
+    const { core } = this.#context;
+    if (core.leads && (core.timeouts.slowestVoteMs < 50 || nowMs % 10_000 < 3_000))
+      this.admission.enqueue(ledCommand(core.ballot), () => {}, null);
+  }`,
   },
   {
-    file: "engine/member/member.ts",
-    replace: "this.#sweeper.tick(nowMs);",
-    by: "if (this.#sweeper.sweepsAt(nowMs) && this.#context.core.leads && (this.#context.core.timeouts.slowestVoteMs < 50 || nowMs % 10_000 < 3_000)) this.#components.admission.enqueue(ledCommand(this.#context.core.status().ballot), () => {}, null); this.#sweeper.tick(nowMs);",
+    file: "engine/member/sweeper.ts",
+    replace: "writes.expire();",
+    by: "this.#components.submitLedCommand(nowMs); writes.expire();",
   },
   {
     file: "engine/member/apply/applier.ts",

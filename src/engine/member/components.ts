@@ -57,7 +57,7 @@ export class Components {
     });
     this.repair = new Repair(context, this.snapshots, this.health, status);
     this.scrubber = new Scrubber(context, this.repair);
-    this.space = new SpaceGuard(context, this.snapshots);
+    this.space = new SpaceGuard(context, this.snapshots.taker);
     this.admission = new WriteAdmission(context, this.space, this.memory);
     this.writes = new WriteRouter(context, this.admission, this.space);
     this.forks = new ForkGuard(context, this.admission, {
@@ -75,7 +75,7 @@ export class Components {
     this.logServer = new LogServer(context, (error) => {
       this.repair.found(error);
       // The next read may fail as well. The peer can fetch a new snapshot instead.
-      if (context.status.fence === null && !this.repair.busy) this.snapshots.request();
+      if (context.status.fence === null && !this.repair.busy) this.snapshots.taker.request();
     });
     status.onChange((entered, restartMayHelp) => this.#followStatus(entered, restartMayHelp));
   }

@@ -32,8 +32,6 @@ import type { WriteDone } from "./writes/write.ts";
 import type { MemberRequest, MembersView, MemberAnswer } from "./peers/member-request-codec.ts";
 import type { Boot } from "./peers/history-report.ts";
 
-/** A margin that covers the rounding errors from adding up times. */
-const ROUNDING_MS = 0.001;
 /** How many messages may wait for a disk that does not respond. Further ones are dropped, as if they had been lost. */
 const MAX_STALLED_MESSAGES = bound("stalledMessages", 16);
 
@@ -58,11 +56,11 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     "status" | "ballot" | "configuration" | "leader" | "isTransferring" | "peers" | "timeouts"
   >;
   readonly applier: Pick<Applier, "midEntry" | "leaderChanges" | "positions" | "freeing">;
+  readonly memory: Pick<MemoryQuota, "own" | "counted" | "full" | "exhausted" | "smallestQuota">;
   readonly #status = new MemberStatus();
   readonly #context: Context;
   readonly #components: Components;
   readonly #held = new HeldMessages();
-  readonly #sweeper: Sweeper;
   readonly #leaderTimers: LeaderTimers;
   readonly #ticker: Ticker;
   /** The size of the unapplied entries, as last reported to the core. */
@@ -74,14 +72,9 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     if (!isMember(this.core.configuration, this.self)) this.#status.leaveCluster();
     this.#components = new Components(context, this.#status, (handle) => this.#replaceState(handle));
     this.writes = this.#components.admission as typeof this.writes;
-    this.#sweeper = new Sweeper(this.#components, context.listeners);
+    this.memory = this.#components.memory;
     this.#leaderTimers = new LeaderTimers(context);
-    this.#ticker = new Ticker(context.clock, {
-      ...context.timings,
-      quietUntilMs: () => this.#quietUntilMs,
-      tick: (nowMs, lateMs) => this.#tick(nowMs, lateMs),
-      pass: (atMs) => this.passTick(atMs),
-    });
+    this.#ticker = new Ticker(context, new Sweeper(this.#components, context.listeners));
     this.#components.states?.applied();
     context.schedule();
   }
@@ -349,34 +342,9 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     for (const listener of this.#context.listeners) listener.replaced?.();
   }
 
-  // Time.
-
-  #tick(nowMs: number, lateMs: number): void {
-    this.#context.parts.observer.tickDelayed?.(lateMs / 1_000);
-    this.#context.logClock.tick(nowMs);
-    // Defer the tick until waiting messages are handled, so that a heartbeat that has already arrived beats the
-    // election timer.
-    this.#context.clock.defer(() => this.#context.stepNow(this.#context.tickAt(nowMs)));
-    this.#sweeper.tick(nowMs);
-  }
-
-  /**
-   * The next time at which a tick can have an effect, if no other input arrives first.
-   */
-  get #quietUntilMs(): number {
-    if (this.#context.scheduled || this.#components.writes.routable || this.#components.reads.routable)
-      return -Infinity;
-    const { lastMs, awakeMs } = this.#context.awake;
-    const coreMs = lastMs + this.#context.core.quietUntilMs - awakeMs;
-    if (coreMs <= lastMs) return -Infinity;
-    return Math.min(coreMs, this.#sweeper.dueMs) - ROUNDING_MS;
-  }
-
-  /** Stands in for a tick that was skipped before `quietUntilMs`. It only advances the clock. */
+  /** For a clock that calls timers rarely: says that the process was awake at this time. See `Ticker.pass`. */
   passTick(nowMs: number): void {
-    this.#context.core.step(this.#context.tickAt(nowMs));
-    this.#context.logClock.tick(nowMs);
-    this.#sweeper.passTick(nowMs);
+    this.#ticker.pass(nowMs);
   }
 
   /** Answers all open requests and stops. `shutdown.ts` has what comes before. The caller closes storage and links. */
@@ -434,10 +402,6 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   get awakeMs(): number {
     return this.#context.awake.awakeMs;
-  }
-
-  get memory(): Pick<MemoryQuota, "own" | "counted" | "full" | "exhausted" | "smallestQuota"> {
-    return this.#components.memory;
   }
 
   get diskFull(): boolean {

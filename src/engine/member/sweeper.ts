@@ -27,26 +27,23 @@ export class Sweeper {
     this.#listeners = listeners;
   }
 
-  /** The next time at which `tick` has work to do. */
+  /** The next time at which `tick`, or the turn after it, has work to do. */
   get dueMs(): number {
-    const { admission, reads, membership, snapshots, repair, time } = this.#components;
+    const { admission, writes, reads, membership, snapshots, repair, time } = this.#components;
+    if (writes.routable || reads.routable) return -Infinity;
     const open = admission.sizes.held + reads.held + membership.held;
     const hasOwnWork = open > 0 || snapshots.busy || repair.busy || time.busy;
     const isBusy = hasOwnWork || this.#listeners.some((listener) => listener.isBusy?.() === true);
     return Math.max(this.#sweptAtMs + SWEEP_MS, isBusy ? 0 : this.#reportedAtMs + REPORT_MS);
   }
 
-  sweepsAt(nowMs: number): boolean {
-    return nowMs - this.#sweptAtMs >= SWEEP_MS;
-  }
-
   /** Stands in for a tick that was skipped before `dueMs`. */
   passTick(nowMs: number): void {
-    if (this.sweepsAt(nowMs)) this.#sweptAtMs = nowMs;
+    if (nowMs - this.#sweptAtMs >= SWEEP_MS) this.#sweptAtMs = nowMs;
   }
 
   tick(nowMs: number): void {
-    if (!this.sweepsAt(nowMs)) return;
+    if (nowMs - this.#sweptAtMs < SWEEP_MS) return;
     const { writes, reads, membership, snapshots } = this.#components;
     this.#sweptAtMs = nowMs;
     writes.expire();

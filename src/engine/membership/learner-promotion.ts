@@ -2,6 +2,9 @@ import { memberId } from "../../paxos/ids.ts";
 import type { ChangePlan, Membership } from "../cluster/membership.ts";
 import type { MemberEntry, MemberStatus } from "../cluster/types.ts";
 
+// A new member joins as a learner, and is promoted to voter once it has caught up. This file decides when to ask for
+// that. The leader checks the request again in paxos/reconfiguration.ts, with `Followers.isCaughtUp`.
+
 /** The process that runs under this name now, and is to become a voter. */
 export interface Newcomer extends MemberStatus {
   /** Whether it has its bootstrap record. */

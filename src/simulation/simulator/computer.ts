@@ -7,15 +7,7 @@ import type { StateMachine } from "../../engine/state-machine.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory-plan.ts";
 import type { PeerCodec } from "../../engine/member/peers/peer-codec.ts";
-import {
-  HISTORY,
-  DISK,
-  FORWARD,
-  FORWARDED,
-  HEALTH,
-  PAXOS,
-  type PeerMessage,
-} from "../../engine/member/peers/peer-messages.ts";
+import { PEER_MESSAGE_TYPES, type PeerMessage } from "../../engine/member/peers/peer-messages.ts";
 import { SNAPSHOT_PART_BYTES } from "../../engine/member/snapshots/snapshot-server.ts";
 import { type MemberId, memberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 import type { Limits } from "../../paxos/interface.ts";
@@ -84,8 +76,8 @@ const UNMET_MS = 100;
 const NOTICE_MS = 50;
 /** Errors that an undamaged disk can cause at startup. */
 const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set(["SYNOD_ERR_DISK", "SYNOD_ERR_NO_SPACE", "EIO", "ENOSPC"]);
-/** First bytes of messages that never settle a promise. Other messages, such as snapshot parts, can settle one. */
-const NEVER_WAITED_FOR: ReadonlySet<number | undefined> = new Set([PAXOS, FORWARD, FORWARDED, HISTORY, DISK, HEALTH]);
+/** Messages that never settle a promise. Other messages, such as snapshot parts, can settle one. */
+const NEVER_WAITED_FOR: ReadonlySet<unknown> = new Set(["paxos", "forward", "forwarded", "history", "disk", "health"]);
 /** Messages that rely on the sender remembering its promises. */
 const VOTING_MESSAGES: ReadonlySet<Message["type"]> = new Set([
   "prepare",
@@ -484,7 +476,7 @@ export class Computer<M extends Member = Member> {
   }
 
   receive(from: number, bytes: Uint8Array): void {
-    if (!NEVER_WAITED_FOR.has(bytes[0])) this.#options.world.expectPromises();
+    if (!NEVER_WAITED_FOR.has(PEER_MESSAGE_TYPES[bytes[0] as number])) this.#options.world.expectPromises();
     this.whenAwake(this.#boot, () => this.#member?.receive(MEMBER_IDS[from] as MemberId, bytes));
   }
 

@@ -186,7 +186,7 @@ export class StateHashCheck {
     this.#settle();
     this.#mend();
     // Without snapshots, only a fence ends the growth of the log.
-    if (this.#doubtedTicks > MEND_TICKS && this.#deps.snapshots.isOverdue)
+    if (this.#doubtedTicks > MEND_TICKS && this.#deps.snapshots.taker.isOverdue)
       this.#deps.status.enterFence({ kind: "disk", reason: ALARM });
     this.#send(peers.all(), this.#context.status.isDiverged);
   }

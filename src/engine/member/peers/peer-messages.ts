@@ -1,4 +1,3 @@
-import { unreachable } from "../../../base/codec/assert.ts";
 import { ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
@@ -80,26 +79,87 @@ export type PeerMessage =
   /** How much memory the sender's state may use (rule 15a, full memory). */
   | { readonly type: "memory"; readonly quotaBytes: number };
 
-// The first byte of a message gives its type.
-export const PAXOS = 0;
-export const FORWARD = 1;
-export const FORWARDED = 2;
-const SNAPSHOT_REQUEST = 3;
-const SNAPSHOT_CHUNK = 4;
-const SNAPSHOT_UNAVAILABLE = 5;
-export const HISTORY = 6;
-const MEMBER_REQUEST = 7;
-const MEMBER_ANSWER = 8;
-export const DISK = 9;
-const ADMIT_STATE = 10;
-const STATE_ADMITTED = 11;
-const MEMORY = 12;
-const PING = 13;
-const PONG = 14;
-export const HEALTH = 15;
-const TIME = 16;
-const TIME_CONFIRMED = 17;
-const STATE = 18;
+type MessageType = PeerMessage["type"];
+
+interface Format<T extends MessageType> {
+  write(writer: ByteWriter, message: PeerMessage & { type: T }, results: ResultRules): ByteWriter;
+  read(reader: ByteReader, results: ResultRules): Omit<PeerMessage & { type: T }, "type">;
+}
+
+const VERSION: Format<"allowVersion" | "versionAllowed"> = {
+  write: (writer, { version }) => writer.u32(version),
+  read: (reader) => ({ version: reader.u32() }),
+};
+const READING: Format<"time" | "timeConfirmed"> = {
+  write: (writer, { timeMs, ballot }) => writeBallot(writer.u53(timeMs), ballot),
+  read: (reader) => ({ timeMs: reader.u53(), ballot: readBallot(reader) }),
+};
+
+/** The format of each message. Its first byte is its position here, so a new message goes at the end. */
+const FORMATS: { readonly [T in MessageType]: Format<T> } = {
+  paxos: {
+    write: (writer, { message }) => writeMessage(writer, message),
+    read: (reader) => ({ message: readMessage(reader) }),
+  },
+  forward: {
+    write: (writer, { id, commands }) =>
+      commands.reduce((to, command) => to.bytes(command), writer.u53(id).u32(commands.length)),
+    read: (reader) => ({ id: reader.u53(), commands: reader.list(4, () => reader.bytes()) }),
+  },
+  forwarded: {
+    write: (writer, { id, answers }, results) =>
+      answers.reduce((to, answer) => writeAnswer(to, answer, results), writer.u53(id).u32(answers.length)),
+    read: (reader, results) => ({ id: reader.u53(), answers: reader.list(6, () => readAnswer(reader, results)) }),
+  },
+  snapshotRequest: {
+    write: (writer, { minSlot, slot, offset, length }) => writer.u53(minSlot).u53(slot).u53(offset).u32(length),
+    read: (reader) => ({
+      minSlot: readSlot(reader),
+      slot: readSlot(reader),
+      offset: reader.u53(),
+      length: reader.u32(),
+    }),
+  },
+  snapshotChunk: {
+    write: (writer, { handle, size, offset, bytes }) => writeHandle(writer, handle).u53(size).u53(offset).bytes(bytes),
+    read: (reader) => ({ handle: readHandle(reader), size: reader.u53(), offset: reader.u53(), bytes: reader.bytes() }),
+  },
+  snapshotUnavailable: {
+    write: (writer, { minSlot }) => writer.u53(minSlot),
+    read: (reader) => ({ minSlot: readSlot(reader) }),
+  },
+  history: { write: writeHistoryReport, read: readHistoryReport },
+  memberRequest: {
+    write: (writer, { id, request }) => writeMemberRequest(writer.u53(id), request),
+    read: (reader) => ({ id: reader.u53(), request: readMemberRequest(reader) }),
+  },
+  memberAnswer: {
+    write: (writer, { id, answer }) => writeMemberAnswer(writer.u53(id), answer),
+    read: (reader) => ({ id: reader.u53(), answer: readMemberAnswer(reader) }),
+  },
+  disk: { write: (writer, { full }) => writer.u8(Number(full)), read: (reader) => ({ full: reader.boolean() }) },
+  allowVersion: VERSION,
+  versionAllowed: VERSION,
+  memory: {
+    write: (writer, { quotaBytes }) => writer.u53(quotaBytes),
+    read: (reader) => ({ quotaBytes: reader.u53() }),
+  },
+  ping: { write: (writer, { id }) => writer.u53(id), read: (reader) => ({ id: reader.u53() }) },
+  pong: {
+    write: (writer, { id, syncMicroseconds }) => writer.u53(id).u53(syncMicroseconds),
+    read: (reader) => ({ id: reader.u53(), syncMicroseconds: reader.u53() }),
+  },
+  health: {
+    write: (writer, { problem, behind, hears }) => writeProblem(writer, problem).u8(Number(behind)).u8(Number(hears)),
+    read: (reader) => ({ problem: readProblem(reader), behind: reader.boolean(), hears: reader.boolean() }),
+  },
+  time: READING,
+  timeConfirmed: READING,
+  state: { write: writeStateReport, read: readStateReport },
+};
+
+/** The type that each first byte stands for. */
+export const PEER_MESSAGE_TYPES = Object.keys(FORMATS) as readonly MessageType[];
 
 /**
  * Most messages are small. They share buffers of this size, because allocating memory for each one costs more than
@@ -113,68 +173,8 @@ const shared = new ByteWriter(SHARED_BYTES);
 export function encodePeerMessage(message: PeerMessage, results: ResultRules): Uint8Array {
   const size = sizeHint(message);
   const writer = size <= MAX_SHARED_MESSAGE ? shared.reset() : new ByteWriter(size);
-  switch (message.type) {
-    case "paxos":
-      return writeMessage(writer.u8(PAXOS), message.message).take();
-    case "forward":
-      writer.u8(FORWARD).u53(message.id).u32(message.commands.length);
-      for (const command of message.commands) writer.bytes(command);
-      return writer.take();
-    case "forwarded":
-      writer.u8(FORWARDED).u53(message.id).u32(message.answers.length);
-      for (const { index, outcome } of message.answers) writeOutcome(writer.u32(index), outcome, results);
-      return writer.take();
-    case "snapshotRequest":
-      return writer
-        .u8(SNAPSHOT_REQUEST)
-        .u53(message.minSlot)
-        .u53(message.slot)
-        .u53(message.offset)
-        .u32(message.length)
-        .take();
-    case "snapshotChunk":
-      return writeHandle(writer.u8(SNAPSHOT_CHUNK), message.handle)
-        .u53(message.size)
-        .u53(message.offset)
-        .bytes(message.bytes)
-        .take();
-    case "snapshotUnavailable":
-      return writer.u8(SNAPSHOT_UNAVAILABLE).u53(message.minSlot).take();
-    case "history":
-      return writeHistoryReport(writer.u8(HISTORY), message).take();
-    case "state":
-      return writeStateReport(writer.u8(STATE), message).take();
-    case "memberRequest":
-      return writeMemberRequest(writer.u8(MEMBER_REQUEST).u53(message.id), message.request).take();
-    case "memberAnswer":
-      return writeMemberAnswer(writer.u8(MEMBER_ANSWER).u53(message.id), message.answer).take();
-    case "disk":
-      return writer
-        .u8(DISK)
-        .u8(message.full ? 1 : 0)
-        .take();
-    case "health":
-      return writeProblem(writer.u8(HEALTH), message.problem)
-        .u8(message.behind ? 1 : 0)
-        .u8(message.hears ? 1 : 0)
-        .take();
-    case "allowVersion":
-      return writer.u8(ADMIT_STATE).u32(message.version).take();
-    case "versionAllowed":
-      return writer.u8(STATE_ADMITTED).u32(message.version).take();
-    case "ping":
-      return writer.u8(PING).u53(message.id).take();
-    case "pong":
-      return writer.u8(PONG).u53(message.id).u53(message.syncMicroseconds).take();
-    case "time":
-      return writeBallot(writer.u8(TIME).u53(message.timeMs), message.ballot).take();
-    case "timeConfirmed":
-      return writeBallot(writer.u8(TIME_CONFIRMED).u53(message.timeMs), message.ballot).take();
-    case "memory":
-      return writer.u8(MEMORY).u53(message.quotaBytes).take();
-    default:
-      return unreachable(message);
-  }
+  const { write } = FORMATS[message.type] as Format<MessageType>;
+  return write(writer.u8(PEER_MESSAGE_TYPES.indexOf(message.type)), message, results).take();
 }
 
 const HEAD_BYTES = 128;
@@ -196,71 +196,17 @@ function sizeHint(message: PeerMessage): number {
 /** Decodes a message from a peer. Its byte arrays are views into `bytes`. Throws `DecodeError`. */
 export function decodePeerMessage(bytes: Uint8Array, results: ResultRules): PeerMessage {
   const reader = new ByteReader(bytes);
-  const kind = reader.u8();
-  if (kind === PAXOS) return { type: "paxos", message: readMessage(reader) };
-  const message = readNodeMessage(reader, kind, results);
+  const type = PEER_MESSAGE_TYPES[reader.u8()];
+  if (type === undefined) throw new DecodeError(`unknown peer message ${bytes[0]}`);
+  const message = { type, ...FORMATS[type].read(reader, results) } as PeerMessage;
   reader.end();
   return message;
 }
 
-function readNodeMessage(reader: ByteReader, kind: number, results: ResultRules): PeerMessage {
-  switch (kind) {
-    case FORWARD:
-      return { type: "forward", id: reader.u53(), commands: reader.list(4, () => reader.bytes()) };
-    case FORWARDED:
-      return { type: "forwarded", id: reader.u53(), answers: reader.list(6, () => readAnswer(reader, results)) };
-    case SNAPSHOT_REQUEST:
-      return {
-        type: "snapshotRequest",
-        minSlot: readSlot(reader),
-        slot: readSlot(reader),
-        offset: reader.u53(),
-        length: reader.u32(),
-      };
-    case SNAPSHOT_CHUNK:
-      return {
-        type: "snapshotChunk",
-        handle: readHandle(reader),
-        size: reader.u53(),
-        offset: reader.u53(),
-        bytes: reader.bytes(),
-      };
-    case SNAPSHOT_UNAVAILABLE:
-      return { type: "snapshotUnavailable", minSlot: readSlot(reader) };
-    case HISTORY:
-      return { type: "history", ...readHistoryReport(reader) };
-    case STATE:
-      return { type: "state", ...readStateReport(reader) };
-    case MEMBER_REQUEST:
-      return { type: "memberRequest", id: reader.u53(), request: readMemberRequest(reader) };
-    case MEMBER_ANSWER:
-      return { type: "memberAnswer", id: reader.u53(), answer: readMemberAnswer(reader) };
-    case DISK:
-      return { type: "disk", full: reader.boolean() };
-    case HEALTH:
-      return { type: "health", problem: readProblem(reader), behind: reader.boolean(), hears: reader.boolean() };
-    case ADMIT_STATE:
-      return { type: "allowVersion", version: reader.u32() };
-    case STATE_ADMITTED:
-      return { type: "versionAllowed", version: reader.u32() };
-    case PING:
-      return { type: "ping", id: reader.u53() };
-    case PONG:
-      return { type: "pong", id: reader.u53(), syncMicroseconds: reader.u53() };
-    case TIME:
-      return { type: "time", timeMs: reader.u53(), ballot: readBallot(reader) };
-    case TIME_CONFIRMED:
-      return { type: "timeConfirmed", timeMs: reader.u53(), ballot: readBallot(reader) };
-    case MEMORY:
-      return { type: "memory", quotaBytes: reader.u53() };
-    default:
-      throw new DecodeError(`unknown peer message ${kind}`);
-  }
-}
-
-function writeOutcome(writer: ByteWriter, outcome: Result | SynodError, results: ResultRules): void {
-  if (outcome instanceof SynodError) writeError(writer.u8(1), outcome);
-  else writeAnyResult(results, writer.u8(0), outcome);
+function writeAnswer(writer: ByteWriter, { index, outcome }: ForwardedAnswer, results: ResultRules): ByteWriter {
+  if (outcome instanceof SynodError) writeError(writer.u32(index).u8(1), outcome);
+  else writeAnyResult(results, writer.u32(index).u8(0), outcome);
+  return writer;
 }
 
 function readAnswer(reader: ByteReader, results: ResultRules): ForwardedAnswer {
@@ -290,26 +236,9 @@ function readHandle(reader: ByteReader): SnapshotHandle {
   };
 }
 
-const URGENT: ReadonlySet<PeerMessage["type"]> = new Set([
-  "memberRequest",
-  "memberAnswer",
-  "history",
-  "state",
-  "disk",
-  "health",
-  "memory",
-  "ping",
-  "pong",
-  "time",
-  "timeConfirmed",
-  "snapshotRequest",
-  "snapshotUnavailable",
-  "allowVersion",
-  "versionAllowed",
-]);
-
 /** The lane for a message. Votes and heartbeats overtake bulk data (rule 26, bounded work). */
 export function laneOf(message: PeerMessage): "urgent" | "bulk" {
-  if (message.type === "paxos") return isUrgent(message.message) ? "urgent" : "bulk";
-  return URGENT.has(message.type) ? "urgent" : "bulk";
+  const { type } = message;
+  if (type === "paxos") return isUrgent(message.message) ? "urgent" : "bulk";
+  return type === "forward" || type === "forwarded" || type === "snapshotChunk" ? "bulk" : "urgent";
 }

@@ -27,10 +27,6 @@ export class DiskSpace {
     this.#disks.set(member, full);
   }
 
-  setOwn(full: boolean): void {
-    this.set(this.#self, full);
-  }
-
   /** The link to `member` is gone, so it cannot take part in a quorum, whatever the state of its disk. */
   forget(member: MemberId): void {
     this.#disks.delete(member);

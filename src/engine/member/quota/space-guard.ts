@@ -5,7 +5,7 @@ import { TransferBackOff } from "../../../paxos/transfer-back-off.ts";
 import { bringsGrowth, DiskSpace } from "./disk-space.ts";
 import { WAITS } from "../request-timeouts.ts";
 import type { Context } from "../context.ts";
-import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
+import type { SnapshotTaker } from "../snapshots/snapshot-taker.ts";
 
 type Needs = Pick<Context, "self" | "parts" | "commands" | "clock" | "core" | "peers" | "waitMs">;
 
@@ -22,7 +22,7 @@ const FREE_SPACE_MS = 10_000;
  */
 export class SpaceGuard {
   readonly #context: Needs;
-  readonly #snapshots: MemberSnapshots;
+  readonly #snapshots: SnapshotTaker;
   readonly #space: DiskSpace;
   readonly #backOff = new TransferBackOff(WAITS.handOver.leastMs);
   #handedOverAtMs = -Infinity;
@@ -30,7 +30,7 @@ export class SpaceGuard {
   /** The last decision passed to the core. */
   #refusesGrowth = false;
 
-  constructor(context: Needs, snapshots: MemberSnapshots) {
+  constructor(context: Needs, snapshots: SnapshotTaker) {
     this.#context = context;
     this.#snapshots = snapshots;
     this.#space = new DiskSpace(context.self);
@@ -53,7 +53,7 @@ export class SpaceGuard {
 
   /** This member's disk became full except for its reserve, or has free space again. */
   ownDiskChanged(full: boolean): void {
-    this.#space.setOwn(full);
+    this.#space.set(this.#context.self, full);
     this.report(this.#context.peers.all());
     this.#update();
   }

@@ -38,10 +38,10 @@ export interface MemberSnapshotsDeps {
  * is too far behind.
  */
 export class MemberSnapshots {
+  readonly taker: SnapshotTaker;
   readonly #storage: Storage;
   readonly #context: Needs;
   readonly #deps: MemberSnapshotsDeps;
-  readonly #taker: SnapshotTaker;
   readonly #server: SnapshotServer;
   readonly #partBytes: number;
   readonly #everyBytes: number;
@@ -56,42 +56,27 @@ export class MemberSnapshots {
     this.#deps = deps;
     this.#partBytes = snapshotPartBytes ?? SNAPSHOT_PART_BYTES;
     this.#everyBytes = snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES;
-    this.#taker = new SnapshotTaker(context, this.#everyBytes);
+    this.taker = new SnapshotTaker(context, this.#everyBytes);
     this.#server = new SnapshotServer(storage, {
       partBytes: this.#partBytes,
       nowMs: () => clock.nowMs(),
       send: (to, message) => context.peers.send(to, message),
-      requestSnapshot: () => this.request(),
+      requestSnapshot: () => this.taker.request(),
       busy: () => deps.busy(),
       after: (ms, task) => clock.schedule(ms, task),
       failed: (error) => deps.unreadable(error),
     });
-    if (storage.stats().segments > MAX_SEGMENTS_AT_START.value) this.request();
+    if (storage.stats().segments > MAX_SEGMENTS_AT_START.value) this.taker.request();
   }
 
   /** Whether `tick` may have work beyond its periodic checks. */
   get busy(): boolean {
-    return this.#taker.busy || this.#server.serves || this.#fetch !== null || this.#wantedAbove !== this.#keptAbove;
-  }
-
-  /** See `SnapshotTaker.needsRoom`. */
-  get needsRoom(): boolean {
-    return this.#taker.needsRoom;
-  }
-
-  /** See `SnapshotTaker.isOverdue`. */
-  get isOverdue(): boolean {
-    return this.#taker.isOverdue;
-  }
-
-  /** Takes a snapshot as soon as possible. */
-  request(): void {
-    this.#taker.request();
+    return this.taker.busy || this.#server.serves || this.#fetch !== null || this.#wantedAbove !== this.#keptAbove;
   }
 
   /** Replaces a snapshot that may be damaged. Peers that are reading the old file then continue with the new one. */
   async rewrite(): Promise<void> {
-    await this.#taker.take();
+    await this.taker.take();
     await this.#server.close();
   }
 
@@ -133,7 +118,7 @@ export class MemberSnapshots {
   /** Takes a snapshot if one is due, and retries or ends a fetch. */
   tick(): void {
     this.#keepLog();
-    this.#taker.tick();
+    this.taker.tick();
     this.#fetch?.tick();
     if (this.#fetch?.ended === true) this.#fetch = null;
   }
@@ -178,7 +163,7 @@ export class MemberSnapshots {
   async stop(): Promise<void> {
     this.#fetch?.abandon();
     await this.#server.close();
-    await this.#taker.stop();
+    await this.taker.stop();
   }
 
   needs(slot: Slot): boolean {

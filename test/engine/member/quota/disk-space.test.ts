@@ -40,7 +40,7 @@ describe("a leader refuses commands that grow the state", () => {
     const space = knows({ 2: "room", 3: "room" });
     expect(space.refusesGrowth(THREE)).toBe(false);
     expect(space.successor(THREE, anybody)).toBeNull();
-    space.setOwn(true);
+    space.set(one, true);
     expect(space.refusesGrowth(THREE)).toBe(true);
     expect(space.successor(THREE, anybody)).toBe(two);
     expect(space.successor(THREE, (voter) => voter !== two)).toBe(three);
@@ -48,7 +48,7 @@ describe("a leader refuses commands that grow the state", () => {
     expect(space.successor(THREE, anybody)).toBe(three);
     space.forget(three);
     expect(space.successor(THREE, anybody)).toBeNull();
-    space.setOwn(false);
+    space.set(one, false);
     expect(space.refusesGrowth(THREE)).toBe(false);
   });
 
@@ -57,7 +57,7 @@ describe("a leader refuses commands that grow the state", () => {
     expect(space.refusesGrowth(THREE)).toBe(false);
     space.set(three, true);
     expect(space.refusesGrowth(THREE)).toBe(true);
-    space.setOwn(true);
+    space.set(one, true);
     space.set(three, false);
     expect(space.successor(THREE, anybody)).toBeNull();
   });
