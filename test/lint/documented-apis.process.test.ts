@@ -1,9 +1,5 @@
-import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
-import { ROOT } from "../../tools/programs.ts";
+import { expect, it } from "vitest";
+import { refusedFiles } from "./lint.ts";
 
 /** The usual ways to reach what Node.js or a library does not document. */
 const REFUSED = [
@@ -43,23 +39,9 @@ const ALLOWED = ["use(socket.bytesRead);", "export class Sink extends Writable {
 const PLACES = ["src/net", "src/client", "src/simulation/simulator/command", "src/console", "src", "bin"];
 
 it("lint refuses the usual ways to undocumented APIs, in every kind of folder", () => {
-  const cwd = mkdtempSync(join(tmpdir(), "synod-lint-"));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
-  for (const path of ["package.json", "oxlint.config.ts", "tools/lint"])
-    cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
-  symlinkSync(join(ROOT, "node_modules"), join(cwd, "node_modules"));
-  const examples = PLACES.flatMap((place) => {
-    mkdirSync(join(cwd, place), { recursive: true });
-    return [...REFUSED, ...ALLOWED].map((code, index) => ({ place, code, file: `${place}/example-${index}.ts` }));
-  });
-  for (const { file, code } of examples) writeFileSync(join(cwd, file), code);
-
-  const oxlint = join(ROOT, "node_modules/oxlint/bin/oxlint");
-  const { stdout } = spawnSync(process.execPath, [oxlint, "--format=json"], { cwd, encoding: "utf8" });
-  const { diagnostics } = JSON.parse(stdout) as { diagnostics: { filename: string; code: string }[] };
-  const relevant = diagnostics.filter(({ code }) =>
-    /synod|no-restricted-(imports|properties)|underscore|abusive/.test(code),
+  const examples = PLACES.flatMap((place) =>
+    [...REFUSED, ...ALLOWED].map((code, index) => ({ code, file: `${place}/example-${index}.ts` })),
   );
-  const refused = new Set(relevant.map(({ filename }) => filename));
+  const refused = refusedFiles(examples, /synod|no-restricted-(imports|properties)|underscore|abusive/);
   expect(examples.filter(({ file, code }) => refused.has(file) !== REFUSED.includes(code))).toEqual([]);
 });

@@ -44,8 +44,8 @@ function serviceThat(
   };
   const member = {
     requestMembers,
-    status: () => ({ leader: memberIdOf(1) }),
-    left: false,
+    core: { status: () => ({ leader: memberIdOf(1) }) },
+    status: { has: () => false },
     membersView: () => VIEW,
   } as unknown as Member;
   const service = new MembershipService({

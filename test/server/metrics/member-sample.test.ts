@@ -47,7 +47,6 @@ function leader(
     self: SELF,
     leads: true,
     works: () => true,
-    refusal: null,
     diskFull: false,
     forks: [],
     appliedSlot: 90 as Slot,
@@ -60,17 +59,19 @@ function leader(
     },
     memory: { own: { usedBytes: 160, quotaBytes: 1_000 } },
     timings: { syncMs: 2, electionTimeoutMs: 400, diskStallMs: 1_500 },
-    timeouts: { latencyOf: () => null },
     queues: () => ({ writes: 1 }),
     watches: { size: 0, lag: 0 },
-    status: () => ({
-      role: "leader",
-      ballot: { round: 3, memberId: SELF },
-      chosenThrough: 100,
-      snapshotSlot: 50,
-      configurationSlot: 7,
-      unchosenBytes: 6,
-    }),
+    core: {
+      timeouts: { latencyOf: () => null },
+      status: () => ({
+        role: "leader",
+        ballot: { round: 3, memberId: SELF },
+        chosenThrough: 100,
+        snapshotSlot: 50,
+        configurationSlot: 7,
+        unchosenBytes: 6,
+      }),
+    },
     membersView: () => ({ chosenThrough: 100, progress }),
   } as unknown as NonNullable<SampleSources["member"]>;
 }

@@ -68,6 +68,7 @@ it.each([
       fake(() => ({
         clock,
         applier,
+        status: { isDiverged: false },
         parts: { clock, storage: storage as never, snapshotBytes: 100 },
         peers: { send: () => true },
         state: { workSinceSnapshot: 0 },
