@@ -89,7 +89,7 @@ export const DURABILITY: readonly Plant[] = [
     rule: "5b",
     mistake: "A starting member treats everything that it reads as durable, without syncing or rewriting it.",
     patches: [
-      { file: "engine/storage/recovery/recover-log.ts", replace: "    await handle.datasync();\n", by: "" },
+      { file: "engine/storage/recovery/recover-log.ts", replace: "(file) => file.datasync()", by: "async () => {}" },
       { file: "engine/storage/recovery/recover-log.ts", replace: "if (end !== null) index", by: "index" },
       {
         file: "engine/storage/recovery/recover-log.ts",

@@ -45,10 +45,10 @@ export interface FolderStorageParts {
 export class FolderStorage implements Storage {
   readonly identity: Identity;
   readonly progress: ProgressFile;
+  recovered: RecoveredState;
+  bootstrap: BootstrapRecord | null;
+  stateVersion: number;
   readonly #parts: Omit<FolderStorageParts, "state">;
-  #recovered: RecoveredState;
-  #bootstrap: BootstrapRecord | null;
-  #stateVersion: number;
   /** Settles when the last write of a small file or a snapshot has ended. These writes run one at a time. */
   #writing: Promise<void> = Promise.resolve();
   /** The counters of the log when the last snapshot was started. */
@@ -60,9 +60,9 @@ export class FolderStorage implements Storage {
   constructor({ state, ...parts }: FolderStorageParts) {
     this.#parts = parts;
     this.identity = parts.owner.identity;
-    this.#stateVersion = parts.owner.stateVersion;
-    this.#recovered = state;
-    this.#bootstrap = parts.bootstrap;
+    this.stateVersion = parts.owner.stateVersion;
+    this.recovered = state;
+    this.bootstrap = parts.bootstrap;
     const { records, recordBytes } = parts.log.stats;
     this.#atSnapshot = {
       records: records - parts.aboveSnapshot.records,
@@ -70,42 +70,28 @@ export class FolderStorage implements Storage {
     };
     this.progress = new ProgressFile(parts.fileSystem, parts.folder, parts.progress, () => ({
       ...this.identity,
-      cluster: this.#bootstrap?.cluster ?? null,
+      cluster: this.bootstrap?.cluster ?? null,
       batch: this.#parts.log.syncedBatch,
     }));
   }
 
-  get recovered(): RecoveredState {
-    return this.#recovered;
-  }
-
   forgetEntries(): void {
-    this.#recovered = { ...this.#recovered, entries: [] };
-  }
-
-  get bootstrap(): BootstrapRecord | null {
-    return this.#bootstrap;
+    this.recovered = { ...this.recovered, entries: [] };
   }
 
   saveBootstrap(bootstrap: BootstrapRecord): Promise<void> {
     return this.#inTurn(async () => {
-      await saveBootstrap(this.#parts.fileSystem, this.#parts.folder, this.#bootstrap, bootstrap);
-      this.#bootstrap ??= bootstrap;
+      await saveBootstrap(this.#parts.fileSystem, this.#parts.folder, this.bootstrap, bootstrap);
+      this.bootstrap ??= bootstrap;
     });
   }
 
-  get stateVersion(): number {
-    return this.#stateVersion;
-  }
-
   allowVersion(version: number): Promise<void> {
-    return this.#inTurn(() => this.#allowVersion(version));
-  }
-
-  async #allowVersion(version: number): Promise<void> {
-    if (version <= this.#stateVersion) return;
-    await writeIdentity(this.#parts.fileSystem, this.#parts.folder, { ...this.#parts.owner, stateVersion: version });
-    this.#stateVersion = version;
+    return this.#inTurn(async () => {
+      if (version <= this.stateVersion) return;
+      await writeIdentity(this.#parts.fileSystem, this.#parts.folder, { ...this.#parts.owner, stateVersion: version });
+      this.stateVersion = version;
+    });
   }
 
   append(records: readonly LogRecord[], firstRecord: number): void {
@@ -155,7 +141,7 @@ export class FolderStorage implements Storage {
 
   scrub(): AsyncIterator<number> {
     const documents = [IDENTITY_FILE];
-    if (this.#bootstrap !== null) documents.push(BOOTSTRAP_FILE);
+    if (this.bootstrap !== null) documents.push(BOOTSTRAP_FILE);
     if (this.progress.isSaved) documents.push(PROGRESS_FILE);
     return scrubFolder({ ...this.#parts, memberId: this.identity.id, documents });
   }
@@ -165,8 +151,8 @@ export class FolderStorage implements Storage {
       const { fileSystem, folder, log, snapshots } = this.#parts;
       await this.progress.rewrite();
       // The identity comes last. Alone in an emptied folder, it would look like a member that has never voted.
-      if (this.#bootstrap !== null) await saveBootstrap(fileSystem, folder, null, this.#bootstrap);
-      await writeIdentity(fileSystem, folder, { ...this.#parts.owner, stateVersion: this.#stateVersion });
+      if (this.bootstrap !== null) await saveBootstrap(fileSystem, folder, null, this.bootstrap);
+      await writeIdentity(fileSystem, folder, { ...this.#parts.owner, stateVersion: this.stateVersion });
       for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await fileSystem.makeFolder(join(folder, name));
       await log.renewBlanks();
       this.#snapshotSuspect = snapshots.newest !== null;

@@ -1,6 +1,5 @@
 import { NO_MEMBER_ID } from "../../../paxos/ids.ts";
-import type { Fence } from "./fence-file.ts";
-import { fenceError } from "./fence-file.ts";
+import { type Fence, fenceError } from "./fence-file.ts";
 import { join, LOCK_FILE } from "./folder-layout.ts";
 import { loadBootstrap } from "./bootstrap-file.ts";
 import { readIdentity } from "./identity-file.ts";

@@ -57,10 +57,7 @@ export function segmentName(segment: number): string {
 
 /** The segment numbers among `names`, ascending. */
 export function segmentNumbers(names: readonly string[]): number[] {
-  return names
-    .filter((name) => SEGMENT_PATTERN.test(name))
-    .map((name) => Number.parseInt(name, 10))
-    .sort((a, b) => a - b);
+  return numbersIn(names, SEGMENT_PATTERN);
 }
 
 export function snapshotName(slot: number): string {
@@ -69,8 +66,12 @@ export function snapshotName(slot: number): string {
 
 /** The slots of the snapshots among `names`, ascending. */
 export function snapshotSlots(names: readonly string[]): number[] {
+  return numbersIn(names, SNAPSHOT_PATTERN);
+}
+
+function numbersIn(names: readonly string[], pattern: RegExp): number[] {
   return names
-    .filter((name) => SNAPSHOT_PATTERN.test(name))
+    .filter((name) => pattern.test(name))
     .map((name) => Number.parseInt(name, 10))
     .sort((a, b) => a - b);
 }

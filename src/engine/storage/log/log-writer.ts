@@ -1,12 +1,13 @@
 import type { Timers } from "../../../base/time/clock.ts";
 import { assert } from "../../../base/codec/assert.ts";
 import { ByteWriter } from "../../../base/codec/byte-writer.ts";
-import type { MemberId, Slot } from "../../../paxos/ids.ts";
+import type { Slot } from "../../../paxos/ids.ts";
 import type { LogRecord } from "../../../paxos/records.ts";
 import { type Batch, batchBytes, encodeBatch, type LogPosition } from "./batch-codec.ts";
 import { join, segmentName } from "../folder/folder-layout.ts";
-import type { DurableWriter, FileHandle, FileSystem, StorageListener, WriteDone } from "../interface.ts";
+import type { DurableWriter, FileHandle, StorageListener, WriteDone } from "../interface.ts";
 import type { LogSummary } from "./log-summary.ts";
+import type { LogFolder } from "./read-run.ts";
 import { type EncodedRecords, encodeRecords, RecordQueue } from "./record-queue.ts";
 import { SEGMENT_HEADER_BYTES, writeSegmentHeader } from "./segment-header.ts";
 import { isNoSpace } from "../errors.ts";
@@ -20,11 +21,7 @@ const SCARCE_SHARE = 0.25;
 /** How often to retry a batch for which the disk has no space at all. */
 const SPACE_RETRY_MS = 500;
 
-export interface LogWriterOptions {
-  readonly fileSystem: FileSystem;
-  /** The folder that contains the segments. */
-  readonly folder: string;
-  readonly memberId: MemberId;
+export interface LogWriterOptions extends LogFolder {
   readonly listener: StorageListener;
   readonly timers: Timers;
   readonly segmentBytes: number;
@@ -95,14 +92,7 @@ export class LogWriter {
 
   constructor(options: LogWriterOptions) {
     this.#options = options;
-    const { fileSystem, folder, segmentBytes, timers, listener } = options;
-    this.#allocator = new SegmentAllocator({
-      fileSystem,
-      folder,
-      segmentBytes,
-      timers,
-      onDiskFull: (full) => listener.onDiskFull?.(full),
-    });
+    this.#allocator = new SegmentAllocator({ ...options, onDiskFull: (full) => options.listener.onDiskFull?.(full) });
     this.#disk = options.fileSystem.durableWriter();
     this.#synced = options.synced;
     this.#nextSequence = options.nextSequence;

@@ -3,7 +3,7 @@ import type { MemberId } from "../../../paxos/ids.ts";
 import type { LogRecord } from "../../../paxos/records.ts";
 import { corrupt, decodeOrCorrupt } from "../errors.ts";
 import { join, segmentName } from "../folder/folder-layout.ts";
-import type { FileSystem } from "../interface.ts";
+import type { FileHandle, FileSystem, OpenMode } from "../interface.ts";
 import { type Batch, readBatch } from "./batch-codec.ts";
 import { readRecords } from "./record-codec.ts";
 import { readSegmentHeader, type SegmentHeader } from "./segment-header.ts";
@@ -23,7 +23,7 @@ export interface LogFolder {
  */
 export async function readRun(log: LogFolder, run: SlotRun, maxBytes: number): Promise<Uint8Array[]> {
   const file = join(log.folder, segmentName(run.segment));
-  const bytes = await readPart(log.fileSystem, file, run);
+  const bytes = await withSegment(log, run.segment, "read", (handle) => handle.read(run.offset, run.end - run.offset));
   const newest = new Map<number, Uint8Array>();
   for (let at = 0; at < run.end - run.offset;) {
     const offset = run.offset + at;
@@ -45,10 +45,16 @@ export async function readRun(log: LogFolder, run: SlotRun, maxBytes: number): P
   return values;
 }
 
-async function readPart(fileSystem: FileSystem, file: string, { offset, end }: SlotRun): Promise<Uint8Array> {
-  const handle = await fileSystem.open(file, "read");
+/** Opens the file of a segment for `use`, and closes it afterwards. */
+export async function withSegment<T>(
+  { fileSystem, folder }: LogFolder,
+  segment: number,
+  mode: OpenMode,
+  use: (handle: FileHandle) => Promise<T>,
+): Promise<T> {
+  const handle = await fileSystem.open(join(folder, segmentName(segment)), mode);
   try {
-    return await handle.read(offset, end - offset);
+    return await use(handle);
   } finally {
     await handle.close();
   }

@@ -22,9 +22,6 @@ export function recordBytesBound(record: LogRecord): number {
     : MAX_FIXED_BYTES;
 }
 
-/** Size of the smallest record. */
-const MIN_RECORD_BYTES = 1;
-
 export function writeRecord(writer: ByteWriter, record: LogRecord): void {
   switch (record.type) {
     case "promised":
@@ -73,7 +70,8 @@ export function readRecord(reader: ByteReader): LogRecord {
 
 /** Reads the `count` records that fill the rest of a batch. Throws `DecodeError`. */
 export function readRecords(reader: ByteReader, count: number): LogRecord[] {
-  if (count * MIN_RECORD_BYTES > reader.remaining) throw new DecodeError(`${count} records do not fit into the batch`);
+  // A record has at least one byte.
+  if (count > reader.remaining) throw new DecodeError(`${count} records do not fit into the batch`);
   const records: LogRecord[] = [];
   for (let index = 0; index < count; index++) records.push(readRecord(reader));
   reader.end();

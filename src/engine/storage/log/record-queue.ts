@@ -41,7 +41,7 @@ export class RecordQueue {
    * Removes the oldest records for the next batch: as many as fit into `maxBytes`, but at least one unless the queue is
    * empty. It never takes more than `maxCount`. The encoded bytes are valid until the next call.
    */
-  take(maxBytes: number, maxCount = Infinity): EncodedRecords {
+  take(maxBytes: number, maxCount: number): EncodedRecords {
     let count = 0;
     let bytes = 0;
     for (const record of this.#waiting) {

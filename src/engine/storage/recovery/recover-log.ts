@@ -5,7 +5,7 @@ import { corrupt, reread } from "../errors.ts";
 import { join, segmentName, segmentNumbers } from "../folder/folder-layout.ts";
 import type { LogSize } from "../interface.ts";
 import type { SegmentHeader } from "../log/segment-header.ts";
-import type { LogFolder } from "../log/read-run.ts";
+import { type LogFolder, withSegment } from "../log/read-run.ts";
 import type { LogSummary } from "../log/log-summary.ts";
 import { SegmentIndex } from "../log/segment-index.ts";
 import { RecoveredStateBuilder } from "./recovered-state.ts";
@@ -81,7 +81,7 @@ interface LogScan extends LogFolder {
  */
 export async function recoverLog(log: LogFolder, evidence: LogEvidence): Promise<RecoveredLog> {
   const recovered = await reread(() => readLog(log, evidence, new Map()));
-  for (const { segment } of recovered.segments) await syncSegment(log, segment);
+  for (const { segment } of recovered.segments) await withSegment(log, segment, "write", (file) => file.datasync());
   return recovered;
 }
 
@@ -175,28 +175,16 @@ async function readChain(scan: LogScan, numbers: readonly number[], snapshotSlot
   return { chain: chain.toReversed(), unopened };
 }
 
-async function readSegment(scan: LogScan, segment: number): Promise<SegmentBytes> {
+function readSegment(scan: LogScan, segment: number): Promise<SegmentBytes> {
   const file = join(scan.folder, segmentName(segment));
-  const handle = await scan.fileSystem.open(file, "read");
-  try {
+  return withSegment(scan, segment, "read", async (handle) => {
     const size = await handle.size();
     if (size > scan.memory.length) scan.memory = new Uint8Array(size);
     const bytes = await handle.read(0, size, scan.memory);
     const first = scan.checksums?.get(segment);
     if (first !== undefined && first !== crc32(bytes)) throw corrupt(file, 0, "two reads gave different bytes");
     return { file, segment, bytes };
-  } finally {
-    await handle.close();
-  }
-}
-
-async function syncSegment({ fileSystem, folder }: LogFolder, segment: number): Promise<void> {
-  const handle = await fileSystem.open(join(folder, segmentName(segment)), "write");
-  try {
-    await handle.datasync();
-  } finally {
-    await handle.close();
-  }
+  });
 }
 
 /** Reads all batches of the log in order. The tail is the last valid one. */

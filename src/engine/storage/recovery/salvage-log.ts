@@ -1,8 +1,8 @@
 import type { MemberId } from "../../../paxos/ids.ts";
 import { isDamage } from "../errors.ts";
-import { join, segmentName, segmentNumbers } from "../folder/folder-layout.ts";
+import { segmentNumbers } from "../folder/folder-layout.ts";
 import { readBatch } from "../log/batch-codec.ts";
-import { contentsOf, type LogFolder } from "../log/read-run.ts";
+import { contentsOf, type LogFolder, withSegment } from "../log/read-run.ts";
 import { SECTOR_BYTES } from "../log/sector.ts";
 import type { FileHandle } from "../interface.ts";
 import { LogSummary } from "../log/log-summary.ts";
@@ -27,7 +27,7 @@ export async function salvageLog(log: LogFolder): Promise<SalvagedLog> {
   const entries: SegmentEntry[] = [];
   let [heldSlot, snapshotSlot, firstSequence] = [0, 0, Infinity];
   for (const segment of segmentNumbers(await log.fileSystem.list(log.folder).catch(orElse([]))).toReversed()) {
-    const bytes = await readSegment(log, segment).catch(orElse(new Uint8Array(0)));
+    const bytes = await withSegment(log, segment, "read", readWhole).catch(orElse(new Uint8Array(0)));
     const index = new SegmentIndex(segment);
     // A batch that was written again replaces its earlier attempt, which may have had other records.
     const replacedFrom = firstSequence;
@@ -54,14 +54,9 @@ function* validBatches(bytes: Uint8Array, memberId: MemberId, segment: number) {
   }
 }
 
-async function readSegment({ fileSystem, folder }: LogFolder, segment: number): Promise<Uint8Array> {
-  const file = await fileSystem.open(join(folder, segmentName(segment)), "read");
-  try {
-    const size = await file.size();
-    return await file.read(0, size).catch(() => readGoodPages(file, size));
-  } finally {
-    await file.close();
-  }
+async function readWhole(file: FileHandle): Promise<Uint8Array> {
+  const size = await file.size();
+  return file.read(0, size).catch(() => readGoodPages(file, size));
 }
 
 /** Pages that the disk cannot read become zeros. */

@@ -16,12 +16,12 @@ import { SealedChunks } from "./sealed-chunks.ts";
 /** A snapshot is synced in parts of this size, so that no sync of the log waits behind all of it. */
 const SYNC_BYTES = 8 * 1024 * 1024;
 
-/** Streams the state of a snapshot to `file`, with a few chunks in memory at a time. Returns the size of the state. */
+/** Streams the state of a snapshot to `file`, with a few chunks in memory at a time. */
 export async function writeSnapshotFile(
   file: FileHandle,
   handle: SnapshotHandle,
   state: AsyncIterable<Uint8Array>,
-): Promise<number> {
+): Promise<void> {
   const headerBytes = encodeSnapshotHeader({ handle, size: 0 }).length;
   const chunks = new SealedChunks(handle.slot);
   let position = headerBytes;
@@ -44,7 +44,6 @@ export async function writeSnapshotFile(
   chunks.end();
   await flush();
   await file.write(encodeSnapshotHeader({ handle, size: chunks.stateBytes }), 0);
-  return chunks.stateBytes;
 }
 
 /** An open snapshot file with a reference count: the last holder to release it closes the file. */

@@ -109,11 +109,6 @@ function readBody(body: ByteReader): SnapshotHeader {
   return { handle: { ...handle, epochs: readEpochs(body) }, size };
 }
 
-/** The position of chunk `index` in the file. */
-function chunkOffset(headerBytes: number, index: number): number {
-  return headerBytes + index * (CHUNK_BYTES + CHECKSUM_BYTES);
-}
-
 /**
  * Reads and checks the chunks from `index` up to `end` (exclusive), but at most `CHUNKS_PER_READ` of them. May use
  * `memory` as the read buffer. Throws `SYNOD_ERR_CORRUPT`.
@@ -125,7 +120,7 @@ export async function readChunks(
   [index, end]: readonly [number, number],
   memory: Uint8Array,
 ): Promise<Uint8Array[]> {
-  const offset = chunkOffset(headerBytes, index);
+  const offset = headerBytes + index * SEALED_CHUNK_BYTES;
   const count = Math.min(end - index, CHUNKS_PER_READ.value);
   const bytes = await file.read(offset, count * SEALED_CHUNK_BYTES, memory);
   return Array.from({ length: count }, (_, place) => {

@@ -46,7 +46,7 @@ export class SnapshotStore {
       await replaceFile(
         this.#fileSystem,
         path,
-        async (file) => void (await writeSnapshotFile(file, handle, state)),
+        (file) => writeSnapshotFile(file, handle, state),
         async (temporary) => {
           verified = await SnapshotFile.open(this.#fileSystem, temporary, handle.slot);
         },
