@@ -47,7 +47,6 @@ export interface ConnectionOptions {
  * to.
  */
 export class Connection {
-  readonly createdAtMs: number;
   readonly dialledByUs: boolean;
   readonly #ws: WebSocket;
   readonly #socket: Socket;
@@ -57,7 +56,7 @@ export class Connection {
   readonly #queue: SendQueue;
   readonly #window: BulkWindow;
   readonly #assembler: MessageAssembler;
-  readonly #clock: ConnectionOptions["clock"];
+  readonly #clock: Timers;
   /** Cancels the timeout of the handshake, or later that of a probe. */
   #cancelTimeout: Cancel;
   readonly #proof: LinkProof | null;
@@ -74,7 +73,6 @@ export class Connection {
 
   constructor(options: ConnectionOptions) {
     const { ws, socket, limits } = options;
-    this.createdAtMs = options.clock.nowMs();
     this.dialledByUs = options.dialledByUs;
     this.#ws = ws;
     this.#socket = socket;

@@ -170,16 +170,10 @@ class Fifo<T> {
     return this.#items[this.#head];
   }
 
-  shift(): T | undefined {
-    if (this.length === 0) return undefined;
-    const item = this.#items[this.#head];
+  /** Drops the item that `peek` has returned. */
+  shift(): void {
     this.#items[this.#head] = undefined;
     this.#head += 1;
-    this.#compact();
-    return item;
-  }
-
-  #compact(): void {
     if (this.#head === this.#items.length) {
       this.#items = [];
       this.#head = 0;

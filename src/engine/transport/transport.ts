@@ -380,16 +380,13 @@ export class Transport {
   drop(memberId: MemberId, reason: string): void {
     const peer = this.#peers.get(memberId);
     if (peer === undefined || peer.link === null) return;
-    const { connection } = peer.link;
-    this.#connections.delete(connection);
-    connection.close(CLOSE.malformed, reason);
+    this.#drop(peer.link.connection, reason, CLOSE.malformed);
     this.#onLinkEnded(peer, reason);
   }
 
   #refuse(connection: Connection, dialled: Peer | null, verdict: Rejection): void {
     const address = connection.remoteAddress;
-    this.#connections.delete(connection);
-    connection.close(verdict.code, verdict.message);
+    this.#drop(connection, verdict.message, verdict.code);
     if (dialled !== null) {
       dialled.greeting = null;
       dialled.refused = verdict.message;
@@ -441,8 +438,7 @@ export class Transport {
   #replaceLink(peer: Peer): void {
     if (peer.link === null) return;
     const reason = "the peer made a new link";
-    this.#connections.delete(peer.link.connection);
-    peer.link.connection.close(CLOSE.replaced, reason);
+    this.#drop(peer.link.connection, reason, CLOSE.replaced);
     this.#linkDown(peer, reason);
   }
 
