@@ -1,8 +1,7 @@
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { StateMachine } from "../state-machine.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
-import { END, readEnd, readPosition } from "./snapshot-format.ts";
-import { SnapshotRecords } from "./snapshot-records.ts";
+import { END, readEnd, readPosition, SnapshotRecords } from "./snapshot-format.ts";
 import type { StateTable } from "./state-table.ts";
 
 /**

@@ -7,7 +7,7 @@ import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import type { Result, ResultRules } from "../state-machine.ts";
 import type { SessionToken } from "./commands.ts";
-import { numberMap, type OrderedMap } from "./ordered-map.ts";
+import { numberMap } from "./ordered-map.ts";
 import { answerRepetition, partsOf, RESULT_PART_BYTES } from "./recorded-result.ts";
 import { isForgotten } from "./results.ts";
 import { mayUse, type Sender } from "./sender.ts";
@@ -38,7 +38,7 @@ export class SessionTable<R extends Result> implements StateTable {
   readonly #rules: ResultRules<R>;
   readonly #byId = new Map<number, Session<R>>();
   /** The same sessions in a map with an O(1) copy, for `freeze`. */
-  readonly #ordered: OrderedMap<number, Session<R>>;
+  readonly #ordered = numberMap<Session<R>>();
   readonly #order = new UseOrder<R>();
   #epoch = 0;
   #nextSession = 1;
@@ -57,7 +57,6 @@ export class SessionTable<R extends Result> implements StateTable {
     assert(limits.maxSessionResults >= limits.sessionWindow, "the limit for all sessions allows one full session");
     this.#limits = limits;
     this.#rules = rules;
-    this.#ordered = numberMap();
   }
 
   get size(): number {
@@ -174,7 +173,7 @@ export class SessionTable<R extends Result> implements StateTable {
     assert(this.#sequence > session.acknowledged, "a session keeps no result that was acknowledged");
     const recorded = { low, high, result };
     session.record(this.#sequence, recorded);
-    this.#addParts(session, partsOf(this.#rules, recorded));
+    this.#partsOf.add(session.owner, partsOf(this.#rules, recorded));
   }
 
   expire(logTimeMs: number): void {
@@ -210,7 +209,7 @@ export class SessionTable<R extends Result> implements StateTable {
     const session = Session.read(this.#rules, reader);
     this.#add(session);
     this.#sessionsOf.add(session.owner, 1);
-    this.#addParts(session, session.parts);
+    this.#partsOf.add(session.owner, session.parts);
   }
 
   /** Records arrive sorted by session id, so the LRU order can be rebuilt only after the last one. */
@@ -244,15 +243,11 @@ export class SessionTable<R extends Result> implements StateTable {
   #acknowledge(session: Session<R>, acknowledged: number): void {
     const before = session.parts;
     session.acknowledge(acknowledged);
-    this.#addParts(session, session.parts - before);
+    this.#partsOf.add(session.owner, session.parts - before);
   }
 
   #isIdle(session: Session<R>, logTimeMs: number): boolean {
     return logTimeMs - session.lastUseMs > this.#limits.sessionIdleMs;
-  }
-
-  #addParts({ owner }: Session<R>, change: number): void {
-    this.#partsOf.add(owner, change);
   }
 
   /**
@@ -273,6 +268,6 @@ export class SessionTable<R extends Result> implements StateTable {
     this.#byId.delete(session.id);
     this.#ordered.delete(session.id);
     this.#sessionsOf.add(session.owner, -1);
-    this.#addParts(session, -session.parts);
+    this.#partsOf.add(session.owner, -session.parts);
   }
 }

@@ -1,7 +1,6 @@
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { MachineIdentity } from "../state-machine.ts";
-import { readPosition, type StatePosition } from "./snapshot-format.ts";
-import { SnapshotRecords } from "./snapshot-records.ts";
+import { readPosition, SnapshotRecords, type StatePosition } from "./snapshot-format.ts";
 
 /**
  * Checks an incoming snapshot before it replaces anything: this release must support its format, and its first and last

@@ -1,5 +1,6 @@
 import { DecodeError, type ByteReader } from "../../base/codec/byte-reader.ts";
-import type { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { PendingBytes } from "../../base/codec/pending-bytes.ts";
 import type { MachineIdentity } from "../state-machine.ts";
 import { toStampMs } from "./commands.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";
@@ -21,7 +22,7 @@ const MAGIC = 0x534e5953;
 /**
  * The maximum record size, so that a corrupt length cannot make a reader wait forever or allocate unbounded memory.
  */
-export const MAX_RECORD_BYTES = 2 * 1024 * 1024;
+const MAX_RECORD_BYTES = 2 * 1024 * 1024;
 
 /** The last applied slot, and the state's metadata at that slot. */
 export interface StatePosition {
@@ -34,17 +35,15 @@ export interface StatePosition {
   readonly checksum: number;
 }
 
-/** `scratch` holds the record until its length is known. */
 export function writeHeader(
   writer: ByteWriter,
-  scratch: ByteWriter,
   { slot, version, logTimeMs, timeBallot, loggedAtMs, checksum }: StatePosition,
   tables: readonly FrozenTable[],
 ): void {
-  scratch.reset().u8(HEADER).u32(MAGIC).u32(version).u53(slot).u53(logTimeMs).u32(checksum);
-  scratch.bytes(timeBallot).u53(loggedAtMs);
-  for (const table of tables) table.writeCounters?.(scratch);
-  writer.bytes(scratch.view());
+  const record = new ByteWriter().u8(HEADER).u32(MAGIC).u32(version).u53(slot).u53(logTimeMs).u32(checksum);
+  record.bytes(timeBallot).u53(loggedAtMs);
+  for (const table of tables) table.writeCounters?.(record);
+  writer.bytes(record.view());
 }
 
 /** Reads a header record, starting after the kind byte and stopping before the table counters. */
@@ -66,4 +65,41 @@ export function writeEnd(writer: ByteWriter, tables: readonly FrozenTable[]): vo
 export function readEnd(reader: ByteReader, tables: readonly StateTable[]): void {
   const complete = tables.map(({ size }) => reader.u53() === size);
   if (complete.includes(false)) throw new DecodeError("records are missing from the snapshot");
+}
+
+/** Gets one record at a time, and must not keep a view of it. */
+type Take = (record: Uint8Array, isHeader: boolean) => void;
+
+/** Splits the bytes of a snapshot, which may come in pieces of any size, into its records. */
+export class SnapshotRecords {
+  readonly #pending = new PendingBytes();
+  readonly #take: Take;
+  #begun = false;
+  #ended = false;
+
+  constructor(take: Take) {
+    this.#take = take;
+  }
+
+  /** Throws `DecodeError` unless all bytes were pushed. */
+  finish(): void {
+    if (!this.#ended || this.#pending.length > 0) throw new DecodeError("the snapshot is incomplete");
+  }
+
+  /** Consumes the next chunk without keeping a reference to it. Throws `DecodeError`. */
+  push(bytes: Uint8Array): void {
+    this.#pending.push(bytes);
+    while (this.#pending.length >= 4) {
+      const length = this.#pending.peekU32();
+      if (length > MAX_RECORD_BYTES) throw new DecodeError(`a record of ${length} bytes is above the limit`);
+      if (this.#pending.length < 4 + length) return;
+      this.#pending.skip(4);
+      const record = this.#pending.take(length);
+      if (this.#ended) throw new DecodeError("there are bytes after the snapshot's end");
+      if (!this.#begun && record[0] !== HEADER) throw new DecodeError("the snapshot has no header");
+      this.#take(record, !this.#begun);
+      this.#begun = true;
+      this.#ended = record[0] === END;
+    }
+  }
 }

@@ -39,7 +39,7 @@ export class StateSnapshot {
    */
   *chunks(lend = false): Generator<Uint8Array, void, undefined> {
     const writer = new ByteWriter();
-    writeHeader(writer, new ByteWriter(), this.#position, this.#tables);
+    writeHeader(writer, this.#position, this.#tables);
     for (const table of this.#tables) {
       const records = table.writeRecords(writer);
       while (records.next().done !== true) {
