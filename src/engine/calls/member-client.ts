@@ -8,6 +8,7 @@ import type {
   ClientLoad,
   MemberIdentity,
   Members,
+  MemberStatus,
   OpenWatches,
   PeerAddress,
   Status,
@@ -43,17 +44,11 @@ export interface BootstrapBody {
   readonly cluster: string;
   readonly origin: Origin;
   readonly configuration: {
-    readonly voters: readonly MemberBody[];
-    readonly learners: readonly MemberBody[];
+    readonly voters: readonly MemberStatus[];
+    readonly learners: readonly MemberStatus[];
     readonly removed: readonly string[];
   };
   readonly configurationSlot: number;
-}
-
-interface MemberBody {
-  readonly id: string;
-  readonly name: string;
-  readonly address: string;
 }
 
 /**
@@ -111,7 +106,7 @@ export class MemberClient {
   ): Promise<void> {
     const { voters, learners, removed } = configuration;
     const members = { voters: voters.map(memberBody), learners: learners.map(memberBody), removed };
-    await this.#write("POST", "/v1/bootstrap", {
+    await this.#send("POST", "/v1/bootstrap", {
       memberId,
       bootstrap: { cluster, origin, configuration: members, configurationSlot },
     });
@@ -120,7 +115,7 @@ export class MemberClient {
   /** Tells the member where its peers are. Returns those that it cannot reach there. */
   async probePeers(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]> {
     const body = { peers: peers.map(({ id, address }) => ({ id, address })) };
-    const answer = await this.#write("POST", "/v1/peers", body);
+    const answer = await this.#send("POST", "/v1/peers", body);
     return parse<{ unreachable: readonly UnreachablePeer[] }>(this.#url, answer).unreachable;
   }
 
@@ -129,17 +124,17 @@ export class MemberClient {
     memberId: string,
     { discardFork, force }: ResetOptions = {},
   ): Promise<{ readonly name: string; readonly reset: string }> {
-    return parse(this.#url, await this.#write("POST", "/v1/reset", { memberId, discardFork, force }));
+    return parse(this.#url, await this.#send("POST", "/v1/reset", { memberId, discardFork, force }));
   }
 
   async clearForks(): Promise<NonNullable<Status["forks"]>> {
-    return parse<{ cleared: NonNullable<Status["forks"]> }>(this.#url, await this.#write("POST", "/v1/forks/clear", {}))
+    return parse<{ cleared: NonNullable<Status["forks"]> }>(this.#url, await this.#send("POST", "/v1/forks/clear", {}))
       .cleared;
   }
 
   /** Makes the cluster stop expecting an archiver. One that still runs undoes this. */
   async forgetArchive(): Promise<void> {
-    await this.#write("DELETE", "/v1/archive");
+    await this.#send("DELETE", "/v1/archive");
   }
 
   /** Adds the new member at `address` as a learner; `added` is its id. */
@@ -170,7 +165,7 @@ export class MemberClient {
   }
 
   async #read<T>(path: string): Promise<T> {
-    return parse(this.#url, await send({ method: "GET", url: new URL(path, this.#url), ...this.#limits() }));
+    return parse(this.#url, await this.#send("GET", path));
   }
 
   /**
@@ -179,22 +174,18 @@ export class MemberClient {
    */
   async #change<T extends Members>(method: "POST" | "DELETE", path: string, body?: object): Promise<T> {
     try {
-      return parse(this.#url, await this.#write(method, path, body));
+      return parse(this.#url, await this.#send(method, path, body));
     } catch (error) {
       if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_OUTCOME_UNKNOWN") throw error;
       throw new SynodError("SYNOD_ERR_CHANGE_UNKNOWN", `${error.message} Try again: a change is never made twice.`);
     }
   }
 
-  #write(method: "POST" | "DELETE", path: string, body?: object): Promise<Answer> {
+  #send(method: Call["method"], path: string, body?: object): Promise<Answer> {
+    const { timeoutMs, signal, keys, fetch = defaultFetch(keys) } = this.#options;
     const url = new URL(path, this.#url);
     const json = body && { body: Buffer.from(JSON.stringify(body)), headers: { "content-type": "application/json" } };
-    return send({ method, url, ...json, ...this.#limits() });
-  }
-
-  #limits(): Pick<Call, "timeoutMs" | "signal" | "fetch"> {
-    const { timeoutMs, signal, keys, fetch = defaultFetch(keys) } = this.#options;
-    return { timeoutMs, signal, fetch };
+    return send({ method, url, ...json, timeoutMs, signal, fetch });
   }
 }
 
@@ -208,7 +199,7 @@ export function fetchStatus(
 }
 
 /** Members refuse unknown fields, and the caller's object can have more than its type shows. */
-function memberBody({ id, name, address }: MemberBody): MemberBody {
+function memberBody({ id, name, address }: MemberStatus): MemberStatus {
   return { id, name, address };
 }
 

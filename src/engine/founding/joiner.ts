@@ -13,8 +13,7 @@ import {
   type Survey,
   votersOf,
 } from "./founding.ts";
-import { describeMismatch } from "./mismatch.ts";
-import { formatPeers, type Peer } from "./peer-list.ts";
+import { describeMismatch, formatPeers, type Peer } from "./peer-list.ts";
 import { lastHeard, planReplacement } from "./replacement.ts";
 import { beginCluster } from "../cluster/begin-cluster.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";

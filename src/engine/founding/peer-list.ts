@@ -2,7 +2,8 @@ import { isIP } from "node:net";
 import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../base/limits.ts";
 import { isDialable, parseListen } from "../../net/host-port.ts";
-import { isMemberName } from "../../paxos/ids.ts";
+import { allMembers, type Configuration, isMember } from "../../paxos/configuration.ts";
+import { isMemberName, type MemberId } from "../../paxos/ids.ts";
 
 export interface Peer {
   readonly name: string;
@@ -44,4 +45,26 @@ export function defaultListen({ address }: Peer): string {
   const { host, port } = parseListen(address);
   if (isIP(host) !== 0) return address;
   return host === "localhost" ? `127.0.0.1:${port}` : `[::]:${port}`;
+}
+
+/**
+ * Says how a member's list differs from the cluster in its folder, or returns null. A member with data ignores its
+ * list. It cannot refuse to run, because the two also differ during a recovery or a change of members.
+ */
+export function describeMismatch(self: MemberId, peers: readonly Peer[], configuration: Configuration): string | null {
+  if (!isMember(configuration, self))
+    return `The cluster has removed or replaced the member in this folder. To empty the folder, run this with its endpoint: synod member reset ${self}`;
+  const members = allMembers(configuration);
+  const strangers = without(peers, members);
+  const unlisted = without(members, peers);
+  const sentences: string[] = [];
+  if (strangers.length > 0)
+    sentences.push(`Its cluster lacks the listed ${formatPeers(strangers)}. Check that no second cluster runs there.`);
+  if (unlisted.length > 0)
+    sentences.push(`Its list lacks ${formatPeers(unlisted)}. With an empty folder, it would not look for data there.`);
+  return sentences.length === 0 ? null : sentences.join(" ");
+}
+
+function without(all: readonly Peer[], some: readonly Peer[]): Peer[] {
+  return all.filter((peer) => !some.some(({ name, address }) => name === peer.name && address === peer.address));
 }

@@ -11,11 +11,8 @@ export async function findUnreachable(
   fetch: Fetch,
   peers: readonly PeerAddress[],
 ): Promise<readonly UnreachablePeer[]> {
-  const problems = await Promise.all(peers.map((peer) => findProblem(fetch, peer)));
-  return peers.flatMap((peer, index) => {
-    const problem = problems[index] ?? null;
-    return problem === null ? [] : [{ ...peer, problem }];
-  });
+  const probed = await Promise.all(peers.map(async (peer) => ({ ...peer, problem: await findProblem(fetch, peer) })));
+  return probed.filter((peer): peer is UnreachablePeer => peer.problem !== null);
 }
 
 async function findProblem(fetch: Fetch, { id, address }: PeerAddress): Promise<string | null> {
