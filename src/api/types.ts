@@ -12,7 +12,7 @@ export type {
   LinkState,
   MemberEntry,
   MemberIdentity,
-  MemberStatus,
+  ConfiguredMember,
   Members,
   NamedBallot,
   OpenWatches,

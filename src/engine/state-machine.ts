@@ -35,7 +35,7 @@ export interface StateMachine<S = unknown, R extends Result = Result> extends Ma
 export interface CommandRules {
   /** Whether it can make the state larger. It is then refused while disks or memory are full (rule 15, full disk). */
   grows(command: Uint8Array): boolean;
-  /** Whether it may be sent again when its outcome is unknown (rule 22, exactly once). */
+  /** Whether it may be sent again after an unknown outcome, like one in a session (rule 22, exactly once). */
   isSafeToRetry(command: Uint8Array): boolean;
   /** Whether the leader must set log time right before it. Other commands may see a time that is 250 ms old. */
   needsLogTime?(command: Uint8Array): boolean;

@@ -86,7 +86,7 @@ export class Learner {
     const value = decodeControlValue(bytes);
     if (value?.kind === "barrier") {
       this.#leaderBallot = maxBallot(this.#leaderBallot, value.ballot);
-      this.#proposals.abandonSuperseded(value.ballot, slot);
+      this.#proposals.abandonAboveBarrier(value.ballot, slot);
     } else if (value?.kind === "configuration") {
       this.#configure(slot, value.configuration);
     }
@@ -129,7 +129,7 @@ export class Learner {
     this.catchUp.snapshotInstalled();
     this.#proposals.abandonThrough(handle.slot);
     // If the snapshot contains a later leader's barrier, this member will never see that entry itself.
-    this.#proposals.abandonSuperseded(handle.leaderBallot, handle.slot);
+    this.#proposals.abandonAboveBarrier(handle.leaderBallot, handle.slot);
   }
 
   assertInvariants(): void {

@@ -51,7 +51,7 @@ export class Proposals {
   }
 
   /** The barrier of a later leader is chosen at `slot`. Older proposals above it may or may not survive. */
-  abandonSuperseded(ballot: Ballot, slot: Slot): void {
+  abandonAboveBarrier(ballot: Ballot, slot: Slot): void {
     for (const [at, pending] of this.#pending) {
       if (at > slot && compareBallots(pending.origin, ballot) < 0) this.#abandon(at, pending);
     }

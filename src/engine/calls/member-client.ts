@@ -8,7 +8,7 @@ import type {
   ClientLoad,
   MemberIdentity,
   Members,
-  MemberStatus,
+  ConfiguredMember,
   OpenWatches,
   PeerAddress,
   Status,
@@ -44,8 +44,8 @@ export interface BootstrapBody {
   readonly cluster: string;
   readonly origin: Origin;
   readonly configuration: {
-    readonly voters: readonly MemberStatus[];
-    readonly learners: readonly MemberStatus[];
+    readonly voters: readonly ConfiguredMember[];
+    readonly learners: readonly ConfiguredMember[];
     readonly removed: readonly string[];
   };
   readonly configurationSlot: number;
@@ -199,7 +199,7 @@ export function fetchStatus(
 }
 
 /** Members refuse unknown fields, and the caller's object can have more than its type shows. */
-function memberBody({ id, name, address }: MemberStatus): MemberStatus {
+function memberBody({ id, name, address }: ConfiguredMember): ConfiguredMember {
   return { id, name, address };
 }
 

@@ -1,7 +1,7 @@
 import { memberId, slot } from "../../paxos/ids.ts";
 import { foundedAt, MAX_ANCESTORS, type Origin } from "../storage/folder/origin.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import type { MemberStatus } from "./types.ts";
+import type { ConfiguredMember } from "./types.ts";
 
 /** The state that a cluster begins from. */
 export interface Inheritance extends Pick<Origin, "how" | "revision" | "archive"> {
@@ -11,7 +11,7 @@ export interface Inheritance extends Pick<Origin, "how" | "revision" | "archive"
 export interface Beginning {
   /** A new, random id. */
   readonly cluster: string;
-  readonly voters: readonly MemberStatus[];
+  readonly voters: readonly ConfiguredMember[];
   /** Milliseconds since 1970. */
   readonly nowMs: number;
   /** Without it, the cluster begins from nothing. */
@@ -30,7 +30,7 @@ function inherit({ predecessor, ...from }: Inheritance): Partial<Origin> {
 }
 
 /** The record of a cluster's first voters. Those that lack it build it from the status of one that has it. */
-export function firstRecord(cluster: string, founders: readonly MemberStatus[], origin: Origin): BootstrapRecord {
+export function firstRecord(cluster: string, founders: readonly ConfiguredMember[], origin: Origin): BootstrapRecord {
   const voters = founders.map(({ id, name, address }) => ({ id: memberId(id), name, address }));
   return { cluster, origin, configuration: { voters, learners: [], removed: [] }, configurationSlot: slot(0) };
 }

@@ -12,14 +12,14 @@ export type { Role };
 export type LinkState = "up" | "dialing" | "down";
 
 /** A member of the configuration. */
-export interface MemberStatus {
+export interface ConfiguredMember {
   readonly name: string;
   readonly id: string;
   readonly address: string;
 }
 
 /** Another member, as this one sees it. */
-export interface PeerStatus extends MemberStatus {
+export interface PeerStatus extends ConfiguredMember {
   readonly link: LinkState;
   /** The peer's clock minus this member's, in milliseconds. Set only if they differ by over a minute. */
   readonly clockSkewMs?: number;
@@ -141,7 +141,7 @@ export interface FoundingStatus {
   /** The ids of all listed members, if it has just found them all empty. */
   readonly seenEmpty: readonly string[];
   /** The first voters of its cluster, if it is one of them. */
-  readonly founders: readonly MemberStatus[];
+  readonly founders: readonly ConfiguredMember[];
 }
 
 /** The status of a member: the JSON of `GET /v1/status`. */
@@ -166,7 +166,10 @@ export interface Status {
   /** Null while a restarted member restores its snapshot and replays its log. Only the store has revisions. */
   readonly revision: number | null;
   readonly health: Health;
-  readonly configuration: { readonly voters: readonly MemberStatus[]; readonly learners: readonly MemberStatus[] };
+  readonly configuration: {
+    readonly voters: readonly ConfiguredMember[];
+    readonly learners: readonly ConfiguredMember[];
+  };
   readonly peers: readonly PeerStatus[];
   /**
    * Why the member has fenced itself, or null. A restart can clear a `disk` or `usurper` fence. A member that is

@@ -1,4 +1,4 @@
-import type { MemberStatus, Status } from "../cluster/types.ts";
+import type { ConfiguredMember, Status } from "../cluster/types.ts";
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
 import { isMemberId, type MemberId } from "../../paxos/ids.ts";
@@ -50,7 +50,7 @@ export function recordNaming(self: MemberId, answers: readonly Answer[]): Bootst
   return null;
 }
 
-export function votersOf(answers: readonly Answer[]): MemberStatus[] {
+export function votersOf(answers: readonly Answer[]): ConfiguredMember[] {
   return answers.map(({ name, address, report }) => ({ id: report.id, name, address }));
 }
 

@@ -58,7 +58,7 @@ export class Components {
     this.repair = new Repair(context, this.snapshots, this.health, status);
     this.scrubber = new Scrubber(context, this.repair);
     this.space = new SpaceGuard(context, this.snapshots.taker);
-    this.admission = new WriteAdmission(context, this.space, this.memory);
+    this.admission = new WriteAdmission(context, this.snapshots.taker, this.memory);
     this.writes = new WriteRouter(context, this.admission, this.space);
     this.forks = new ForkGuard(context, this.admission, {
       open: (peer) => this.#open(peer),
@@ -84,7 +84,7 @@ export class Components {
   #followStatus(entered: Condition | null, restartMayHelp: boolean): void {
     const { status, core, listeners, parts } = this.#context;
     const { refusal, fence } = status;
-    // The core of a member that stops gets no more inputs at all.
+    // The core's input `diverged` says whether a voter may lead. The core of a member that stops gets no more inputs.
     if (!status.has("stopping"))
       core.step(status.votes ? { type: "diverged", diverged: !status.mayLead } : { type: "fenced" });
     if (!status.mayLead) this.#context.schedule();

@@ -30,7 +30,6 @@ import { Sweeper } from "./sweeper.ts";
 import { Ticker } from "./ticker.ts";
 import type { WriteDone } from "./writes/write.ts";
 import type { MemberRequest, MembersView, MemberAnswer } from "./peers/member-request-codec.ts";
-import type { Boot } from "./peers/history-report.ts";
 
 /** How many messages may wait for a disk that does not respond. Further ones are dropped, as if they had been lost. */
 const MAX_STALLED_MESSAGES = bound("stalledMessages", 16);
@@ -53,7 +52,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   };
   readonly core: Pick<
     PaxosCore,
-    "status" | "ballot" | "configuration" | "leader" | "isTransferring" | "peers" | "timeouts"
+    "status" | "ballot" | "configuration" | "leader" | "isTransferring" | "peers" | "timeouts" | "electionTimeoutMs"
   >;
   readonly applier: Pick<Applier, "midEntry" | "leaderChanges" | "positions" | "freeing">;
   readonly memory: Pick<MemoryQuota, "own" | "counted" | "full" | "exhausted" | "smallestQuota">;
@@ -181,7 +180,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     if (effects.events.some(({ type }) => type === "leaderChanged")) {
       this.#probeFormerLeaders();
       health.leaderChanged();
-      writes.leaderChanged();
+      writes.forgetRefusals();
     }
     this.#publish(effects.events);
     // Run another turn: writes that were definitely not executed go to the next leader, if there is one by then.
@@ -384,10 +383,6 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return [...this.#components.forks.forks, ...(this.#components.states?.alarms ?? [])];
   }
 
-  get boots(): readonly Boot[] {
-    return this.#components.forks.boots;
-  }
-
   get leads(): boolean {
     return this.#context.core.leads;
   }
@@ -430,24 +425,15 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#context.waitMs(wait);
   }
 
-  /** This member's own sync time, and its two main timeouts in force. */
-  get timings(): { readonly syncMs: number; readonly electionTimeoutMs: number; readonly diskStallMs: number } {
-    const { core } = this.#context;
-    const { syncMs, diskStallMs } = core.timeouts;
-    return { syncMs, electionTimeoutMs: Math.round(core.electionTimeoutMs), diskStallMs: Math.round(diskStallMs) };
-  }
-
   /** The length of each bounded queue, by its name in the metrics. */
   queues() {
-    const { held, waiting } = this.#components.admission.sizes;
-    const { batches, proposals } = this.#components.writes.inFlight;
+    const { admission, writes, reads, membership } = this.#components;
     return {
-      writes: held,
-      writesWaiting: waiting,
-      writeBatches: batches,
-      proposals,
-      reads: this.#components.reads.held,
-      memberRequests: this.#components.membership.held,
+      writes: admission.sizes.held,
+      writesWaiting: admission.sizes.waiting,
+      ...writes.inFlight,
+      reads: reads.held,
+      memberRequests: membership.held,
       apply: this.#context.applier.waiting,
       heldMessages: this.#held.size,
     };

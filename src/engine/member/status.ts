@@ -7,8 +7,8 @@ import { type Fence, fenceError, isDisposable } from "../storage/folder/fence-fi
 interface Consequences {
   /** Whether the core may vote and lead. It has its own rules besides: a leader with a stalled disk steps down. */
   readonly votes: boolean;
-  readonly leads: boolean;
-  /** The member serves clients only if this is null. Otherwise it is the error for each read, write and watch. */
+  readonly mayLead: boolean;
+  /** The member serves clients only if this is null. Otherwise it is the error for their reads, writes and watches. */
   readonly refusal: ErrorCode | null;
   /** The answer to a liveness probe. */
   readonly live: boolean;
@@ -17,19 +17,19 @@ interface Consequences {
 }
 
 /**
- * What follows from each condition of a member (rule 9a, health). `MemberStatus` says what they mean. If several hold,
- * the first one names the refusal. It also names the problem, unless a later one makes the member not live.
+ * The consequences of each condition of a member (rule 9a, health). `MemberStatus` says what they mean. If several
+ * hold, the first one names the refusal. It also names the problem, unless a later one makes the member not live.
  */
 const CONDITIONS = {
-  stopping: { votes: false, leads: false, refusal: "SYNOD_ERR_STOPPING", live: false, problem: "stopping" },
-  fenced: { votes: false, leads: false, refusal: "SYNOD_ERR_FENCED", live: false, problem: "fenced" },
-  removed: { votes: true, leads: true, refusal: "SYNOD_ERR_LEFT", live: true, problem: "removed" },
-  forked: { votes: true, leads: true, refusal: "SYNOD_ERR_FORKED", live: false, problem: "forked" },
-  diverged: { votes: true, leads: false, refusal: "SYNOD_ERR_DIVERGED", live: true, problem: "diverged" },
-  maybeDiverged: { votes: true, leads: true, refusal: "SYNOD_ERR_DIVERGED", live: true, problem: "diverged" },
-  loading: { votes: true, leads: true, refusal: "SYNOD_ERR_STARTING", live: true, problem: "loading" },
-  diskStalled: { votes: true, leads: true, refusal: "SYNOD_ERR_DISK_STALLED", live: false, problem: "diskStalled" },
-  hashUnchecked: { votes: true, leads: true, refusal: null, live: true, problem: null },
+  stopping: { votes: false, mayLead: false, refusal: "SYNOD_ERR_STOPPING", live: false, problem: "stopping" },
+  fenced: { votes: false, mayLead: false, refusal: "SYNOD_ERR_FENCED", live: false, problem: "fenced" },
+  removed: { votes: true, mayLead: true, refusal: "SYNOD_ERR_LEFT", live: true, problem: "removed" },
+  forked: { votes: true, mayLead: true, refusal: "SYNOD_ERR_FORKED", live: false, problem: "forked" },
+  diverged: { votes: true, mayLead: false, refusal: "SYNOD_ERR_DIVERGED", live: true, problem: "diverged" },
+  maybeDiverged: { votes: true, mayLead: true, refusal: "SYNOD_ERR_DIVERGED", live: true, problem: "diverged" },
+  loading: { votes: true, mayLead: true, refusal: "SYNOD_ERR_STARTING", live: true, problem: "loading" },
+  diskStalled: { votes: true, mayLead: true, refusal: "SYNOD_ERR_DISK_STALLED", live: false, problem: "diskStalled" },
+  hashUnchecked: { votes: true, mayLead: true, refusal: null, live: true, problem: null },
 } as const satisfies Record<string, Consequences>;
 
 export type Condition = keyof typeof CONDITIONS;
@@ -68,7 +68,7 @@ export class MemberStatus {
   }
 
   get mayLead(): boolean {
-    return this.#rows.every(({ leads }) => leads);
+    return this.#rows.every(({ mayLead }) => mayLead);
   }
 
   /** Why client requests are refused at the moment; null when they are served. */

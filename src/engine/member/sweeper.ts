@@ -52,7 +52,6 @@ export class Sweeper {
     membership.tick();
     snapshots.tick();
     this.#components.repair.tick();
-    snapshots.closeIdle();
     for (const listener of this.#listeners) listener.sweep?.();
     if (nowMs - this.#reportedAtMs >= REPORT_MS) this.#report(nowMs);
   }

@@ -1,12 +1,12 @@
 import { memberId } from "../../paxos/ids.ts";
 import type { ChangePlan, Membership } from "../cluster/membership.ts";
-import type { MemberEntry, MemberStatus } from "../cluster/types.ts";
+import type { MemberEntry, ConfiguredMember } from "../cluster/types.ts";
 
 // A new member joins as a learner, and is promoted to voter once it has caught up. This file decides when to ask for
 // that. The leader checks the request again in paxos/reconfiguration.ts, with `Followers.isCaughtUp`.
 
 /** The process that runs under this name now, and is to become a voter. */
-export interface Newcomer extends MemberStatus {
+export interface Newcomer extends ConfiguredMember {
   /** Whether it has its bootstrap record. */
   readonly bootstrapped: boolean;
   /** The id of the voter whose place it takes. */

@@ -57,9 +57,9 @@ export function sampleMember(sources: SampleSources): MemberSample {
     snapshotBytes,
     unsyncedBytes: waitingBytes,
     peers: samplePeers(links, slotsBehind(member, configuration), member),
-    syncPeakSeconds: (member?.timings.syncMs ?? 0) / 1_000,
-    electionTimeoutSeconds: (member?.timings.electionTimeoutMs ?? 0) / 1_000,
-    diskStallSeconds: (member?.timings.diskStallMs ?? 0) / 1_000,
+    syncPeakSeconds: (member?.core.timeouts.syncMs ?? 0) / 1_000,
+    electionTimeoutSeconds: Math.round(member?.core.electionTimeoutMs ?? 0) / 1_000,
+    diskStallSeconds: Math.round(member?.core.timeouts.diskStallMs ?? 0) / 1_000,
     ...sampleCore(member, fence),
   };
 }

@@ -341,7 +341,7 @@ export class MemberService<M extends Member = Member> implements Service {
       security: this.parts.security(),
       diskFull: this.#member?.diskFull ?? false,
       cpuThrottled: this.parts.cpu.share,
-      ...(this.#member === null ? {} : { timings: this.#member.timings }),
+      ...(this.#member === null ? {} : { timings: timingsOf(this.#member) }),
       ...this.parts.joining?.(),
       ...this.parts.pluginStatus(),
       version: this.parts.version,
@@ -500,4 +500,10 @@ export class MemberService<M extends Member = Member> implements Service {
       ledger: this.parts.ledger,
     });
   }
+}
+
+/** A member's own sync time, and its two main timeouts in force. */
+function timingsOf({ core }: Member): NonNullable<Status["timings"]> {
+  const { syncMs, diskStallMs } = core.timeouts;
+  return { syncMs, electionTimeoutMs: Math.round(core.electionTimeoutMs), diskStallMs: Math.round(diskStallMs) };
 }

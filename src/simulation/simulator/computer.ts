@@ -6,6 +6,7 @@ import { drain, handOver } from "../../engine/member/shutdown.ts";
 import type { StateMachine } from "../../engine/state-machine.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory-plan.ts";
+import type { Boot } from "../../engine/member/peers/history-report.ts";
 import type { PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { PEER_MESSAGE_TYPES, type PeerMessage } from "../../engine/member/peers/peer-messages.ts";
 import { SNAPSHOT_PART_BYTES } from "../../engine/member/snapshots/snapshot-server.ts";
@@ -494,7 +495,8 @@ export class Computer<M extends Member = Member> {
 
   /** How many durable records this process knows a peer to have. 0 if no process runs. */
   knownRecords(peer: number): number {
-    return this.#member?.boots.find(({ member }) => member === MEMBER_IDS[peer])?.through ?? 0;
+    const boots = this.#storage?.progress.peers as readonly Boot[] | null | undefined;
+    return boots?.find(({ member }) => member === MEMBER_IDS[peer])?.through ?? 0;
   }
 
   /** Only a restored volume may be taken for a copy (rule 13, lost disk, new member). */

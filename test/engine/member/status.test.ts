@@ -21,7 +21,7 @@ function statusWith(...conditions: Condition[]): MemberStatus {
   return status;
 }
 
-/** What the member does, in words. */
+/** The member's abilities, in words. */
 function abilities({ votes, mayLead, refusal, problem }: MemberStatus): string[] {
   const { works: live, ready } = healthOf(problem);
   const all = { votes, leads: mayLead, serves: refusal === null, live, ready };

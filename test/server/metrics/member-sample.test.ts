@@ -58,11 +58,11 @@ function leader(
       bytes: { current: 100, history: 20, store: 150, heap: 5 },
     },
     memory: { own: { usedBytes: 160, quotaBytes: 1_000 } },
-    timings: { syncMs: 2, electionTimeoutMs: 400, diskStallMs: 1_500 },
     queues: () => ({ writes: 1 }),
     watches: { size: 0, lag: 0 },
     core: {
-      timeouts: { latencyOf: () => null },
+      electionTimeoutMs: 400,
+      timeouts: { syncMs: 2, diskStallMs: 1_500, latencyOf: () => null },
       status: () => ({
         role: "leader",
         ballot: { round: 3, memberId: SELF },

@@ -27,9 +27,7 @@ export interface ApplyListener {
  * 26, bounded work).
  */
 const BUDGET_MS = 5;
-/**
- * How many steps of memory reclamation to run per turn.
- */
+/** How many steps of memory reclamation to run per turn. */
 const RECLAIM_STEPS = bound("reclaimSteps", 1_024);
 /** How many small commands to apply between clock checks. A larger one can have a thousand steps. */
 const COMMANDS_PER_TIME_CHECK = bound("commandsPerTimeCheck", 64);

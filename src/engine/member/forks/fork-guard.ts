@@ -72,10 +72,6 @@ export class ForkGuard {
     return [...this.#context.state.forks, ...this.#unalarmed.map(([id, { name }]) => ({ id, name }))];
   }
 
-  get boots(): readonly Boot[] {
-    return this.#boots;
-  }
-
   linkUp(peer: MemberId): void {
     const link = { report: null, hashes: new PeerHashes(), differsAt: null };
     this.#links.set(peer, link);

@@ -194,9 +194,7 @@ export class MemberRequests {
 
   /** Fails all requests, because this member is stopping. A change in progress may still be made. */
   stop(): void {
-    for (const [id, open] of this.#open) {
-      this.#finish(id, unanswered(open, "SYNOD_ERR_STOPPING", TIMED_OUT));
-    }
+    for (const [id, open] of this.#open) this.#finish(id, unanswered(open, "SYNOD_ERR_STOPPING", TIMED_OUT));
   }
 }
 

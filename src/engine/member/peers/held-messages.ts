@@ -1,8 +1,6 @@
 import { assert } from "../../../base/codec/assert.ts";
 import type { OutgoingMessage } from "../../../paxos/messages.ts";
 
-const NONE: readonly OutgoingMessage[] = [];
-
 /**
  * Holds back messages that depend on a log record until that record is durable (rule 5, durable first). Keeps their
  * order.
@@ -31,6 +29,6 @@ export class HeldMessages {
     this.#durable = record;
     let done = 0;
     while (done < this.#queue.length && (this.#queue[done] as OutgoingMessage).afterRecord <= record) done += 1;
-    return done === 0 ? NONE : this.#queue.splice(0, done);
+    return this.#queue.splice(0, done);
   }
 }

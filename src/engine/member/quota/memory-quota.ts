@@ -21,12 +21,11 @@ const CEILING = 1.5;
 
 /**
  * Keeps the state small enough to fit in every member's memory (rule 15a, full memory). Each member reports its quota
- * to its peers. Once the leader's own state reaches the smallest quota, it refuses commands that grow the state instead
- * of proposing them. It does not ask how much memory the others use: they have the same state, or soon will. A member
- * that is down still counts, because the state must fit when it comes back.
+ * to its peers. Once the leader's own state reaches the smallest quota, commands that grow the state wait (`full`), or
+ * are refused (`exhausted`). The leader does not ask how much memory the others use: they have the same state, or soon
+ * will. A member that is down still counts, because the state must fit when it comes back.
  */
 export class MemoryQuota {
-  readonly #quotaBytes: number;
   readonly #context: Needs;
   /** The quotas of the other members, in bytes. */
   readonly #quotas = new Map<MemberId, number>();
@@ -35,12 +34,11 @@ export class MemoryQuota {
 
   constructor(context: Needs) {
     this.#context = context;
-    this.#quotaBytes = context.plan.quotaBytes;
   }
 
   /** This member's own memory usage and quota. */
   get own(): MemoryUse {
-    return { usedBytes: usedBytes(this.#context.state.memory), quotaBytes: this.#quotaBytes };
+    return { usedBytes: usedBytes(this.#context.state.memory), quotaBytes: this.#context.plan.quotaBytes };
   }
 
   /** Like `own`, but without the memory that only a later write can free. That part must not block writes. */
@@ -48,7 +46,7 @@ export class MemoryQuota {
     const { memory } = this.#context.state;
     return {
       usedBytes: usedBytes({ ...memory, buffers: memory.buffers - memory.leftOver }),
-      quotaBytes: this.#quotaBytes,
+      quotaBytes: this.#context.plan.quotaBytes,
     };
   }
 
@@ -66,7 +64,7 @@ export class MemoryQuota {
   }
 
   get smallestQuota(): number {
-    return Math.min(this.#quotaBytes, ...this.#quotas.values());
+    return Math.min(this.#context.plan.quotaBytes, ...this.#quotas.values());
   }
 
   peerReported(peer: MemberId, quotaBytes: number): void {
@@ -84,7 +82,8 @@ export class MemoryQuota {
   }
 
   report(peers: Iterable<MemberId>): void {
-    for (const peer of peers) this.#context.peers.send(peer, { type: "memory", quotaBytes: this.#quotaBytes });
+    for (const peer of peers)
+      this.#context.peers.send(peer, { type: "memory", quotaBytes: this.#context.plan.quotaBytes });
   }
 }
 

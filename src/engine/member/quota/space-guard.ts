@@ -46,11 +46,6 @@ export class SpaceGuard {
     return this.#refusesGrowth;
   }
 
-  /** Whether commands that grow the state must wait, because the running snapshot needs the rest of the disk. */
-  get holdsGrowth(): boolean {
-    return this.#snapshots.needsRoom;
-  }
-
   /** This member's disk became full except for its reserve, or has free space again. */
   ownDiskChanged(full: boolean): void {
     this.#space.set(this.#context.self, full);

@@ -11,11 +11,7 @@ type Needs = Pick<Context, "clock" | "core" | "applier" | "linkedLeader" | "wait
 /** Called with null when the state is recent enough to read, or with the reason for refusing the read. */
 export type ReadAnswer = (error: SynodError | null) => void;
 
-export interface ReadLimits {
-  /** The maximum number of unanswered reads. Further ones are refused as busy. */
-  readonly maxReads: number;
-}
-
+/** The most unanswered reads. Further ones are refused as busy. */
 const MAX_READS = bound("pendingReads", LIMITS.pendingReads.value, 4);
 
 interface Read {
@@ -31,7 +27,7 @@ interface Read {
  */
 export class ReadRouter {
   readonly #context: Needs;
-  readonly #limits: ReadLimits;
+  readonly #maxReads: number;
   #waiting: Read[] = [];
   readonly #asked = new Map<number, Read[]>();
   /** Reads that are waiting for a slot to be applied, sorted by slot. */
@@ -39,9 +35,9 @@ export class ReadRouter {
   #nextId = 1;
   #held = 0;
 
-  constructor(context: Needs, limits: ReadLimits = { maxReads: MAX_READS.value }) {
+  constructor(context: Needs, maxReads = MAX_READS.value) {
     this.#context = context;
-    this.#limits = limits;
+    this.#maxReads = maxReads;
   }
 
   get held(): number {
@@ -58,7 +54,7 @@ export class ReadRouter {
   }
 
   submit(answer: ReadAnswer): void {
-    if (this.#held >= this.#limits.maxReads) return answer(busyAtLimit("pendingReads"));
+    if (this.#held >= this.#maxReads) return answer(busyAtLimit("pendingReads"));
     this.#held += 1;
     this.#waiting.push({ answer, acceptedAtMs: this.#context.clock.nowMs() });
   }
@@ -129,11 +125,7 @@ export class ReadRouter {
 
   /** Fails all reads with `error`. */
   stop(error: SynodError): void {
-    const all = [
-      ...this.#waiting,
-      ...[...this.#asked.values()].flat(),
-      ...this.#confirmed.flatMap(({ reads }) => reads),
-    ];
+    const all = [this.#waiting, ...this.#asked.values(), ...this.#confirmed.map(({ reads }) => reads)].flat();
     this.#waiting = [];
     this.#asked.clear();
     this.#confirmed = [];

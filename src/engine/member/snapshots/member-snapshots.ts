@@ -2,7 +2,6 @@ import { bound } from "../../../base/codec/bound.ts";
 import { DEFAULT_SNAPSHOT_BYTES } from "../../../base/defaults.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
-import type { Storage } from "../../storage/interface.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { type Chunk, SnapshotFetch } from "./snapshot-fetch.ts";
 import { SNAPSHOT_PART_BYTES, SnapshotServer } from "./snapshot-server.ts";
@@ -39,7 +38,6 @@ export interface MemberSnapshotsDeps {
  */
 export class MemberSnapshots {
   readonly taker: SnapshotTaker;
-  readonly #storage: Storage;
   readonly #context: Needs;
   readonly #deps: MemberSnapshotsDeps;
   readonly #server: SnapshotServer;
@@ -52,7 +50,6 @@ export class MemberSnapshots {
   constructor(context: Needs, deps: MemberSnapshotsDeps) {
     this.#context = context;
     const { storage, clock, snapshotBytes, snapshotPartBytes } = context.parts;
-    this.#storage = storage;
     this.#deps = deps;
     this.#partBytes = snapshotPartBytes ?? SNAPSHOT_PART_BYTES;
     this.#everyBytes = snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES;
@@ -94,7 +91,7 @@ export class MemberSnapshots {
         nowMs: () => this.#context.clock.nowMs(),
         send: (to, message) => this.#context.peers.send(to, message),
         needs: (slot) => this.needs(slot),
-        write: (handle, chunks) => this.#storage.writeSnapshot(handle, chunks),
+        write: (handle, chunks) => this.#context.parts.storage.writeSnapshot(handle, chunks),
         install: (handle) => this.#deps.install(handle),
         failed: (error) => this.#context.parts.observer.warning("a snapshot could not be received", error),
       },
@@ -115,12 +112,13 @@ export class MemberSnapshots {
     else if (message.type === "snapshotChunk" && this.#deps.accepts(from, message)) this.#fetch?.take(from, message);
   }
 
-  /** Takes a snapshot if one is due, and retries or ends a fetch. */
+  /** Takes a snapshot if one is due, retries or ends a fetch, and closes snapshots that no peer reads any more. */
   tick(): void {
     this.#keepLog();
     this.taker.tick();
     this.#fetch?.tick();
     if (this.#fetch?.ended === true) this.#fetch = null;
+    void this.#server.tick();
   }
 
   /** Keeps the log above each of these slots in spite of snapshots, as long as it is whole and within its bound. */
@@ -132,7 +130,7 @@ export class MemberSnapshots {
     const above = this.#wantedAbove;
     if (above === this.#keptAbove) return;
     this.#keptAbove = above;
-    this.#storage.keepLog(above);
+    this.#context.parts.storage.keepLog(above);
     this.#context.core.step({ type: "logKept", above });
   }
 
@@ -144,7 +142,7 @@ export class MemberSnapshots {
     const { log, laggingThrough } = this.#context.core;
     const peers = Math.min(this.#server.lowestSlot, laggingThrough ?? Infinity);
     if (peers === Infinity && this.#readers.length === 0) return null;
-    const { logBytes, snapshotBytes, full } = this.#storage.stats();
+    const { logBytes, snapshotBytes, full } = this.#context.parts.storage.stats();
     const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value - logBytes;
     // Other readers lose their log first, so that they never cost a peer its own.
     const readers = room >= SEGMENTS_BYTES.value / 2 ? this.#readers : [];
@@ -153,11 +151,6 @@ export class MemberSnapshots {
       ...readers.filter((slot) => slot >= log.truncatedThrough || log.isOnlyOnDisk((slot + 1) as Slot)),
     );
     return full || room < 0 || above === Infinity ? null : (above as Slot);
-  }
-
-  /** Closes snapshots that peers have stopped reading. */
-  closeIdle(): void {
-    void this.#server.tick();
   }
 
   async stop(): Promise<void> {

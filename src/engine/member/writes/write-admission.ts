@@ -11,7 +11,7 @@ import { weightOfSize } from "../../state/weight.ts";
 import type { Context } from "../context.ts";
 import { MAX_UNSYNCED_BYTES } from "../health/member-health.ts";
 import type { MemoryQuota } from "../quota/memory-quota.ts";
-import type { SpaceGuard } from "../quota/space-guard.ts";
+import type { SnapshotTaker } from "../snapshots/snapshot-taker.ts";
 import { partyOf, WritePacer } from "./write-pacer.ts";
 import type { Write, WriteDone, WriteSource } from "./write.ts";
 
@@ -78,16 +78,17 @@ export interface Admitted {
  * outcome reaches its client through `answer`, exactly once. A write is refused, with nothing changed:
  *
  * - in `submit`, if the member's status serves no clients (see the table in `status.ts`)
- * - in `enqueue`, if the member holds too many writes, or too many of this party
- * - in `takeToPropose`, if it would grow a state that has reached the memory quota
+ * - in `enqueue`, if the member holds too many writes, or too many of this client's identity
+ * - in `takeToPropose`, if it would grow a state that has reached the memory quota and cannot make room
  * - there and in `takeToForward`, if it is too new for the state's version, or too many expensive writes wait
+ * - in `refuseLeaderOnly`, if it was meant for this member as the leader, and another one leads
  * - in `expire`, if no leader took it in time, and in `stop`, if the member stops or is fenced
  *
- * The core can still refuse a proposal, for a full disk or backlog: see `WriteRouter.failed`.
+ * Later, the core can refuse it for a full disk or backlog (`WriteRouter.failed`), and the state when it is applied.
  */
 export class WriteAdmission {
   readonly #context: Needs;
-  readonly #space: SpaceGuard;
+  readonly #snapshots: SnapshotTaker;
   readonly #memory: MemoryQuota;
   readonly #limits: WriteLimits;
   /** Writes that have not been proposed or forwarded yet. */
@@ -102,9 +103,9 @@ export class WriteAdmission {
   /** The bytes of the writes that arrived while the queue was half full. Others are not counted, to keep them cheap. */
   readonly #shares = new Shares();
 
-  constructor(context: Needs, space: SpaceGuard, memory: MemoryQuota, limits: Partial<WriteLimits> = {}) {
+  constructor(context: Needs, snapshots: SnapshotTaker, memory: MemoryQuota, limits: Partial<WriteLimits> = {}) {
     this.#context = context;
-    this.#space = space;
+    this.#snapshots = snapshots;
     this.#memory = memory;
     const defaults = { maxWrites: MAX_WRITES.value, turnBytes: TURN_BYTES.value, windowBytes: WINDOW_BYTES.value };
     this.#limits = { ...defaults, maxBytes: context.plan.writesBytes, ...limits };
@@ -143,7 +144,7 @@ export class WriteAdmission {
   get #logIsFull(): boolean {
     const { parts, core } = this.#context;
     const { waitingBytes } = parts.storage.stats();
-    return this.#space.holdsGrowth || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp;
+    return this.#snapshots.needsRoom || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp;
   }
 
   /** Submits a client's validated command. `done` is called exactly once. */
@@ -220,11 +221,8 @@ export class WriteAdmission {
     return this.#takeTurn(leader, Infinity);
   }
 
-  /**
-   * Refuses writes that a peer forwarded here. The peer can find the new leader itself, and forwarding again could go
-   * in circles.
-   */
-  refuseForwarded(): void {
+  /** Refuses the writes of peers and of `submitAsLeader`. A peer finds the new leader itself, so none goes in circles. */
+  refuseLeaderOnly(): void {
     for (const write of this.#remove(({ source }) => source !== null))
       this.answer(write, new SynodError("SYNOD_ERR_NO_LEADER"));
   }
@@ -242,10 +240,8 @@ export class WriteAdmission {
   /** Removes the matching writes from the queue, and returns them in their order. */
   #remove(matches: (write: Write) => boolean): Write[] {
     this.#sort();
-    if (!this.#waiting.some(matches)) return [];
-    const [removed, others]: [Write[], Write[]] = [[], []];
-    for (const write of this.#waiting) (matches(write) ? removed : others).push(write);
-    this.#waiting = others;
+    const removed = this.#waiting.filter(matches);
+    if (removed.length > 0) this.#waiting = this.#waiting.filter((write) => !matches(write));
     return removed;
   }
 

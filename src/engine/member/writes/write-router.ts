@@ -38,16 +38,8 @@ const REFUSAL_MS = 10;
 /** An upper bound for the commands that advance log time in one proposal. A new leader needs two. */
 const LOG_TIME_BYTES = 2 * 36;
 
-/**
- * These errors mean that the leader did not execute a write and never will, so it is safe to send the write to another
- * leader.
- */
-const NOT_SERVED: ReadonlySet<ErrorCode> = new Set([
-  "SYNOD_ERR_NO_LEADER",
-  "SYNOD_ERR_STOPPING",
-  "SYNOD_ERR_FENCED",
-  "SYNOD_ERR_FORKED",
-]);
+/** With these errors, the leader did not execute a write and never will, so the write may go to another leader. */
+const NOT_SERVED: ReadonlySet<ErrorCode> = new Set(["SYNOD_ERR_NO_LEADER", "SYNOD_ERR_STOPPING"]);
 
 /**
  * Sends the writes that `WriteAdmission` admits to the leader, in batches, and finds out what became of them.
@@ -88,8 +80,8 @@ export class WriteRouter {
   }
 
   /** The numbers of batches that wait for an outcome, and of proposals that have had none. */
-  get inFlight(): { readonly batches: number; readonly proposals: number } {
-    return { batches: this.#batches.size, proposals: this.#proposals.size };
+  get inFlight(): { readonly writeBatches: number; readonly proposals: number } {
+    return { writeBatches: this.#batches.size, proposals: this.#proposals.size };
   }
 
   /** Whether `route` has writes to send and a member that may accept them. */
@@ -105,7 +97,7 @@ export class WriteRouter {
     if (this.#admission.sizes.waiting === 0) return false;
     if (this.#context.mayPropose) return this.#propose();
     if (this.#context.core.isCampaigning) return false;
-    this.#admission.refuseForwarded();
+    this.#admission.refuseLeaderOnly();
     // A member supports a candidate only until it hears a leader. So the candidate is the newer of the two.
     const next = [this.#context.linkedCandidate, this.#context.linkedLeader].find(
       (peer) => peer !== null && !this.#recentlyRefused(peer),
@@ -124,20 +116,20 @@ export class WriteRouter {
   #propose(): boolean {
     const { writes: taken, hasMore } = this.#admission.takeToPropose(this.#context.core.roomBytes - LOG_TIME_BYTES);
     // With a full disk, commands that grow the state get proposals of their own, so that only those are refused.
-    const full = this.#space.refusesGrowth;
-    const isGrowing = ({ command }: Write): boolean => this.#context.commands.grows(command);
-    const kinds = full ? [taken.filter(isGrowing), taken.filter((write) => !isGrowing(write))] : [taken];
-    kinds.forEach((writes, kind) => this.#proposeAll(writes, full && kind === 1));
+    const grows = ({ command }: Write): boolean => !this.#space.refusesGrowth || this.#context.commands.grows(command);
+    const [growing, others] = [taken.filter(grows), taken.filter((write) => !grows(write))];
+    this.#proposeAll(growing, true);
+    this.#proposeAll(others, false);
     return hasMore;
   }
 
-  #proposeAll(all: readonly Write[], shrinking: boolean): void {
+  #proposeAll(all: readonly Write[], grows: boolean): void {
     for (const batch of this.#split(all)) {
       const { writes, commands } = this.#context.commands.join(batch);
       const prefix = this.#timeCommands(writes.some(({ command }) => this.#context.commands.needsLogTime(command)));
       commands.unshift(...prefix);
       const proposalId = this.#open(writes, null, prefix.length);
-      this.#context.core.step({ type: "propose", proposalId, commands, grows: !shrinking });
+      this.#context.core.step({ type: "propose", proposalId, commands, grows });
     }
   }
 
@@ -259,10 +251,7 @@ export class WriteRouter {
     for (const write of this.#close(id)?.writes ?? []) this.#admission.answer(write, error);
   }
 
-  /**
-   * Retries writes that may have been executed, if the log can detect a duplicate. The others end with an unknown
-   * outcome.
-   */
+  /** Retries writes that may have been executed, if the log can detect a duplicate. Others end as unknown. */
   #retryOrGiveUp(id: number): void {
     for (const write of this.#close(id)?.writes ?? []) this.#retryIfSafe(write);
   }
@@ -299,8 +288,8 @@ export class WriteRouter {
     this.#admission.requeue(write);
   }
 
-  /** A successor may have refused a write just before it heard that it should lead. */
-  leaderChanged(): void {
+  /** A new leader may have refused a write just before it heard that it should lead, so it is asked again. */
+  forgetRefusals(): void {
     this.#refusals.clear();
   }
 
@@ -338,7 +327,7 @@ export class WriteRouter {
     if (batch.oldestAtMs === Infinity) this.#close(id);
   }
 
-  /** Answers all writes. Waiting ones were not executed; for the others the outcome is unknown. */
+  /** Answers all writes, because this member stops or is fenced. The outcome of those in flight is unknown. */
   stop(): void {
     this.#admission.stop();
     for (const id of [...this.#batches.keys()]) this.#fail(id, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../../src/base/errors/table.ts";
-import { type ReadLimits, ReadRouter } from "../../../../src/engine/member/reads/read-router.ts";
+import { ReadRouter } from "../../../../src/engine/member/reads/read-router.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { plain } from "../outcome.ts";
 import { fake } from "../fake.ts";
@@ -17,7 +17,7 @@ class ReadWorld {
   appliedSlot = 0;
   readonly asked: number[] = [];
 
-  constructor(limits?: ReadLimits) {
+  constructor(maxReads?: number) {
     this.router = new ReadRouter(
       fake(() => ({
         clock: { nowMs: () => this.nowMs },
@@ -26,7 +26,7 @@ class ReadWorld {
         core: { leads: this.knowsLeader, step: (input) => input.type === "read" && this.asked.push(input.readId) },
         applier: { slot: slot(this.appliedSlot) },
       })),
-      limits,
+      maxReads,
     );
   }
 
@@ -130,7 +130,7 @@ describe("linearizable reads", () => {
   });
 
   it("are refused as busy above the limit, until one is answered", () => {
-    const world = new ReadWorld({ maxReads: 1 });
+    const world = new ReadWorld(1);
     world.submit();
     expect(world.submit()).toEqual(["SYNOD_ERR_BUSY"]);
     expect(world.router.held).toBe(1);

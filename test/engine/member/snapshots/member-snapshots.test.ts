@@ -68,7 +68,7 @@ it.each([
       fake(() => ({
         clock,
         applier,
-        status: { isDiverged: false },
+        status: { isDiverged: false, has: () => false },
         parts: { clock, storage: storage as never, snapshotBytes: 100 },
         peers: { send: () => true },
         state: { workSinceSnapshot: 0 },

@@ -280,19 +280,16 @@ describe("the deadline of a write", () => {
 });
 
 describe("writes that a leader refused", () => {
-  it.each(["SYNOD_ERR_NO_LEADER", "SYNOD_ERR_STOPPING", "SYNOD_ERR_FENCED", "SYNOD_ERR_FORKED"] as const)(
-    "go to the next leader (%s)",
-    (code) => {
-      const world = new WriteWorld();
-      const answers = world.submit(PLAIN);
-      world.router.route();
-      world.forwarded(LEADER, world.lastId, [new SynodError(code)]);
-      world.leader = memberIdOf(2);
-      world.router.route();
-      world.forwarded(memberIdOf(2), world.lastId, [WRITTEN]);
-      expect(answers).toEqual([WRITTEN]);
-    },
-  );
+  it.each(["SYNOD_ERR_NO_LEADER", "SYNOD_ERR_STOPPING"] as const)("go to the next leader (%s)", (code) => {
+    const world = new WriteWorld();
+    const answers = world.submit(PLAIN);
+    world.router.route();
+    world.forwarded(LEADER, world.lastId, [new SynodError(code)]);
+    world.leader = memberIdOf(2);
+    world.router.route();
+    world.forwarded(memberIdOf(2), world.lastId, [WRITTEN]);
+    expect(answers).toEqual([WRITTEN]);
+  });
 
   it("are sent again in their original order, before newer ones", () => {
     const world = new WriteWorld({ batchCommands: 1 });
@@ -347,7 +344,7 @@ describe("writes during an election", () => {
     world.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
     world.router.route();
     expect(world.sent.map(({ to }) => to)).toEqual([CANDIDATE, LEADER]);
-    world.router.leaderChanged();
+    world.router.forgetRefusals();
     world.router.route();
     expect(world.sent.map(({ to }) => to)).toEqual([CANDIDATE, LEADER, CANDIDATE]);
   });

@@ -113,7 +113,7 @@ export class WriteWorld {
     const space = fake<SpaceGuard>(() => ({ refusesGrowth: this.full }));
     this.admission = new WriteAdmission(
       context,
-      space,
+      fake(() => ({ needsRoom: false })),
       fake(() => ({ full: this.memoryFull, exhausted: this.memoryFull })),
       limits,
     );
