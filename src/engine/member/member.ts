@@ -308,7 +308,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
    * requests. If its process ends in between, the next process starts from the snapshot.
    */
   async #replaceState(handle: SnapshotHandle): Promise<void> {
-    if (this.status.has("stopping")) return;
+    // A member is still loading here only if that has failed, which fenced it.
+    if (this.status.has("stopping") || this.status.has("loading")) return;
     if (this.#components.snapshots.needs(handle.slot)) {
       assert(handle.cluster === this.#context.parts.bootstrap.cluster, "an installed snapshot belongs to this cluster");
       this.#context.applier.giveUp();

@@ -10,7 +10,7 @@ interface Consequences {
   readonly mayLead: boolean;
   /** The member serves clients only if this is null. Otherwise it is the error for their reads, writes and watches. */
   readonly refusal: ErrorCode | null;
-  /** The answer to a liveness probe. */
+  /** Whether the cluster can count on the member, even if it serves no clients now. It is `Health.works`. */
   readonly live: boolean;
   /** The member is ready only if this is null, and `MemberHealth` finds no problem in the cluster either. */
   readonly problem: Problem | null;

@@ -198,7 +198,7 @@ export function decodePeerMessage(bytes: Uint8Array, results: ResultRules): Peer
   const reader = new ByteReader(bytes);
   const type = PEER_MESSAGE_TYPES[reader.u8()];
   if (type === undefined) throw new DecodeError(`unknown peer message ${bytes[0]}`);
-  const message = { type, ...FORMATS[type].read(reader, results) } as PeerMessage;
+  const message = Object.assign(FORMATS[type].read(reader, results), { type }) as PeerMessage;
   reader.end();
   return message;
 }

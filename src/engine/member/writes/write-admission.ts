@@ -240,8 +240,10 @@ export class WriteAdmission {
   /** Removes the matching writes from the queue, and returns them in their order. */
   #remove(matches: (write: Write) => boolean): Write[] {
     this.#sort();
-    const removed = this.#waiting.filter(matches);
-    if (removed.length > 0) this.#waiting = this.#waiting.filter((write) => !matches(write));
+    const removed: Write[] = [];
+    const others: Write[] = [];
+    for (const write of this.#waiting) (matches(write) ? removed : others).push(write);
+    this.#waiting = others;
     return removed;
   }
 
@@ -296,9 +298,10 @@ export class WriteAdmission {
     return true;
   }
 
-  /** A write that went to `leader` is no longer in flight, which makes room for others. */
-  release(write: Write, leader: MemberId | null): void {
-    this.#pacerFor(leader).remove(write);
+  /** These writes went to `leader`, and are no longer in flight. That makes room for others. */
+  release(writes: readonly Write[], leader: MemberId | null): void {
+    const pacer = this.#pacerFor(leader);
+    for (const write of writes) pacer.remove(write);
   }
 
   linkClosed(peer: MemberId): void {

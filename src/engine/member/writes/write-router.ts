@@ -116,9 +116,9 @@ export class WriteRouter {
   #propose(): boolean {
     const { writes: taken, hasMore } = this.#admission.takeToPropose(this.#context.core.roomBytes - LOG_TIME_BYTES);
     // With a full disk, commands that grow the state get proposals of their own, so that only those are refused.
-    const grows = ({ command }: Write): boolean => !this.#space.refusesGrowth || this.#context.commands.grows(command);
-    const [growing, others] = [taken.filter(grows), taken.filter((write) => !grows(write))];
-    this.#proposeAll(growing, true);
+    const grows = ({ command }: Write): boolean => this.#context.commands.grows(command);
+    const others = this.#space.refusesGrowth ? taken.filter((write) => !grows(write)) : [];
+    this.#proposeAll(others.length === 0 ? taken : taken.filter(grows), true);
     this.#proposeAll(others, false);
     return hasMore;
   }
@@ -203,7 +203,7 @@ export class WriteRouter {
     const batch = this.#batches.get(id);
     if (batch === undefined) return undefined;
     this.#batches.delete(id);
-    for (const write of batch.writes) this.#admission.release(write, batch.leader);
+    this.#admission.release(batch.writes, batch.leader);
     return batch;
   }
 
@@ -273,7 +273,7 @@ export class WriteRouter {
       // A write that is sent to another leader must not be affected by what happens to the rest of this batch.
       batch.writes[index] = ANSWERED;
       batch.answered += 1;
-      this.#admission.release(write, from);
+      this.#admission.release([write], from);
       if (outcome instanceof SynodError && NOT_SERVED.has(outcome.code)) this.#waitForAnotherLeader(write, from);
       else if (outcome instanceof SynodError && outcome.code === "SYNOD_ERR_OUTCOME_UNKNOWN") this.#retryIfSafe(write);
       else this.#admission.answer(write, outcome);
