@@ -40,6 +40,21 @@ describe("a running member", () => {
     expect(answers).toMatchObject([{ code: "SYNOD_ERR_FENCED" }]);
   });
 
+  it("answers a waiting write when it is fenced", () => {
+    const { member } = new LoneMember();
+    const answers: unknown[] = [];
+    member.writes.submit(del("k"), (outcome) => answers.push(outcome));
+    member.fence({ kind: "disk", reason: "the disk failed" });
+    expect(answers).toMatchObject([{ code: "SYNOD_ERR_STOPPING" }]);
+  });
+
+  it("does not report its fence again when it stops", async () => {
+    const lone = new LoneMember();
+    lone.member.syncFailed(new Error("EIO"));
+    await lone.member.stop();
+    expect([lone.fences.length, lone.asksForRestart]).toEqual([1, true]);
+  });
+
   it("is not fenced when a snapshot cannot be read for another reason", async () => {
     const lone = new LoneMember({ openSnapshot: () => Promise.reject(new SynodError("SYNOD_ERR_DISK")) });
     await lone.receive(REQUEST);

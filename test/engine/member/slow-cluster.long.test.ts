@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { drain } from "../../../src/engine/member/shutdown.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { ALL_KEYS } from "../../../src/store/key-range.ts";
@@ -94,18 +93,6 @@ describe("with a round trip of 300 ms, syncs of 1 s and 20 Mbit/s", () => {
     const livedMs = granted.ms + (await cluster.until(() => !leader.state.hasDeadlines));
     expect(livedMs).toBeGreaterThanOrEqual(ttlMs);
     expect(livedMs).toBeLessThanOrEqual(ttlMs + 3 * COMMIT_MS);
-  });
-
-  it("a member that stops waits for the answer to its open write", async () => {
-    const cluster = await start();
-    const [member] = cluster.followers;
-    const order: string[] = [];
-    cluster.call(member, () => {
-      member.writes.submit(PUT, (outcome) => order.push(outcomeOf(outcome)));
-      void drain(member).then(() => order.push("drained"));
-    });
-    await cluster.until(() => order.length === 2);
-    expect(order).toEqual(["written", "drained"]);
   });
 
   it("a leader waits for its successor for as long as the core does", async () => {

@@ -24,6 +24,8 @@ interface Options {
   readonly size?: number;
   readonly memory?: MemoryPlan;
   readonly snapshotBytes?: number;
+  /** How long a job takes, such as the load of a snapshot. */
+  readonly jobMs?: () => number;
 }
 
 /** Real members without faults, on simulated links and disks. For `climate`, see `parseClimate`. */
@@ -40,14 +42,14 @@ export class SlowCluster {
     return cluster;
   }
 
-  private constructor(text: string, { seed = 1, size = 3, ...sizes }: Options) {
+  private constructor(text: string, { seed = 1, size = 3, ...options }: Options) {
     const world = (this.world = new World(seed, drainPromises));
     const climate = parseClimate(text);
     const syncMs = (computer: number): number => 0.1 + syncMsOf(periodAt(climate, world.nowMs), computer);
     this.#computers = createComputers(size, {
       world,
       network: () => network,
-      ...sizes,
+      ...options,
       segmentBytes: 256 * 1024,
       syncMs,
     });

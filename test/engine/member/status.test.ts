@@ -67,6 +67,16 @@ it("a fence keeps its first reason, and keeps the directory if the member is one
   expect(status.fence).toEqual({ kind: "forked", reason: "a checksum is wrong" });
 });
 
+it("a failed disk of one side of a fork keeps its own kind of fence, which a restart can end", () => {
+  const status = statusWith("forked");
+  status.enterFence({ kind: "disk", reason: "the disk failed" });
+  expect(status.fence?.kind).toBe("disk");
+});
+
+it("a member that has stopped is not fenced by a job that fails afterwards", () => {
+  expect(statusWith("stopping", "fenced").fence).toBeNull();
+});
+
 it("a condition cannot begin twice, or end before it has begun", () => {
   expect(() => statusWith("loading", "loading")).toThrow(InvariantError);
   expect(() => statusWith().leaveFork()).toThrow(InvariantError);

@@ -4,14 +4,17 @@ import type { Member } from "../../../src/engine/member/member.ts";
 import { handOver } from "../../../src/engine/member/shutdown.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { Transport } from "../../../src/engine/transport/transport.ts";
+import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { slot } from "../../../src/paxos/ids.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
+import { put } from "../../store/helpers.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
-async function start() {
+async function start(name = "one") {
   const fileSystem = new SimulatedDisk().fileSystem();
   const storage = { segmentBytes: 16_384 };
   const node = await startNode({
-    name: "one",
+    name,
     data: "/data",
     listen: "127.0.0.1:0",
     logLevel: "silent",
@@ -40,6 +43,34 @@ it("a leader without another voter does not wait for a successor", async () => {
   await expect.poll(() => node.service.health().ready).toBe(true);
   expect(await Promise.race([handOver(node.service.member as Member), setImmediate("waits")])).toBeUndefined();
   await node.stop();
+});
+
+it("a leader hands over before its process stops", async () => {
+  const nodes = [(await start("one")).node, (await start("two")).node];
+  const voters = nodes.map(({ service, url }) => {
+    const { id, name } = service.identity();
+    return { id, name, address: new URL(url).host };
+  });
+  const configuration = { voters, learners: [], removed: [] };
+  const record = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };
+  for (const { service } of nodes) await service.bootstrap(record, service.identity().id);
+  await expect.poll(() => nodes.every(({ service }) => service.health().ready)).toBe(true);
+  const leader = nodes.find(({ service }) => service.member?.leads);
+  const other = nodes.find((node) => node !== leader);
+  const successor = other?.service.member as Member;
+  await leader?.stop();
+  await other?.stop();
+  // One of two voters cannot win an election once the other has gone.
+  expect(successor.core.ballot.memberId).toBe(successor.self);
+});
+
+it("a process that stops completes the write that its member has accepted", async () => {
+  const { node, bootstrap } = await start();
+  await bootstrap();
+  await expect.poll(() => node.service.health().ready).toBe(true);
+  const outcome = new Promise((resolve) => node.service.member?.writes.submit(put("key", "value"), resolve));
+  await node.stop();
+  expect(await outcome).toMatchObject({ type: "written" });
 });
 
 it.each(["while", "after"])("a start creates no second member %s a bootstrap creates the first", async (when) => {

@@ -173,6 +173,7 @@ describe("a repair", () => {
       5,
       [{ kind: "corrupt", reason: expect.stringContaining("2.snap") }],
     ]);
+    expect(lone.asksForRestart).toBe(false);
   });
 
   it("that keeps failing leaves an unreadable folder to the next start", async () => {
