@@ -36,9 +36,7 @@ export interface MemberObserver<R extends Result = Result> {
   diskSpace(full: boolean): void;
   /** The member's disk stopped responding, or responds again. */
   diskStalled?(stalled: boolean): void;
-  /**
-   * The state of some member has reached its memory quota, or all members have room again. Only the leader reports it.
-   */
+  /** The state has reached some member's memory quota, or all members have room again. Only the leader reports it. */
   memorySpace?(full: boolean): void;
   /** The member has reread its whole data folder, and found no damage. */
   scrubbed?(): void;

@@ -16,6 +16,7 @@ export const CORPUS: readonly { readonly seed: number; readonly overrides: PlanO
   { seed: 1222, overrides: {} },
   { seed: 12106, overrides: {} },
   { seed: 244749, overrides: {} },
+  { seed: 268435457, overrides: {} },
   { seed: 52, overrides: { climate: "slow" } },
   {
     seed: 500144,

@@ -161,10 +161,7 @@ const FORMATS: { readonly [T in MessageType]: Format<T> } = {
 /** The type that each first byte stands for. */
 export const PEER_MESSAGE_TYPES = Object.keys(FORMATS) as readonly MessageType[];
 
-/**
- * Most messages are small. They share buffers of this size, because allocating memory for each one costs more than
- * writing it.
- */
+/** Small messages share buffers of this size, because allocating memory for each one costs more than writing it. */
 const SHARED_BYTES = 8_192;
 const MAX_SHARED_MESSAGE = 512;
 const shared = new ByteWriter(SHARED_BYTES);

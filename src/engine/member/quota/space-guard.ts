@@ -24,7 +24,8 @@ export class SpaceGuard {
   readonly #context: Needs;
   readonly #snapshots: SnapshotTaker;
   readonly #space: DiskSpace;
-  readonly #backOff = new TransferBackOff(WAITS.handOver.leastMs);
+  /** It outlasts the pause between two offers, so that the second offer goes to another voter. */
+  readonly #backOff = new TransferBackOff(2 * WAITS.handOver.leastMs);
   #handedOverAtMs = -Infinity;
   #freedSpaceAtMs = -Infinity;
   /** The last decision passed to the core. */
