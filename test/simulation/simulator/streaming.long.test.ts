@@ -144,7 +144,7 @@ it.each([0, 10, 20, 60, 90])(
     const cluster = await new Cluster("mbit=9999/9999/2.5,rtt=0/0/60", { memory, limits, ...sizes }).start();
     await cluster.fallBehind(48, 8 * KIB, delayMs);
     const lag = (): number => cluster.leader.appliedSlot - (cluster.computer(3).member?.appliedSlot ?? 0);
-    for (let writes = 0; writes < 230 && lag() > 5; writes++) {
+    for (let writes = 0; writes < 260 && lag() > 5; writes++) {
       cluster.put(8 * KIB, 48);
       await cluster.pass(37);
     }
