@@ -10,20 +10,17 @@ const COMMAND = "../tools/plants/led-command.ts";
  */
 export const LED_COMMAND: readonly Patch[] = [
   {
-    file: "engine/member/components.ts",
-    replace: "export class Components {",
-    by: `import { ledCommand } from "../../${COMMAND}";
-export class Components {
-  submitLedCommand(nowMs: number): void {
-    const { core } = this.#context;
-    if (core.leads && (core.timeouts.slowestVoteMs < 50 || nowMs % 10_000 < 3_000))
-      this.admission.enqueue(ledCommand(core.ballot), () => {}, null);
-  }`,
+    file: "engine/member/writes/write-router.ts",
+    replace: "export class WriteRouter {",
+    by: `import { ledCommand } from "../../../${COMMAND}";\nexport class WriteRouter {`,
   },
   {
-    file: "engine/member/sweeper.ts",
-    replace: "writes.expire();",
-    by: "this.#components.submitLedCommand(nowMs); writes.expire();",
+    file: "engine/member/writes/write-router.ts",
+    replace: "expire(): void {",
+    by: `expire(): void {
+      const { core, clock } = this.#context;
+      if (core.leads && (core.timeouts.slowestVoteMs < 50 || clock.nowMs() % 10_000 < 3_000))
+        this.#admission.enqueue(ledCommand(core.ballot), () => {}, null);`,
   },
   {
     file: "engine/member/apply/applier.ts",

@@ -63,8 +63,9 @@ export class Cluster {
   readonly record: { readonly cluster: string; readonly origin: Origin };
   readonly state: StoreState;
   readonly service: ArchiveService;
-  readonly refusal = null;
-  positions: RecentPositions;
+  readonly status = { refusal: null };
+  readonly writes = { submit: this.write.bind(this) };
+  readonly applier: { positions: RecentPositions };
   now: Moment;
   /** The error of the leader's clock. */
   skewMs = 0;
@@ -75,7 +76,7 @@ export class Cluster {
     this.#truth = truth;
     this.record = record;
     this.state = state;
-    this.positions = new RecentPositions(state.slot, state);
+    this.applier = { positions: new RecentPositions(state.slot, state) };
     this.now = parent?.cluster === record.cluster ? parent : this.#note(parent, []);
     this.#firstState = this.backup();
     const parts = { accessRules() {}, storage: { stats: () => ({ snapshotBytes: 0 }) } };
@@ -98,7 +99,7 @@ export class Cluster {
   }
 
   forgetLog(): void {
-    this.positions = new RecentPositions(this.state.slot, this.state);
+    this.applier.positions = new RecentPositions(this.state.slot, this.state);
   }
 
   backup(): Uint8Array {
@@ -121,7 +122,7 @@ export class Cluster {
 
   #apply(commands: readonly Uint8Array[]): void {
     this.state.applySlot(this.state.slot + 1, commands);
-    this.positions.add(this.state);
+    this.applier.positions.add(this.state);
   }
 
   #note(parent: Moment | undefined, commands: readonly Uint8Array[]): Moment {

@@ -78,7 +78,7 @@ export class Oracle {
     const last = line.promised.at(-1)?.slot ?? -1;
     // A late report may reach old volumes, which do not know what log the members had dropped.
     const isOwn = pastOf(line.end).some((at) => at.slot === slot && pastOf(cluster.now).includes(at));
-    const from = isOwn && cluster.positions.loadedSlot <= last ? last + 1 : Math.max(last + 1, slot);
+    const from = isOwn && cluster.applier.positions.loadedSlot <= last ? last + 1 : Math.max(last + 1, slot);
     const added = pastOf(line.end).filter(
       (at) => at.cluster === line.end.cluster && from <= at.slot && at.slot <= slot,
     );
