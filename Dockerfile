@@ -64,7 +64,7 @@ FROM ${NODE_IMAGE} AS synod
 LABEL org.opencontainers.image.title="synod" \
   org.opencontainers.image.description="Paxos you can deploy: member, controller and command line" \
   org.opencontainers.image.licenses="Apache-2.0"
-# A new named volume gets the owner and the mode of the folder that it is mounted on. Platforms that choose the user id,
+# A new named volume gets the owner and the mode of the directory that it is mounted on. Platforms that choose the user id,
 # such as OpenShift, run it in group 0.
 # tini reaps and passes signals on as process 1. Package managers have no business in a running member.
 # The base image has no CAs, so apt gets those of Node.js for a mirror with HTTPS.
@@ -82,14 +82,14 @@ RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sou
 COPY --from=installed /opt/synod /opt/synod
 # For `kubectl exec` and `docker exec`: commands ask the member in the same container. A member's pod can write
 # only to its volume, which it has at /var/lib/synod.
-ENV NODE_ENV=production SYNOD_ENDPOINT=http://localhost:7400 SYNOD_REVERT_FOLDER=/var/lib/synod/reverts
+ENV NODE_ENV=production SYNOD_ENDPOINT=http://localhost:7400 SYNOD_REVERT_DIR=/var/lib/synod/reverts
 USER 65532:65532
 WORKDIR /opt/synod
 EXPOSE 7400
 ENTRYPOINT ["/usr/bin/tini", "--", "synod"]
 CMD ["--help"]
 
-# Files that were written for etcd's image count on its user, its folder and its command. Their volumes and certificates
+# Files that were written for etcd's image count on its user, its directory and its command. Their volumes and certificates
 # belong to root, and their health checks run etcdctl. /bitnami/etcd is the volume of Bitnami's image.
 FROM synod AS etcd
 LABEL org.opencontainers.image.description="synod in the place of etcd's image"
@@ -101,7 +101,7 @@ RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sou
   && rm -rf /tmp/ca.pem /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/log/apt /var/log/dpkg.log \
   && ln -s /usr/bin/etcdctl /usr/local/bin/etcdctl \
   && install -d -o synod -g 0 -m 0775 /var/lib/etcd /bitnami/etcd
-ENV SYNOD_ENDPOINT=http://localhost:2380 SYNOD_REVERT_FOLDER=.synod/reverts
+ENV SYNOD_ENDPOINT=http://localhost:2380 SYNOD_REVERT_DIR=.synod/reverts
 WORKDIR /var/lib/etcd
 EXPOSE 2379 2380
 ENTRYPOINT ["/usr/bin/tini", "--"]

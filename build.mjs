@@ -25,7 +25,7 @@ for (const step of STEPS) {
   const { status } = spawnSync(process.execPath, step, { stdio: "inherit" });
   if (status !== 0) process.exit(status ?? 1);
 }
-// A package must not get the files of earlier builds. They go last, because synod may be running from this folder.
+// A package must not get the files of earlier builds. They go last, because synod may be running from this directory.
 for (const name of readdirSync("dist", { recursive: true })) {
   const stats = statSync(`dist/${name}`, { throwIfNoEntry: false });
   if (stats?.isFile() && stats.mtimeMs < began) rmSync(`dist/${name}`);

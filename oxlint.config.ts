@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { defineConfig, type OxlintOverride } from "oxlint";
 import { PRIVATE_MODULES } from "./tools/lint/plugin.ts";
 
-/** The folders that each folder of `src` may import. A row may name only rows above it, so there is no cycle. */
+/** The directories that each directory of `src` may import. A row may name only rows above it, so there is no cycle. */
 const MAY_IMPORT: Readonly<Record<string, string>> = {
   base: "",
   net: "base",
@@ -40,7 +40,7 @@ const ANY_PACKAGE = "^[^.]";
 /** Our own code that touches the real clock, a socket or a disk. */
 const THE_WORLD = "/(system|net|transport|calls)/|/storage/(disk/|open)|/(random-ids|cluster-id)\\.ts";
 
-/** Imports and globals that a folder must not use. `imports` is a regular expression, which cannot look ahead. */
+/** Imports and globals that a directory must not use. `imports` is a regular expression, which cannot look ahead. */
 interface Ban {
   readonly message: string;
   readonly imports?: string;
@@ -49,7 +49,7 @@ interface Ban {
 }
 
 const PURE: Ban = {
-  message: "This folder knows no clock, chance, timer or Node (rule 27, pure core).",
+  message: "This directory knows no clock, chance, timer or Node (rule 27, pure core).",
   imports: `${ANY_PACKAGE}|${THE_WORLD}`,
   globals: [...IMPURE, "Buffer"],
 };
@@ -62,8 +62,8 @@ const PLAN: Ban = {
 const BANS: Readonly<Record<string, Ban>> = {
   base: PURE,
   "base/input": { message: "Input is checked before it reaches the log." },
-  "base/text": { message: "This folder formats text for people." },
-  "base/system": { message: "This folder is the way to the real clock and the machine." },
+  "base/text": { message: "This directory formats text for people." },
+  "base/system": { message: "This directory is the way to the real clock and the machine." },
   paxos: PURE,
   store: PURE,
   // All packages but sorted-btree, by its first letters.
@@ -82,7 +82,7 @@ const BANS: Readonly<Record<string, Ban>> = {
     message: "The fake timers of a user's tests replace this. Use the client's clock, or base/system/system-clock.ts.",
     globals: ["setTimeout", "setInterval", "setImmediate", "queueMicrotask", "performance"],
   },
-  "client/admin": { message: "The library does not include this folder." },
+  "client/admin": { message: "The library does not include this directory." },
   "controller/manifests": PLAN,
   "controller/plan": PLAN,
   "controller/resource": PLAN,
@@ -96,7 +96,7 @@ const BANS: Readonly<Record<string, Ban>> = {
   page: { message: "src/page may import only preact and reveal.js.", imports: "^([^.pr]|p[^r]|r[^e])" },
 };
 
-/** No other folder may import the store's simulation, so no real member can get tiny bounds. */
+/** No other directory may import the store's simulation, so no real member can get tiny bounds. */
 const TINY_BOUNDS = {
   regex: "/bound\\.ts$",
   importNames: ["withBounds"],
@@ -132,30 +132,30 @@ const TESTS = {
 const BENCH = { regex: "^(\\.\\./)+bench/", message: "bench imports tools, so tools must not import bench." };
 
 const SOURCES = globSync("*/**/*.{ts,tsx}", { cwd: `${import.meta.dirname}/src` });
-const FOLDERS = [...new Set(SOURCES.map((file) => posix.dirname(file.replaceAll("\\", "/"))))];
+const DIRECTORIES = [...new Set(SOURCES.map((file) => posix.dirname(file.replaceAll("\\", "/"))))];
 
-/** The nearest of `folder` and its parents that `table` has; "." if there is none. */
-function rowOf(folder: string, table: object): string {
-  return folder in table || folder === "." ? folder : rowOf(posix.dirname(folder), table);
+/** The nearest of `directory` and its parents that `table` has; "." if there is none. */
+function rowOf(directory: string, table: object): string {
+  return directory in table || directory === "." ? directory : rowOf(posix.dirname(directory), table);
 }
 
-function forbiddenFolders(folder: string): { regex: string; message: string } {
+function forbiddenDirectories(directory: string): { regex: string; message: string } {
   const rows = Object.keys(MAY_IMPORT);
-  const row = rowOf(folder, MAY_IMPORT);
-  if (row === ".") throw new Error(`src/${folder} has no row in MAY_IMPORT of oxlint.config.ts.`);
+  const row = rowOf(directory, MAY_IMPORT);
+  if (row === ".") throw new Error(`src/${directory} has no row in MAY_IMPORT of oxlint.config.ts.`);
   const allowed: string[] = MAY_IMPORT[row]?.match(/\S+/g) ?? [];
   const wrong = allowed.find((other) => !rows.slice(0, rows.indexOf(row)).includes(other));
   if (wrong !== undefined) throw new Error(`The row ${row} of MAY_IMPORT names ${wrong}, which is not a row above it.`);
   const forbidden = rows.filter((other) => !allowed.includes(other));
   return {
-    regex: `^(\\.\\./){${folder.split("/").length}}((${forbidden.join("|")})/|index\\.ts)`,
+    regex: `^(\\.\\./){${directory.split("/").length}}((${forbidden.join("|")})/|index\\.ts)`,
     message: `src/${row} may import only: ${allowed.join(", ") || "nothing"}. See oxlint.config.ts.`,
   };
 }
 
-/** A path that leaves a folder and enters it again would escape `forbiddenFolders`. */
-function detours(folder: string): { regex: string; message: string } {
-  const names = `src/${folder}`.split("/").toReversed();
+/** A path that leaves a directory and enters it again would escape `forbiddenDirectories`. */
+function detours(directory: string): { regex: string; message: string } {
+  const names = `src/${directory}`.split("/").toReversed();
   const paths = names.map((name, index) => `(\\.\\./){${index + 1}}${name}/`);
   return { regex: `^(${paths.join("|")})|\\w/\\.\\./`, message: "Import by the shortest path." };
 }
@@ -170,21 +170,21 @@ function higherLayers(path: string): { regex: string; message: string }[] {
   return [{ regex, message: `${layer} may import only the layers below it. See MEMBER_LAYERS in oxlint.config.ts.` }];
 }
 
-/** The rules for the files of `folder`, or for one of them. */
-function rulesOf(folder: string, file?: string): OxlintOverride {
-  const { message = "", imports, allowTypeImports = false, globals } = BANS[rowOf(folder, BANS)] ?? {};
+/** The rules for the files of `directory`, or for one of them. */
+function rulesOf(directory: string, file?: string): OxlintOverride {
+  const { message = "", imports, allowTypeImports = false, globals } = BANS[rowOf(directory, BANS)] ?? {};
   const banned = imports === undefined ? [] : [{ regex: imports, message, allowTypeImports }];
-  const tinyBounds = folder === "simulation/simulator" ? [] : [TINY_BOUNDS];
+  const tinyBounds = directory === "simulation/simulator" ? [] : [TINY_BOUNDS];
   return {
-    files: [`src/${folder}/${file ?? "*.{ts,tsx}"}`],
+    files: [`src/${directory}/${file ?? "*.{ts,tsx}"}`],
     rules: {
       "no-restricted-imports": [
         "error",
         {
           patterns: [
-            forbiddenFolders(folder),
-            detours(folder),
-            ...higherLayers(file === undefined ? folder : `${folder}/${file}`),
+            forbiddenDirectories(directory),
+            detours(directory),
+            ...higherLayers(file === undefined ? directory : `${directory}/${file}`),
             ...banned,
             ...tinyBounds,
             ...UNDOCUMENTED_IMPORTS,
@@ -195,7 +195,7 @@ function rulesOf(folder: string, file?: string): OxlintOverride {
       "max-lines": ["error", { max: 600 }],
       "no-restricted-globals": [
         "error",
-        ...(/^(page|console(?!\/server))/.test(folder) ? [] : UNFIT_IN_NODE),
+        ...(/^(page|console(?!\/server))/.test(directory) ? [] : UNFIT_IN_NODE),
         ...(globals ?? []).map((name) => ({ name, message })),
       ],
       ...(globals && {
@@ -240,7 +240,7 @@ export default defineConfig({
   },
   ignorePatterns: ["dist", "node_modules", ".synod"],
   overrides: [
-    // The override of a folder replaces the options of these rules, so `rulesOf` repeats them.
+    // The override of a directory replaces the options of these rules, so `rulesOf` repeats them.
     {
       files: ["src/**", "bin/**"],
       rules: {
@@ -250,7 +250,7 @@ export default defineConfig({
         "no-restricted-properties": ["error", ...UNDOCUMENTED_PROPERTIES],
       },
     },
-    ...FOLDERS.map((folder) => rulesOf(folder)),
+    ...DIRECTORIES.map((directory) => rulesOf(directory)),
     ...globSync("*.ts", { cwd: `${import.meta.dirname}/src/${MEMBER}` }).map((file) => rulesOf(MEMBER, file)),
     {
       files: [

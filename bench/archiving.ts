@@ -19,7 +19,7 @@ const LOADS = [
 export async function runArchiving(
   system: SynodSystem,
   load: LoadProcess,
-  folder: string,
+  directory: string,
   pairs: number,
 ): Promise<string> {
   const lines: string[] = [];
@@ -34,7 +34,7 @@ export async function runArchiving(
     await round();
     for (let pair = 0; pair < pairs; pair++) {
       const before = pair % 2 === 0 ? await round() : null;
-      const archived = await withArchiver(system, join(folder, "archive"), round);
+      const archived = await withArchiver(system, join(directory, "archive"), round);
       const plain = before ?? (await round());
       ratios.push(archived / plain);
       lines.push(`${callers.clients} clients: ${plain} puts/s without, ${archived} with`);

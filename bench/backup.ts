@@ -11,12 +11,17 @@ import { compareWindows, fill, oneWindow, quietWindows } from "./write-windows.t
  * Measures how much `synod backup save` from the leader slows down writes, and returns a report. The command and its
  * scratch member share the cores and the disk with the cluster, so the result includes their work.
  */
-export async function runBackup(system: SynodSystem, load: LoadProcess, folder: string, mib: number): Promise<string> {
+export async function runBackup(
+  system: SynodSystem,
+  load: LoadProcess,
+  directory: string,
+  mib: number,
+): Promise<string> {
   await fill(system.urls()[0] as string, mib);
   const before = await quietWindows(system, load);
   const leader = system.urls()[system.members.indexOf(await system.leader())] as string;
   const startedAtMs = performance.now();
-  const args = [OWN_PROGRAM, "backup", "save", join(folder, "bench.backup"), "--endpoint", leader];
+  const args = [OWN_PROGRAM, "backup", "save", join(directory, "bench.backup"), "--endpoint", leader];
   const ended = new AbortController();
   const save = async (): Promise<number> => {
     await promisify(execFile)(process.execPath, args).finally(() => ended.abort());

@@ -14,10 +14,10 @@ const MAX_WINDOWS = 150;
  * state, under a write load, and returns a report. All members share the cores and the disk of this machine, so the
  * result includes the work of the new member itself.
  */
-export async function runJoin(system: SynodSystem, load: LoadProcess, folder: string): Promise<string> {
+export async function runJoin(system: SynodSystem, load: LoadProcess, directory: string): Promise<string> {
   await fill(system.urls()[0] as string, STATE_MIB);
   const before = await quietWindows(system, load);
-  const outside = new NodeProcesses({ folder });
+  const outside = new NodeProcesses({ directory });
   try {
     const { url } = await outside.launch("newcomer");
     const startedAtMs = performance.now();

@@ -34,8 +34,8 @@ export interface BenchOptions {
   readonly networkOrDisk: boolean;
   /** The memory limit of each synod member. */
   readonly memoryMib: number;
-  /** Folder for the CPU profiles of the members; null for no profiles. */
-  readonly profileFolder: string | null;
+  /** Directory for the CPU profiles of the members; null for no profiles. */
+  readonly profileDirectory: string | null;
   /** Whether synod's members encrypt the links between them. */
   readonly encrypted: boolean;
 }
@@ -119,7 +119,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     .option("--scale <factor>", "factor for the number of operations (default 1)", parsePositive)
     .option("--memory-mib <mib>", "memory of each synod member (default 512, or 4096 with --network)", parsePositive)
     .option("--encrypted", "encrypt the links between synod's members; they are plain otherwise, as etcd's are")
-    .option("--profile <folder>", "write CPU profiles of the members to this folder");
+    .option("--profile <dir>", "write CPU profiles of the members to this directory");
   const flags = program.parse([...argv], { from: "user" }).opts<Flags>();
   const quick = flags.quick === true;
   const scale = flags.scale ?? (quick ? 0.25 : 1);
@@ -142,7 +142,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     etcdApi: flags.etcdApi === true,
     networkOrDisk: flags.network === true || flags.disk === true,
     memoryMib: flags.memoryMib ?? (flags.network ? 4096 : 512 + Math.ceil(3 * (flags.backup ?? 0))),
-    profileFolder: flags.profile ?? null,
+    profileDirectory: flags.profile ?? null,
     encrypted: flags.encrypted === true,
   };
 }

@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { type MemberOptions, startMember } from "synod/embedded";
 import { defineMachine, startReplica } from "synod/replica";
 import { freePorts } from "../tools/harness/free-ports.ts";
-import { inTemporaryFolder } from "../tools/programs.ts";
+import { inTemporaryDirectory } from "../tools/programs.ts";
 
 const CALLERS = 100;
 const PLAYERS = 100_000;
@@ -65,12 +65,12 @@ async function serve(load: string, options: MemberOptions): Promise<void> {
 }
 
 /** The calls a second on a new cluster, after a warm-up of half the time. */
-async function measure(load: string, seconds: number, folder: string): Promise<number> {
+async function measure(load: string, seconds: number, directory: string): Promise<number> {
   const ports = await freePorts(3);
   const peers = NAMES.map((name, index) => `${name}=127.0.0.1:${ports[index]}`).join();
   const shared = { peers, key: randomBytes(32).toString("hex"), memoryMib: 1_024, logLevel: "error" };
   const members = NAMES.map((name) =>
-    fork(import.meta.filename, [load, JSON.stringify({ ...shared, name, data: join(folder, name) })]),
+    fork(import.meta.filename, [load, JSON.stringify({ ...shared, name, data: join(directory, name) })]),
   );
   const exits = members.map((member) => once(member, "exit"));
   const died = Promise.race(exits).then(() => Promise.reject(new Error(`A member has ended during "${load}".`)));
@@ -96,7 +96,7 @@ else {
   console.log(`Calls a second, with ${CALLERS} callers on ${NAMES.length} members:`);
   for (let round = 0; round < Number(values.rounds); round++)
     for (const { load, rates } of round % 2 === 0 ? rows : rows.toReversed())
-      rates.push(await inTemporaryFolder((folder) => measure(load, Number(values.seconds), folder)));
+      rates.push(await inTemporaryDirectory((directory) => measure(load, Number(values.seconds), directory)));
   const [counter = 0, puts = 0] = rows.map(({ load, rates }) => {
     const median = rates.toSorted((a, b) => a - b)[rates.length >> 1];
     console.log(`${load.padEnd(24)} median ${String(median).padStart(7)}   rounds ${rates.join(", ")}`);

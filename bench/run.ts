@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { KEY_FOLDER } from "../src/local/dev-folder.ts";
+import { KEY_DIR } from "../src/local/dev-directory.ts";
 import { runArchiving } from "./archiving.ts";
 import { runBackup } from "./backup.ts";
 import { compareEtcdApi } from "./etcd-api/compare.ts";
@@ -26,7 +26,7 @@ import type { System } from "./systems/system.ts";
 import { checkTimeLimits } from "./time-limits/measure.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, OLD_MEMBER_TRIALS, TRIALS, WORKLOADS } from "./workloads.ts";
 
-const RESULTS_FOLDER = join(import.meta.dirname, "results");
+const RESULTS_DIRECTORY = join(import.meta.dirname, "results");
 
 const PLAIN = WORKLOADS.filter(({ secure }) => secure !== true);
 const SECURE = WORKLOADS.filter(({ secure }) => secure === true);
@@ -42,9 +42,9 @@ const NOTHING: Results = {
 };
 
 const options = parseOptions(process.argv.slice(2));
-const folder = mkdtempSync(join(tmpdir(), "synod-bench-"));
-const load = new LoadProcess(options.profileFolder);
-const slow = new SlowComparison(folder, load, options);
+const directory = mkdtempSync(join(tmpdir(), "synod-bench-"));
+const load = new LoadProcess(options.profileDirectory);
+const slow = new SlowComparison(directory, load, options);
 let systems: readonly System[] = [];
 let ending: Promise<void> | null = null;
 
@@ -53,10 +53,10 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
 try {
   if (options.networkOrDisk) say(await slow.run(await buildEtcdLoad()));
   else if (options.timeLimits) process.exitCode = (await checkTimeLimits(say)) ? 0 : 1;
-  else if (options.join) say(await runJoin(await startSynod(), load, folder));
-  else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
+  else if (options.join) say(await runJoin(await startSynod(), load, directory));
+  else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, directory, options.backupMib));
   else if (options.archivingPairs !== null)
-    say(await runArchiving(await startSynod(), load, folder, options.archivingPairs));
+    say(await runArchiving(await startSynod(), load, directory, options.archivingPairs));
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
   else if (options.neighbourSeconds !== null) say(await compareNeighbours(options.neighbourSeconds));
@@ -72,18 +72,18 @@ async function startSynod(
   { secure = false, etcdPort = false, memoryMib = options.memoryMib } = {},
 ): Promise<SynodSystem> {
   await stopSystems();
-  const clusters = mkdtempSync(join(folder, "clusters-"));
-  const synod = new SynodSystem({ folder: join(clusters, "synod"), load, etcdPort, ...options, secure, memoryMib });
+  const clusters = mkdtempSync(join(directory, "clusters-"));
+  const synod = new SynodSystem({ directory: join(clusters, "synod"), load, etcdPort, ...options, secure, memoryMib });
   // etcd uses the certificate that synod gets at its start.
-  const keyFolder = secure ? join(clusters, "synod", KEY_FOLDER) : null;
-  systems = etcdLoad === null ? [synod] : [synod, new EtcdSystem(join(clusters, "etcd"), etcdLoad, keyFolder)];
+  const keyDir = secure ? join(clusters, "synod", KEY_DIR) : null;
+  systems = etcdLoad === null ? [synod] : [synod, new EtcdSystem(join(clusters, "etcd"), etcdLoad, keyDir)];
   for (const system of systems) await system.start();
   return synod;
 }
 
 /** Returns null if etcd is missing, or if the options leave it out. */
 async function buildEtcdLoad(): Promise<EtcdLoad | null> {
-  return options.etcd && (await findEtcd()) ? EtcdLoad.build(folder) : null;
+  return options.etcd && (await findEtcd()) ? EtcdLoad.build(directory) : null;
 }
 
 async function compareNeighbours(seconds: number): Promise<string> {
@@ -158,8 +158,8 @@ async function measureEtcdApi(etcdLoad: EtcdLoad): ReturnType<typeof compareEtcd
 }
 
 function report(results: Results, text: string): void {
-  mkdirSync(RESULTS_FOLDER, { recursive: true });
-  const file = join(RESULTS_FOLDER, `${results.startedAt.replaceAll(":", "-")}.json`);
+  mkdirSync(RESULTS_DIRECTORY, { recursive: true });
+  const file = join(RESULTS_DIRECTORY, `${results.startedAt.replaceAll(":", "-")}.json`);
   writeFileSync(file, `${JSON.stringify(results, null, 2)}\n`);
   say(`\n${text}\nResults: ${file}`);
   for (const [name, panels] of chartsOf(results)) {
@@ -181,7 +181,7 @@ function end(): Promise<void> {
   ending ??= (async () => {
     await stopSystems();
     await load.stop();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   })();
   return ending;
 }

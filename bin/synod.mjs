@@ -13,14 +13,14 @@ const root = dirname(require.resolve("../package.json"));
 
 /** A clone builds its bundle again when a source has changed. A package and an image have no sources. */
 function refreshBundle() {
-  const folder = join(root, "tools", "bundle");
-  if (!existsSync(folder)) return;
-  // Not in the temporary folder: other users of the machine could put code there.
+  const directory = join(root, "tools", "bundle");
+  if (!existsSync(directory)) return;
+  // Not in the temporary directory: other users of the machine could put code there.
   require("module").enableCompileCache(join(root, "node_modules", ".cache", "synod"));
-  if (require(join(folder, "sources.cjs")).isFresh()) return;
+  if (require(join(directory, "sources.cjs")).isFresh()) return;
   // The loaders and agents of this command are not meant for the bundler.
   const env = Object.assign({}, process.env, { NODE_OPTIONS: "--no-warnings" });
-  const { status } = require("child_process").spawnSync(process.execPath, [join(folder, "main.mjs")], {
+  const { status } = require("child_process").spawnSync(process.execPath, [join(directory, "main.mjs")], {
     env,
     stdio: ["ignore", 2, 2],
   });

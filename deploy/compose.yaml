@@ -6,7 +6,7 @@ x-key: &key ./key:/key:ro,z
 x-member: &member
   build: ..
   # Commands under `docker compose exec` get these too.
-  environment: { SYNOD_KEY_FOLDER: /key, SYNOD_REVERT_FOLDER: /data/reverts }
+  environment: { SYNOD_KEY_DIR: /key, SYNOD_REVERT_DIR: /data/reverts }
   restart: unless-stopped
   # Without a limit, each member would plan with all of the machine's memory.
   mem_limit: 1g

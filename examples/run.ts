@@ -7,8 +7,8 @@ import { clientEndpoints } from "../src/cli/endpoint.ts";
  * the sources of this repository: see `synod-source` in package.json.
  */
 const [name = "", file = "main"] = process.argv.slice(2);
-const programs = readdirSync(import.meta.dirname).filter((folder) =>
-  existsSync(join(import.meta.dirname, folder, "main.ts")),
+const programs = readdirSync(import.meta.dirname).filter((directory) =>
+  existsSync(join(import.meta.dirname, directory, "main.ts")),
 );
 if (!programs.includes(name)) {
   console.error(`usage: npm run example NAME, where NAME is one of ${programs.join(", ")}`);

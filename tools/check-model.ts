@@ -20,9 +20,9 @@ const HEAP = "1500m";
 const CANNOT_RUN = 77;
 const LAST_LINES = 20;
 
-const MODEL_FOLDER = join(ROOT, "docs/tla");
+const MODEL_DIRECTORY = join(ROOT, "docs/tla");
 /** The sound configurations come first, because they take longest. */
-const all = readdirSync(MODEL_FOLDER)
+const all = readdirSync(MODEL_DIRECTORY)
   .filter((file) => file.endsWith(".cfg"))
   .map((file) => file.slice(0, -".cfg".length))
   .sort()
@@ -95,7 +95,7 @@ async function explore(jar: string, name: string): Promise<Outcome> {
   const java = spawn(
     "java",
     ["-XX:+UseSerialGC", `-Xmx${HEAP}`, `-Djava.io.tmpdir=${scratch}`, "-cp", jar, "tlc2.TLC", ...checkerArgs],
-    { cwd: MODEL_FOLDER },
+    { cwd: MODEL_DIRECTORY },
   );
   try {
     let output = "";

@@ -1,12 +1,12 @@
-// Prints the built talk to two PDFs in its folder. `node tools/print-talk.ts [FOLDER]` looks in `dist` by default.
+// Prints the built talk to two PDFs in its directory. `node tools/print-talk.ts [DIRECTORY]` looks in `dist` by default.
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { chromium } from "playwright-core";
 import { findTool } from "./install/path.ts";
 
 const FILES = { "talk.pdf": "", "talk-notes.pdf": "?showNotes=true" };
-const folder = process.argv[2] ?? resolve(import.meta.dirname, "../dist");
-const url = pathToFileURL(resolve(folder, "talk.html")).href;
+const directory = process.argv[2] ?? resolve(import.meta.dirname, "../dist");
+const url = pathToFileURL(resolve(directory, "talk.html")).href;
 
 const executablePath = findTool("chromium") ?? findTool("chromium-browser");
 await using browser = await chromium
@@ -18,7 +18,7 @@ await using browser = await chromium
   });
 const page = await browser.newPage();
 for (const [file, query] of Object.entries(FILES)) {
-  const path = resolve(folder, file);
+  const path = resolve(directory, file);
   await page.goto(url + query);
   await page.waitForSelector(".reveal.ready");
   await page.evaluate("document.fonts.ready");

@@ -18,9 +18,9 @@ export async function run(program: string, args: readonly string[], options: Spa
   return output.trim();
 }
 
-export async function inTemporaryFolder<Result>(use: (folder: string) => Promise<Result>): Promise<Result> {
-  const folder = await mkdtemp(join(tmpdir(), "synod-"));
-  return use(folder).finally(() => rm(folder, { recursive: true, force: true }));
+export async function inTemporaryDirectory<Result>(use: (directory: string) => Promise<Result>): Promise<Result> {
+  const directory = await mkdtemp(join(tmpdir(), "synod-"));
+  return use(directory).finally(() => rm(directory, { recursive: true, force: true }));
 }
 
 /** Ends a script with the message, and without a stack trace. */

@@ -7,7 +7,7 @@ import { LocalCluster } from "../src/local/local-cluster.ts";
 const KILL_EVERY_MS = 45_000;
 const DOWN_MS = 3_000;
 
-const cluster = new LocalCluster({ nodes: 3, folder: ".synod/kubernetes", fresh: true, etcd: true, secure: true });
+const cluster = new LocalCluster({ nodes: 3, directory: ".synod/kubernetes", fresh: true, etcd: true, secure: true });
 await cluster.startAll();
 const files = cluster.credentials ?? "";
 setDefaultCredentials(files);

@@ -7,12 +7,12 @@ import type { Job, LedgerResult, LoadJob, LoadResult, LockLoad, WatchLoad, Watch
 export class LoadProcess {
   readonly #child: ChildProcess;
 
-  /** Writes a CPU profile to `profileFolder` when it stops, to verify that the generator is not the bottleneck. */
-  constructor(profileFolder: string | null) {
+  /** Writes a CPU profile to `profileDirectory` when it stops, to verify that the generator is not the bottleneck. */
+  constructor(profileDirectory: string | null) {
     const execArgv =
-      profileFolder === null
+      profileDirectory === null
         ? []
-        : ["--cpu-prof", "--cpu-prof-dir", profileFolder, "--cpu-prof-name", "load.cpuprofile"];
+        : ["--cpu-prof", "--cpu-prof-dir", profileDirectory, "--cpu-prof-name", "load.cpuprofile"];
     this.#child = fork(join(import.meta.dirname, "main.ts"), [], { execArgv });
   }
 

@@ -16,14 +16,14 @@ const HEADINGS = ["Row", "Figure", "synod", "etcd", "synod / etcd", "goal", "met
 
 /** Measures synod and etcd on slow networks and disks. Each row gets a new cluster of each, one at a time. */
 export class SlowComparison {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #load: LoadProcess;
   readonly #options: BenchOptions;
   #running: System | null = null;
   #stopped = false;
 
-  constructor(folder: string, load: LoadProcess, options: BenchOptions) {
-    this.#folder = folder;
+  constructor(directory: string, load: LoadProcess, options: BenchOptions) {
+    this.#directory = directory;
     this.#load = load;
     this.#options = options;
   }
@@ -34,10 +34,10 @@ export class SlowComparison {
     for (const row of [...NETWORK_ROWS, ...DISK_ROWS].filter(({ id }) => this.#options.only.has(id))) {
       const synod = await this.#measure(
         row,
-        (folder, slow) => new SynodSystem({ ...this.#options, folder, load: this.#load, etcdPort: true, slow }),
+        (directory, slow) => new SynodSystem({ ...this.#options, directory, load: this.#load, etcdPort: true, slow }),
       );
       const etcd =
-        etcdLoad && (await this.#measure(row, (folder, slow) => new EtcdSystem(folder, etcdLoad, null, slow)));
+        etcdLoad && (await this.#measure(row, (directory, slow) => new EtcdSystem(directory, etcdLoad, null, slow)));
       lines.push(...linesOf(row, synod, etcd));
     }
     return section("Slow networks and disks", [HEADINGS, ...lines]);
@@ -49,11 +49,11 @@ export class SlowComparison {
   }
 
   /** Returns null if the system fails, for example because it elects no leader. The other rows still run. */
-  async #measure(row: Row, create: (folder: string, slow: Slowness) => System): Promise<Figure[] | null> {
+  async #measure(row: Row, create: (directory: string, slow: Slowness) => System): Promise<Figure[] | null> {
     if (this.#stopped) return null;
-    const folder = mkdtempSync(join(this.#folder, `${row.id}-`));
+    const directory = mkdtempSync(join(this.#directory, `${row.id}-`));
     const network = new SlowNetwork();
-    const system = create(folder, { network: row.direct ? null : network, syncMs: row.syncMs ?? 0 });
+    const system = create(directory, { network: row.direct ? null : network, syncMs: row.syncMs ?? 0 });
     this.#running = system;
     try {
       await system.start();
@@ -66,7 +66,7 @@ export class SlowComparison {
     } finally {
       await system.stop();
       network.close();
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(directory, { recursive: true, force: true });
     }
   }
 }

@@ -9,9 +9,9 @@ const SOURCE = join(import.meta.dirname, "..", "etcd-load");
 export class EtcdLoad {
   readonly #program: string;
 
-  /** Builds the program into `folder`. */
-  static async build(folder: string): Promise<EtcdLoad> {
-    const program = join(folder, "etcd-load");
+  /** Builds the program into `directory`. */
+  static async build(directory: string): Promise<EtcdLoad> {
+    const program = join(directory, "etcd-load");
     await run("go", ["build", "-trimpath", "-o", program, "."], { cwd: SOURCE });
     return new EtcdLoad(program);
   }

@@ -53,7 +53,7 @@ interface Ports {
 export class EtcdSystem implements System {
   readonly name = "etcd";
   readonly members: string[] = ["e1", "e2", "e3"];
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #load: EtcdLoad;
   readonly #tls: { readonly pem: string; readonly ca: string } | null;
   readonly #slow: Slowness;
@@ -63,13 +63,13 @@ export class EtcdSystem implements System {
   #puts = 0;
 
   /**
-   * With a key folder, peers and the `benchmark` tool use TLS, and the tool logs in for a token. Such a cluster serves
-   * only that tool and the metrics, which stay plain on the same port.
+   * With a key directory, peers and the `benchmark` tool use TLS, and the tool logs in for a token. Such a cluster
+   * serves only that tool and the metrics, which stay plain on the same port.
    */
-  constructor(folder: string, load: EtcdLoad, keyFolder: string | null = null, slow = FULL_SPEED) {
+  constructor(directory: string, load: EtcdLoad, keyDir: string | null = null, slow = FULL_SPEED) {
     this.#slow = slow;
-    this.#tls = keyFolder === null ? null : { pem: join(keyFolder, TLS_FILE), ca: join(keyFolder, CA_FILE) };
-    this.#folder = folder;
+    this.#tls = keyDir === null ? null : { pem: join(keyDir, TLS_FILE), ca: join(keyDir, CA_FILE) };
+    this.#directory = directory;
     this.#load = load;
   }
 
@@ -108,7 +108,7 @@ export class EtcdSystem implements System {
         "--name",
         member,
         "--data-dir",
-        join(this.#folder, member),
+        join(this.#directory, member),
         "--log-level",
         "fatal",
         "--listen-client-urls",

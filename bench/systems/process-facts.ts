@@ -11,11 +11,11 @@ export function residentMib(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): nu
 }
 
 /**
- * The bytes that the disk of `folder` has written so far; NaN if it has no disk. The count of a process is useless,
+ * The bytes that the disk of `directory` has written so far; NaN if it has no disk. The count of a process is useless,
  * because Linux charges each small write with a whole cached page, which can have a megabyte.
  */
-export function writtenBytes(folder: string): number {
-  const { dev } = statSync(folder);
+export function writtenBytes(directory: string): number {
+  const { dev } = statSync(directory);
   const path = `/sys/dev/block/${(dev >> 8) & 0xfff}:${(dev & 0xff) | ((dev >> 12) & 0xfff00)}/stat`;
   return existsSync(path) ? 512 * Number(readFileSync(path, "utf8").trim().split(/\s+/)[6]) : NaN;
 }

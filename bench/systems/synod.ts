@@ -17,9 +17,9 @@ import { MemberClient } from "../../src/engine/calls/member-client.ts";
 const SETTLE_MS = 60_000;
 
 export interface SynodOptions {
-  readonly folder: string;
+  readonly directory: string;
   readonly load: LoadProcess;
-  readonly profileFolder: string | null;
+  readonly profileDirectory: string | null;
   /** Whether the members encrypt the links between them. */
   readonly encrypted?: boolean;
   /** Whether clients need TLS and a token. */
@@ -43,9 +43,9 @@ export class SynodSystem implements System {
 
   constructor(options: SynodOptions) {
     const {
-      folder,
+      directory,
       load,
-      profileFolder,
+      profileDirectory,
       secure = false,
       encrypted = false,
       nodeFlags = [],
@@ -53,15 +53,15 @@ export class SynodSystem implements System {
       slow = FULL_SPEED,
     } = options;
     this.#load = load;
-    this.#profiled = profileFolder !== null;
+    this.#profiled = profileDirectory !== null;
     // A profiled member cannot restart with the flags that it needs.
     const flags = [...heapFlags(memoryMib * 1024 * 1024, nodeFlags.join(" ")), ...NODE_FLAGS];
-    const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder, ...flags];
+    const profile = profileDirectory === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileDirectory, ...flags];
     this.#cluster = new LocalCluster({
       nodes: 3,
       keyless: !encrypted && !secure,
       secure,
-      folder,
+      directory,
       entry: [...withSlowSyncs(slow.syncMs), process.execPath, ...nodeFlags, ...profile, OWN_PROGRAM, "node"],
       nodeOptions: ["--memory-mib", String(memoryMib)],
       proxy: slow.network?.proxy,

@@ -31,7 +31,7 @@ async function stopLeader(): Promise<number> {
 
 async function stopDev(): Promise<number> {
   const scratch = new Scratch();
-  const cwd = scratch.folder();
+  const cwd = scratch.directory();
   const dev = new Program([...SYNOD, "dev", "--nodes", "3"], {}, cwd);
   const interrupt = async (): Promise<unknown> => dev.child.kill("SIGINT") && dev.ended;
   scratch.onClean(interrupt);

@@ -920,8 +920,8 @@ spec:
                   type: array
                   maxItems: 64
                   x-kubernetes-validations:
-                    - rule: self.all(one, !(one.name in ['POD_NAME', 'SYNOD_KEY_FOLDER', 'SYNOD_HOLD_STATE_VERSION', 'SYNOD_ALLOW_HOST']))
-                      message: 'extraEnv must not contain POD_NAME, SYNOD_KEY_FOLDER, SYNOD_HOLD_STATE_VERSION or SYNOD_ALLOW_HOST: the controller sets them from other fields'
+                    - rule: self.all(one, !(one.name in ['POD_NAME', 'SYNOD_KEY_DIR', 'SYNOD_HOLD_STATE_VERSION', 'SYNOD_ALLOW_HOST']))
+                      message: 'extraEnv must not contain POD_NAME, SYNOD_KEY_DIR, SYNOD_HOLD_STATE_VERSION or SYNOD_ALLOW_HOST: the controller sets them from other fields'
                   items:
                     type: object
                     required:
@@ -1694,7 +1694,7 @@ spec:
                       message: backup needs either claimName or s3
                   properties:
                     s3:
-                      description: An S3 bucket for backups. Create it first. Each cluster uses the folder PREFIX/NAMESPACE/NAME.
+                      description: An S3 bucket for backups. Create it first. Each cluster uses the directory PREFIX/NAMESPACE/NAME.
                       type: object
                       required:
                         - bucket
@@ -1705,7 +1705,7 @@ spec:
                           maxLength: 63
                           pattern: ^[a-z0-9][a-z0-9._-]+$
                         prefix:
-                          description: A folder in the bucket. Give each Kubernetes cluster that shares the bucket its own.
+                          description: A directory in the bucket. Give each Kubernetes cluster that shares the bucket its own.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
@@ -1752,7 +1752,7 @@ spec:
                       message: an etcd snapshot has only one state, so restoreFrom cannot have a revision, a time or a cluster
                   properties:
                     s3:
-                      description: An S3 bucket for backups. Create it first. Each cluster uses the folder PREFIX/NAMESPACE/NAME.
+                      description: An S3 bucket for backups. Create it first. Each cluster uses the directory PREFIX/NAMESPACE/NAME.
                       type: object
                       required:
                         - bucket
@@ -1763,7 +1763,7 @@ spec:
                           maxLength: 63
                           pattern: ^[a-z0-9][a-z0-9._-]+$
                         prefix:
-                          description: A folder in the bucket. Give each Kubernetes cluster that shares the bucket its own.
+                          description: A directory in the bucket. Give each Kubernetes cluster that shares the bucket its own.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
@@ -1795,7 +1795,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     path:
-                      description: An archive, a backup, or an etcd snapshot whose name ends with .db. The path starts at the root of the volume, or at s3.prefix. By default, the folder in which spec.backup keeps this cluster's archive.
+                      description: An archive, a backup, or an etcd snapshot whose name ends with .db. The path starts at the root of the volume, or at s3.prefix. By default, the directory in which spec.backup keeps this cluster's archive.
                       type: string
                       minLength: 1
                       maxLength: 1024

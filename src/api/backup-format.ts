@@ -1,6 +1,6 @@
 import { createHash, hash } from "node:crypto";
 import { BACKUP_FORMAT } from "../base/codec/formats.ts";
-import type { Origin } from "../engine/storage/folder/origin.ts";
+import type { Origin } from "../engine/storage/directory/origin.ts";
 
 /**
  * A backup is one file:

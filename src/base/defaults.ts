@@ -7,9 +7,9 @@ export const ETCD_PEER_PORT = 2380;
 
 /** The size of a PaxosCluster. The chart has its own value. */
 export const DEFAULT_MEMBERS = 3;
-/** The size and the folder of the cluster of `synod dev`. */
+/** The size and the directory of the cluster of `synod dev`. */
 export const DEFAULT_NODES = 5;
-export const DEFAULT_DEV_FOLDER = ".synod/dev";
+export const DEFAULT_DEV_DIRECTORY = ".synod/dev";
 
 export const DEFAULT_HEARTBEAT_MS = 80;
 /**
@@ -41,5 +41,5 @@ export const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 export const DEFAULT_SEGMENT_BYTES = 8 * 1024 * 1024;
 export const DEFAULT_EMBEDDED_MEMORY_MIB = 256;
 
-/** How many replaced data folders a volume on Kubernetes keeps. */
-export const KEPT_FOLDERS = 3;
+/** How many replaced data directories a volume on Kubernetes keeps. */
+export const KEPT_DIRECTORIES = 3;

@@ -136,7 +136,7 @@ export class Run {
     const seen =
       status === null
         ? "this command did not see it lose its data"
-        : "it still has its data. The storage may reuse a volume's folder";
+        : "it still has its data. The storage may reuse a volume's directory";
     return `The claim of ${victim} was deleted, but ${seen}. So fault ${this.#faults.length} counts only as a restart.`;
   }
 

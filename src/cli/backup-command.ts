@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { Command, Option } from "commander";
 import type { BackupFacts } from "../api/backup-format.ts";
-import { nameTaken } from "../backup/files/backup-folder.ts";
+import { nameTaken } from "../backup/files/backup-directory.ts";
 import { locateBackup } from "../backup/archive/backup-location.ts";
 import { ARCHIVER_BYTES } from "../backup/archiver/check-in-child.ts";
 import { download } from "../client/admin/download.ts";
@@ -9,7 +9,7 @@ import { checkBackup, saveChecked, type ScratchFlags } from "../backup/restore/c
 import { collectUnderPressure } from "../server/process/collect-under-pressure.ts";
 import { availableBytes } from "../server/process/process-memory.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";
-import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
+import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { requireNoTerminal, writeOrFail } from "./output.ts";
 import { count } from "../base/text/printable.ts";
 import { countBytes } from "../base/text/progress.ts";
@@ -32,14 +32,14 @@ const SAVE_FROM_CONTAINER = `To get a backup out of a container, run one of thes
   docker compose exec -T SERVICE synod backup save - > synod.backup`;
 const BUCKETS = `
 Buckets:
-  Write s3://BUCKET/PATH in place of a file or folder. Set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
+  Write s3://BUCKET/PATH in place of a file or directory. Set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
   For servers other than Amazon S3, also set AWS_ENDPOINT_URL_S3.
 `;
 
 interface SaveFlags extends EndpointFlags, KeyFlags, ScratchFlags {}
 
 interface RestoreFlags extends NewMember, PointFlags {
-  readonly keyFolder?: string;
+  readonly keyDir?: string;
   readonly allowEmpty?: boolean;
 }
 
@@ -53,7 +53,7 @@ export function backupCommand(): Command {
       (_, command) => void collectUnderPressure(command.name() === "run" ? ARCHIVER_BYTES : availableBytes()),
     );
   backup.addCommand(
-    withScratch(withKeyFolder(withEndpoint(new Command("save"))))
+    withScratch(withKeyDir(withEndpoint(new Command("save"))))
       .description("save all keys as they are now, and check that they can be restored")
       .argument("<file>", "new file, s3://BUCKET/NAME.backup, or - for standard output")
       .action(save),
@@ -62,13 +62,13 @@ export function backupCommand(): Command {
   backup.addCommand(
     new Command("list")
       .description("show the revisions and times that an archive can restore, and its gaps")
-      .argument("<archive>", "folder or s3:// URL")
+      .argument("<archive>", "directory or s3:// URL")
       .action(listArchive),
   );
   backup.addCommand(
     new Command("choose")
       .description("record which history of an archive replaces the others; it shows them all and asks first")
-      .argument("<archive>", "folder or s3:// URL")
+      .argument("<archive>", "directory or s3:// URL")
       .requiredOption("--cluster <id>", "the history that a restore without options should give", parseHistoryId)
       .addOption(yesOption())
       .action(chooseInArchive),
@@ -97,9 +97,9 @@ function restoreCommand(): Command {
     .argument("[file]", SOURCE)
     .addOption(
       new Option(
-        "--key-folder <folder>",
-        "key folder of the member; gets the backup's access rules unless it has its own",
-      ).env("SYNOD_KEY_FOLDER"),
+        "--key-dir <dir>",
+        "key directory of the member; gets the backup's access rules unless it has its own",
+      ).env("SYNOD_KEY_DIR"),
     )
     .option("--allow-empty", "create an empty cluster if the archive has no file at all, and no point was chosen");
   const source = new Option(
@@ -129,8 +129,8 @@ function restoreAnywhere(
 
 function withScratch(command: Command): Command {
   return command.option(
-    "--scratch <folder>",
-    "folder for temporary files, up to twice the backup's size (default: $TMPDIR)",
+    "--scratch <dir>",
+    "directory for temporary files, up to twice the backup's size (default: $TMPDIR)",
   );
 }
 
@@ -173,7 +173,7 @@ async function check(file: string, flags: ScratchFlags & PointFlags): Promise<vo
 }
 
 async function restore(file: string, member: RestoreFlags): Promise<void> {
-  const keepRules = (rules: readonly unknown[]) => installRules(member.keyFolder, rules).then(narrator.say);
+  const keepRules = (rules: readonly unknown[]) => installRules(member.keyDir, rules).then(narrator.say);
   const restored = await restoreMember(file, { ...member, point: member, keepRules }, narrator);
   if (restored === null) return void process.stdout.write(nextSteps(member));
   const { facts, state, made, history } = restored;

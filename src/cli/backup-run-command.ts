@@ -13,7 +13,7 @@ import { LogOutput } from "../server/process/log-output.ts";
 import type { ScratchFlags } from "../backup/restore/checked-backup.ts";
 import { openStore } from "../backup/archive/backup-location.ts";
 import { callKeys, clientEndpoints } from "./endpoint.ts";
-import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
+import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { parseSeconds } from "./value-parsers.ts";
 import { connectAdmin } from "./connect.ts";
 
@@ -25,9 +25,9 @@ interface RunFlags extends EndpointFlags, KeyFlags, ScratchFlags {
 }
 
 export function runCommand(): Command {
-  return withKeyFolder(withEndpoint(new Command("run")))
+  return withKeyDir(withEndpoint(new Command("run")))
     .description("archive every write within seconds, with full backups as needed, until it is stopped")
-    .argument("<archive>", "folder or s3:// URL; a folder is created if it does not exist")
+    .argument("<archive>", "directory or s3:// URL; a directory is created if it does not exist")
     .addOption(
       new Option("--retention <duration>", "how far back a restore can go; needs a unit, as in 12h or 30d")
         .argParser(parseRetention)
@@ -37,7 +37,7 @@ export function runCommand(): Command {
 }
 
 export function forgetCommand(): Command {
-  return withKeyFolder(withEndpoint(new Command("forget")))
+  return withKeyDir(withEndpoint(new Command("forget")))
     .description("make the cluster forget its archives, until their archivers report again; deletes nothing")
     .action(forget);
 }
@@ -49,7 +49,7 @@ function parseRetention(text: string): number {
 }
 
 async function run(archive: string, { endpoint, retention, scratch, ...keyFlags }: RunFlags): Promise<void> {
-  if (archive === "" || archive === "-") throw badRequest("The archive must be a folder or an s3:// URL.");
+  if (archive === "" || archive === "-") throw badRequest("The archive must be a directory or an s3:// URL.");
   // Without an endpoint or a local cluster, no retry would help.
   clientEndpoints(endpoint);
   const store = await openStore(archive);

@@ -6,7 +6,7 @@ import type { EndpointFlags, KeyFlags } from "./shared-options.ts";
 import { addVariable } from "./child-command/environment.ts";
 import { parseEndpoints } from "./value-parsers.ts";
 
-/** Chooses the credentials for all connections of a command: a credentials folder, or else the cluster key. */
+/** Chooses the credentials for all connections of a command: a credentials directory, or else the cluster key. */
 export async function useCredentials(command: Command): Promise<void> {
   const flags = command.opts<EndpointFlags & KeyFlags & { readonly credentials?: string }>();
   if (flags.credentials !== undefined) {
@@ -21,7 +21,7 @@ export async function useCredentials(command: Command): Promise<void> {
     return;
   }
   const keys = await callKeys(flags, flags.endpoint);
-  const isGiven = (flags.keyFolder ?? process.env["SYNOD_KEY_FOLDER"]) !== undefined;
+  const isGiven = (flags.keyDir ?? process.env["SYNOD_KEY_DIR"]) !== undefined;
   // A local cluster needs its key for reads and writes only with `synod dev --secure`.
   if (keys !== null && (isGiven || (await isSecureLocalCluster(flags.endpoint)))) setDefaultCredentials({ keys });
 }
@@ -31,6 +31,6 @@ function readUrlFile(text: string, command: Command): string {
   try {
     return parseEndpoints(text);
   } catch (error) {
-    return command.error(`error: the file url in the credentials folder is invalid. ${(error as Error).message}`);
+    return command.error(`error: the file url in the credentials directory is invalid. ${(error as Error).message}`);
   }
 }

@@ -1,12 +1,12 @@
 import { Command, InvalidArgumentError } from "commander";
 import { programName } from "../local/dev/dev-view.ts";
 import { shellLine } from "../console/commands.ts";
-import { DEFAULT_NODES, DEFAULT_DEV_FOLDER, ETCD_PORT, MEMBER_PORT } from "../base/defaults.ts";
+import { DEFAULT_NODES, DEFAULT_DEV_DIRECTORY, ETCD_PORT, MEMBER_PORT } from "../base/defaults.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { MAX_MEMBERS } from "../base/limits.ts";
 import type { Leader, LocalNode } from "../local/local-node.ts";
 import { logLevelOption } from "./shared-options.ts";
-import { requireDurableFolders } from "../base/system/platform.ts";
+import { requireDurableDirectories } from "../base/system/platform.ts";
 import { ACTIONS_BY_STATE, callManager, NODE_ACTIONS, type NodeAction } from "../local/dev/manager-client.ts";
 import { agrees } from "./question.ts";
 import { formatTable } from "./table.ts";
@@ -86,7 +86,7 @@ function upCommand(): Command {
     .option("--fresh", "delete the data of the last run first")
     .option("--secure", "require TLS and a token from clients, and create a CA and a token for that")
     .option("--talk", "print the address of the one-hour talk about Paxos")
-    .addOption(logLevelOption("level of the node logs in the folder"))
+    .addOption(logLevelOption("level of the node logs in the directory"))
     .allowExcessArguments()
     .action((flags: UpFlags, command: Command) => {
       const [word] = command.args;
@@ -97,11 +97,11 @@ function upCommand(): Command {
 }
 
 function withData(command: Command): Command {
-  return command.option("--data <folder>", "folder of the cluster", DEFAULT_DEV_FOLDER);
+  return command.option("--data <dir>", "directory of the cluster", DEFAULT_DEV_DIRECTORY);
 }
 
 async function up(flags: UpFlags): Promise<void> {
-  requireDurableFolders();
+  requireDurableDirectories();
   // Credentials for another cluster would keep this process from reaching its own nodes.
   delete process.env["SYNOD_CREDENTIALS"];
   const stop = new AbortController();
@@ -111,7 +111,7 @@ async function up(flags: UpFlags): Promise<void> {
   const { runDevSession } = await import("../local/dev/dev-session.ts");
   const options = {
     nodes: flags.nodes,
-    folder: flags.data,
+    directory: flags.data,
     fresh: flags.fresh === true,
     firstPort: flags.port === 0 ? undefined : flags.port,
     etcdPort: flags.port === MEMBER_PORT ? ETCD_PORT : undefined,
@@ -135,7 +135,7 @@ async function up(flags: UpFlags): Promise<void> {
 }
 
 function dataFlag(data: string): string {
-  return data === DEFAULT_DEV_FOLDER ? "" : ` --data ${shellLine([data])}`;
+  return data === DEFAULT_DEV_DIRECTORY ? "" : ` --data ${shellLine([data])}`;
 }
 
 function devLine(words: string, data: string): string {

@@ -1,31 +1,31 @@
-import { DEFAULT_DEV_FOLDER } from "../base/defaults.ts";
+import { DEFAULT_DEV_DIRECTORY } from "../base/defaults.ts";
 import { SecurityFiles } from "../security/access/tls-and-access-files.ts";
-import { keyPaths, readKeyFolder, warningsAboutKeys } from "../security/cluster-key/key-folder.ts";
+import { keyPaths, readKeyDir, warningsAboutKeys } from "../security/cluster-key/key-directory.ts";
 import { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { KeyFlags } from "./shared-options.ts";
-import { localKeyFolder, readClusterFile } from "../local/cluster-file.ts";
+import { localKeyDir, readClusterFile } from "../local/cluster-file.ts";
 import { chooseAmong } from "../client/admin/choose-member.ts";
 
 /** The keys the user specified, or else the local cluster's keys if `--endpoint` targets it. Null if there are none. */
 export async function callKeys(flags: KeyFlags, endpoint: string | undefined): Promise<KeyRing | null> {
-  const keyFolder = localKeyFolder(endpoint);
+  const keyDir = localKeyDir(endpoint);
   const given = await givenKeys(flags);
   // The key of the local cluster must not replace the identity that the user asked for.
-  if (given !== null || keyFolder === undefined || typeof defaultCredentials() === "string") return given;
-  return givenKeys({ keyFolder });
+  if (given !== null || keyDir === undefined || typeof defaultCredentials() === "string") return given;
+  return givenKeys({ keyDir });
 }
 
 /** A command may read its keys twice. */
 const warned = new Set<string>();
 
-/** The keys specified by the flags or SYNOD_KEY_FOLDER, or null. Warns if other users can read them. */
+/** The keys specified by the flags or SYNOD_KEY_DIR, or null. Warns if other users can read them. */
 export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
-  const keyFolder = flags.keyFolder ?? process.env["SYNOD_KEY_FOLDER"];
-  if (!keyFolder) return null;
-  const keys = new KeyRing(await readKeyFolder(keyFolder));
-  for (const warning of await warningsAboutKeys(keyPaths(keyFolder))) {
+  const keyDir = flags.keyDir ?? process.env["SYNOD_KEY_DIR"];
+  if (!keyDir) return null;
+  const keys = new KeyRing(await readKeyDir(keyDir));
+  for (const warning of await warningsAboutKeys(keyPaths(keyDir))) {
     if (!warned.has(warning)) process.stderr.write(`warning: ${warning}\n`);
     warned.add(warning);
   }
@@ -34,11 +34,11 @@ export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
 
 /** Whether these endpoints target a local cluster that serves no anonymous clients, as with `synod dev --secure`. */
 export async function isSecureLocalCluster(endpoint: string | undefined): Promise<boolean> {
-  return (await SecurityFiles.read(localKeyFolder(endpoint))).access?.clients === "Require";
+  return (await SecurityFiles.read(localKeyDir(endpoint))).access?.clients === "Require";
 }
 
 /**
- * Picks the best of the given endpoints. If none are given, picks a node of the local cluster in the default folder.
+ * Picks the best of the given endpoints. If none are given, picks a node of the local cluster in the default directory.
  */
 export async function chooseEndpoint(given: string | undefined): Promise<string> {
   const urls = clientEndpoints(given);
@@ -47,7 +47,7 @@ export async function chooseEndpoint(given: string | undefined): Promise<string>
   const chosen = await chooseAmong(urls);
   if (chosen !== null) return chosen;
   const credentials = defaultCredentials();
-  // This throws if the folder is why no member could be asked.
+  // This throws if the directory is why no member could be asked.
   if (typeof credentials === "string") await loadCredentials(credentials);
   const members = given === undefined ? "node of the local cluster" : "member at the given endpoints";
   throw new SynodError("SYNOD_ERR_UNREACHABLE", `No ${members} answers.`);
@@ -56,7 +56,7 @@ export async function chooseEndpoint(given: string | undefined): Promise<string>
 /** The given endpoints, or else all running nodes of the local cluster, for a client that fails over between them. */
 export function clientEndpoints(given: string | undefined): readonly string[] {
   if (given !== undefined) return given.split(",");
-  const { nodes } = readClusterFile(DEFAULT_DEV_FOLDER, "name a member with --endpoint or SYNOD_ENDPOINT");
+  const { nodes } = readClusterFile(DEFAULT_DEV_DIRECTORY, "name a member with --endpoint or SYNOD_ENDPOINT");
   const running = nodes.filter((node) => node.state === "running");
   if (running.length === 0) throw new SynodError("SYNOD_ERR_UNREACHABLE", "No node of the local cluster is running.");
   return running.map(({ url }) => url);

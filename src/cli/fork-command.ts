@@ -1,14 +1,14 @@
 import { Command } from "commander";
-import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
+import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { connectAdmin } from "./connect.ts";
 
 const STEPS = `save the keys of a member whose history differs, and clear the alarm
 
-Such a member stops serving and keeps its folder, which may hold the last copy of acknowledged writes.
+Such a member stops serving and keeps its directory, which may hold the last copy of acknowledged writes.
 
-1. Save its keys: synod fork export --data FOLDER > kept.jsonl
+1. Save its keys: synod fork export --data DIRECTORY > kept.jsonl
 2. Compare them with the output of synod kv export, and write back what is missing.
-3. Empty its folder: synod member reset ID --discard-fork --endpoint ITS_URL
+3. Empty its directory: synod member reset ID --discard-fork --endpoint ITS_URL
 4. Clear the alarm: synod fork clear
 
 A replica of synod-replica also raises the alarm if only its state differs. It is then not fenced, and needs none of
@@ -21,14 +21,14 @@ export function forkCommand(): Command {
     .description(STEPS)
     .addCommand(
       new Command("export")
-        .description("print the keys in a data folder, as `synod kv export` does; changes nothing")
-        .requiredOption("--data <folder>", "data folder of a member that is fenced or stopped")
+        .description("print the keys in a data directory, as `synod kv export` does; changes nothing")
+        .requiredOption("--data <dir>", "data directory of a member that is fenced or stopped")
         .option("--machine <file>", "for a replica of synod-replica: a module that exports its machine")
         .option("--leased", "also print the keys with a lease or a TTL; an import makes them permanent")
-        .action(async (flags) => (await import("./kv/export-folder.ts")).exportFolder(flags)),
+        .action(async (flags) => (await import("./kv/export-directory.ts")).exportDirectory(flags)),
     )
     .addCommand(
-      withKeyFolder(withEndpoint(new Command("clear")))
+      withKeyDir(withEndpoint(new Command("clear")))
         .description("clear the cluster's alarms about forks")
         .action(clear),
     );

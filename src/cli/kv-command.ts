@@ -77,7 +77,7 @@ function revertCommand(): Command {
         "It shows the difference and asks first. It leaves locks and keys with a lease alone, and stops at a key that changed after the preview. You can interrupt and repeat it.",
     )
     .argument("<prefix>", 'revert the keys with this prefix; "" needs --all-keys')
-    .option("--archive <archive>", "read the old keys from this folder, backup or s3:// URL")
+    .option("--archive <archive>", "read the old keys from this directory, backup or s3:// URL")
     .addOption(
       new Option("--undo <file>", "put back what an earlier revert has replaced").conflicts([
         "revision",
@@ -94,9 +94,9 @@ function revertCommand(): Command {
     .option("--all-keys", "allow the empty prefix")
     .option("--limit <count>", "show this many keys for each kind of difference", parsePositive, 10)
     .addOption(
-      new Option("--folder <folder>", "where to keep the replaced values")
+      new Option("--directory <dir>", "where to keep the replaced values")
         .default(".synod/reverts")
-        .env("SYNOD_REVERT_FOLDER"),
+        .env("SYNOD_REVERT_DIR"),
     )
     .addOption(yesOption())
     .action(async (text, flags, command) => (await import("./kv/revert.ts")).revert(text, flags, command));

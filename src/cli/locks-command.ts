@@ -87,5 +87,5 @@ async function findLocks(client: RawClient, prefix: string, report: Report): Pro
       contenders.push({ ...item, key: keyText(item.key), value: showBytes(stored.value) });
     }
   }
-  return queuesIn(contenders, (folder) => folder.startsWith(prefix));
+  return queuesIn(contenders, (directory) => directory.startsWith(prefix));
 }

@@ -9,7 +9,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
 import { count, printableJson } from "../base/text/printable.ts";
 import { givenKeys } from "./endpoint.ts";
-import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyFolder } from "./shared-options.ts";
+import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { formatTable } from "./table.ts";
 import { parseMemberAddress, parseCount, parseUrls, parseSeconds } from "./value-parsers.ts";
 import { withProgress } from "./progress.ts";
@@ -28,7 +28,7 @@ interface WaitFlags extends Flags {
 }
 
 const MEMBER = "name or id of the member";
-const NEW_ADDRESS = "address of the new member, which must run with an empty data folder";
+const NEW_ADDRESS = "address of the new member, which must run with an empty data directory";
 
 export function memberCommand(): Command {
   const member = new Command("member").description("list and change the members of a cluster");
@@ -66,7 +66,7 @@ export function memberCommand(): Command {
       .action(replace),
   );
   member.addCommand(
-    withKeyFolder(new Command("move"))
+    withKeyDir(new Command("move"))
       .description("tell the members their new addresses; works without a leader")
       .argument("<url...>", "URLs of all members, at their current addresses", parseUrls)
       .option("--wait <duration>", "how long to wait for the cluster to elect a leader", parseSeconds, 60)
@@ -90,7 +90,7 @@ export function memberCommand(): Command {
 }
 
 function subcommand(name: string): Command {
-  return withKeyFolder(withEndpoint(new Command(name)));
+  return withKeyDir(withEndpoint(new Command(name)));
 }
 
 function change(name: string): Command {
@@ -185,8 +185,8 @@ async function replace(member: string, address: string, { wait, ...flags }: Wait
 function notNew(found: MemberEntry, old: MemberEntry, address: string): SynodError {
   const what =
     found.id === old.id
-      ? `${old.name} itself still runs at ${address}. If that is already the new member, there is nothing left to do. Otherwise stop it, empty its data folder, start it and try again.`
-      : `${address} is the voter ${found.name}. Start a new member, with an empty data folder, and give its address.`;
+      ? `${old.name} itself still runs at ${address}. If that is already the new member, there is nothing left to do. Otherwise stop it, empty its data directory, start it and try again.`
+      : `${address} is the voter ${found.name}. Start a new member, with an empty data directory, and give its address.`;
   return new SynodError("SYNOD_ERR_BAD_REQUEST", what);
 }
 

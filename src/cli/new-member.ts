@@ -22,7 +22,7 @@ export function peersOption(): Option {
 /** Adds the options that give the command's action a `NewMember`. */
 export function withNewMember(command: Command): Command {
   return command
-    .requiredOption("--data <folder>", "data folder for the member; it must be empty")
+    .requiredOption("--data <dir>", "data directory for the member; it must be empty")
     .requiredOption("--name <name>", "name of the member", parseMemberName)
     .addOption(peersOption())
     .option(
@@ -40,12 +40,12 @@ export function withNewMember(command: Command): Command {
     });
 }
 
-/** What to do once the folder is written. `flags` are more options for `synod node`. */
+/** What to do once the directory is written. `flags` are more options for `synod node`. */
 export function nextSteps({ data, name, address, peers }: NewMember, flags = ""): string {
   const place = peers === undefined ? `--listen ${address}` : `--peers ${formatPeers(peers)}`;
   const start =
-    `Start the member with \`synod node --name ${name} --data ${data} ${place}${flags}\` and the cluster's --key-folder.\n` +
-    "Or start `synod etcd` with this name and with this folder as its --data-dir.\n";
+    `Start the member with \`synod node --name ${name} --data ${data} ${place}${flags}\` and the cluster's --key-dir.\n` +
+    "Or start `synod etcd` with this name and with this directory as its --data-dir.\n";
   const first = peers?.[0]?.name ?? name;
   if (first === name) return start + growth(peers);
   return `Prepared ${data}. This member will copy the state from ${first}, so run this command there too.\n${start}`;

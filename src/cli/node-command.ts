@@ -5,7 +5,7 @@ import { DEFAULT_PROGRESS_MS } from "../etcd/defaults.ts";
 import { readPlace } from "../server/process/listen-and-peers.ts";
 import { runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./shared-options.ts";
-import { requireDurableFolders } from "../base/system/platform.ts";
+import { requireDurableDirectories } from "../base/system/platform.ts";
 import {
   parseAddress,
   parseCount,
@@ -20,7 +20,7 @@ import type { NodeOptions } from "../etcd/process/start-node.ts";
 
 const NEEDS_KEY = `--peers needs the cluster's key, or anybody who reaches a member could take over the cluster. Make one:
   mkdir key && openssl rand -hex 32 > key/current && chmod 600 key/current
-Copy that folder to every machine, and add --key-folder key. To run without a key, add --without-key.`;
+Copy that directory to every machine, and add --key-dir key. To run without a key, add --without-key.`;
 
 const EXIT_CODES = `
 Exit codes:
@@ -42,7 +42,7 @@ export function nodeCommand(): Command {
   const node = new Command("node")
     .description("run one member of a cluster")
     .requiredOption("--name <name>", "name of the member, unique in its cluster", parseMemberName)
-    .requiredOption("--data <folder>", "data folder, created if missing")
+    .requiredOption("--data <dir>", "data directory, created if missing")
     .option(
       "--listen <host:port>",
       "address to listen on; port 0 picks a free port (default: follows from --peers)",
@@ -53,14 +53,14 @@ export function nodeCommand(): Command {
     .option("--without-key", "with --peers: use no key, although anybody could then take over the cluster")
     .addOption(
       new Option(
-        "--key-folder <folder>",
-        "folder with the cluster's keys, in the files current and previous; changes are picked up",
+        "--key-dir <dir>",
+        "directory with the cluster's keys, in the files current and previous; changes are picked up",
       )
-        .env("SYNOD_KEY_FOLDER")
+        .env("SYNOD_KEY_DIR")
         .conflicts("withoutKey"),
     )
     .addOption(
-      new Option("--secure", "refuse clients while the key folder has no valid access.json").env("SYNOD_SECURE"),
+      new Option("--secure", "refuse clients while the key directory has no valid access.json").env("SYNOD_SECURE"),
     )
     .addOption(
       new Option(
@@ -112,7 +112,9 @@ export function nodeCommand(): Command {
 function internalOptions(): readonly Option[] {
   return [
     new Option("--peers-file <file>", 'JSON file {"name": "host:port", …}, read again for each connection'),
-    new Option("--wait-for-folder <duration>", "wait while another process uses the folder").argParser(parseSeconds),
+    new Option("--wait-for-directory <duration>", "wait while another process uses the directory").argParser(
+      parseSeconds,
+    ),
     new Option("--stop-with-parent", "stop when standard input closes"),
   ];
 }
@@ -121,7 +123,7 @@ function withEtcdOptions(node: Command): Command {
   return node
     .option("--etcd-listen <list>", "where to serve etcd's API: host:port, http(s):// or unix(s)://", parseEtcdListen)
     .option("--etcd-advertise <urls>", "URLs for clients (default: the member's host with that port)", parseEtcdUrls)
-    .option("--etcd-cert-file <file>", "certificate for that port (default: tls.pem in the key folder)")
+    .option("--etcd-cert-file <file>", "certificate for that port (default: tls.pem in the key directory)")
     .option("--etcd-key-file <file>", "private key of that certificate")
     .option("--etcd-trusted-ca-file <file>", "require client certificates from a CA in this file")
     .option(
@@ -149,12 +151,12 @@ function checkUsage(command: Command): void {
   } catch (error) {
     command.error(`error: ${(error as Error).message}`);
   }
-  if (flags.peers !== undefined && flags.keyFolder === undefined && flags.withoutKey !== true)
+  if (flags.peers !== undefined && flags.keyDir === undefined && flags.withoutKey !== true)
     command.error(`error: ${NEEDS_KEY}`);
 }
 
 async function runNode({ stopWithParent, heartbeatMs, electionTimeoutMs, ...options }: NodeFlags): Promise<void> {
-  requireDurableFolders();
+  requireDurableDirectories();
   const { startNode } = await import("../etcd/process/start-node.ts");
   const timings = {
     ...(heartbeatMs === undefined ? {} : { heartbeatMs }),

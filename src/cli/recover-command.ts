@@ -1,13 +1,13 @@
 import { Command, Option } from "commander";
 import { drawClusterId } from "../engine/cluster/cluster-id.ts";
-import { type RecoveryPlan, recoverFolder } from "../backup/restore/recover.ts";
+import { type RecoveryPlan, recoverDirectory } from "../backup/restore/recover.ts";
 import { readBackup } from "../backup/archive/backup-location.ts";
 import { withoutClusterOption } from "../backup/archive/choose-history.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { inSocketFolder } from "../etcd/process/socket-folder.ts";
+import { inSocketDirectory } from "../etcd/process/socket-directory.ts";
 import { archiveRisks, risksOf } from "../backup/restore/risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
-import { requireDurableFolders } from "../base/system/platform.ts";
+import { requireDurableDirectories } from "../base/system/platform.ts";
 import { loadMachine } from "./load-machine.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { confirm, yesOption } from "./question.ts";
@@ -30,17 +30,17 @@ export function recoverCommand(): Command {
   const local = new Command("recover")
     .summary("create a new cluster from one stopped member, after a quorum was lost for good")
     .description(
-      "create a new cluster from the data folder of one stopped member, or from the best volume of a PaxosCluster\n\n" +
-        "Use this only after a quorum was lost for good. The folder may be fenced or damaged. Recent writes may be lost: the command lists what is at risk and asks first.",
+      "create a new cluster from the data directory of one stopped member, or from the best volume of a PaxosCluster\n\n" +
+        "Use this only after a quorum was lost for good. The directory may be fenced or damaged. Recent writes may be lost: the command lists what is at risk and asks first.",
     )
-    .requiredOption("--data <folder>", "data folder of the member with the highest applied slot")
+    .requiredOption("--data <dir>", "data directory of the member with the highest applied slot")
     .option(
       "--address <host:port>",
       "address of the member in the new cluster (default: its old address)",
       parseMemberAddress,
     )
     .addOption(peersOption())
-    .option("--archive <archive>", "say whether this archive is newer than the folder")
+    .option("--archive <archive>", "say whether this archive is newer than the directory")
     .option("--machine <file>", "for a replica of synod-replica: a module that exports its machine");
   const from = new Option("--from <member>", "member whose volume has the state (default: the best one)");
   return orOnKubernetes(local, from.argParser(parseMemberName))
@@ -51,11 +51,11 @@ export function recoverCommand(): Command {
 }
 
 async function recover({ data, address, peers, machine, archive, ...flags }: RecoverFlags): Promise<void> {
-  requireDurableFolders();
+  requireDurableDirectories();
   const recovered = await withProgress("recovering", async (report) =>
-    recoverFolder({
+    recoverDirectory({
       fileSystem: new NodeFileSystem(),
-      folder: data,
+      directory: data,
       peers,
       ...(machine !== undefined && { machine: await loadMachine(machine) }),
       drawClusterId,
@@ -64,9 +64,9 @@ async function recover({ data, address, peers, machine, archive, ...flags }: Rec
         const warnings: string[] = [];
         const seen = archive === undefined ? undefined : await readEnd(archive, plan.cluster, warnings);
         process.stdout.write(describe(plan, [...archiveRisks(plan, seen?.facts.revision), ...warnings]));
-        await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS));
+        await inSocketDirectory(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS));
         await confirm("Create the new cluster?", flags);
-        report("writing the data folder");
+        report("writing the data directory");
         return seen?.archive ?? true;
       },
       ...(address === undefined ? {} : { address }),
@@ -99,9 +99,9 @@ function describe(plan: RecoveryPlan, ofArchive: readonly string[]): string {
   const lines = [
     `This creates a new cluster with ${member} as its first member. It was a member of cluster ${cluster}.`,
     keys === null
-      ? `Its folder holds the log up to slot ${slot}.`
-      : `Its folder holds ${keys} keys at revision ${revision}, from the log up to slot ${slot}. Each lease runs for one more TTL. New revisions start far above the old ones.`,
-    "The old data stays in a subfolder. You can interrupt this command, and run it again.",
+      ? `Its directory holds the log up to slot ${slot}.`
+      : `Its directory holds ${keys} keys at revision ${revision}, from the log up to slot ${slot}. Each lease runs for one more TTL. New revisions start far above the old ones.`,
+    "The old data stays in a subdirectory. You can interrupt this command, and run it again.",
     "",
     "At risk:",
     ...[...risksOf(plan), ...ofArchive].map((risk) => `- ${risk}`),

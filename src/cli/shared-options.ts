@@ -8,7 +8,7 @@ export interface EndpointFlags {
 
 /** The location of the cluster keys, if the cluster uses them; see `givenKeys`. */
 export interface KeyFlags {
-  readonly keyFolder?: string;
+  readonly keyDir?: string;
 }
 
 export function withEndpoint(command: Command): Command {
@@ -16,13 +16,13 @@ export function withEndpoint(command: Command): Command {
     "URL or host:port of any member, or of several, separated by commas (default: the local cluster in ./.synod/dev)";
   return command
     .addOption(new Option("--endpoint <url>", description).env("SYNOD_ENDPOINT").argParser(parseEndpoints))
-    .option("--credentials <folder>", "folder with ca.crt and token, for a secure cluster (env: SYNOD_CREDENTIALS)");
+    .option("--credentials <dir>", "directory with ca.crt and token, for a secure cluster (env: SYNOD_CREDENTIALS)");
 }
 
-export function withKeyFolder(command: Command): Command {
+export function withKeyDir(command: Command): Command {
   return command.option(
-    "--key-folder <folder>",
-    "folder with the cluster's keys, in the files current and previous (env: SYNOD_KEY_FOLDER)",
+    "--key-dir <dir>",
+    "directory with the cluster's keys, in the files current and previous (env: SYNOD_KEY_DIR)",
   );
 }
 

@@ -150,9 +150,9 @@ function oldCopiesNote(all: readonly Status[]): string | null {
   const copies = explainOldCopies(voters, all);
   if (copies === null) return null;
   return (
-    `\n${copies.message}\nStop all members, and run this with the data folder of ${copies.newest}:\n` +
-    `  synod recover --data FOLDER --peers ${formatPeers(voters)}\n` +
-    "Then start it, and the others with empty folders. On Kubernetes, run `synod recover --kubernetes NAME` instead.\n"
+    `\n${copies.message}\nStop all members, and run this with the data directory of ${copies.newest}:\n` +
+    `  synod recover --data DIRECTORY --peers ${formatPeers(voters)}\n` +
+    "Then start it, and the others with empty directories. On Kubernetes, run `synod recover --kubernetes NAME` instead.\n"
   );
 }
 

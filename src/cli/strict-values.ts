@@ -13,9 +13,9 @@ export const VARIABLES = [
   "SYNOD_ENDPOINT",
   "SYNOD_FENCING_TOKEN",
   "SYNOD_HOLD_STATE_VERSION",
-  "SYNOD_KEY_FOLDER",
+  "SYNOD_KEY_DIR",
   "SYNOD_LOCK_KEY",
-  "SYNOD_REVERT_FOLDER",
+  "SYNOD_REVERT_DIR",
   "SYNOD_SECURE",
 ];
 
@@ -41,7 +41,7 @@ function checkFirst(taker: Option | Argument, isOption: boolean): void {
   if (ANY_TEXT.has(name)) return;
   const parse = taker.parseArg ?? ((text: string): unknown => text);
   taker.argParser((text, earlier: unknown) => {
-    // An unset shell variable gives an empty value, which as a path means the current folder.
+    // An unset shell variable gives an empty value, which as a path means the current directory.
     if (text === "") throw new InvalidArgumentError("It must not be empty.");
     if (NON_EMPTY_TEXT.has(name)) return parse(text, earlier);
     if (text.trim() === "" || /\p{Cc}/u.test(text))

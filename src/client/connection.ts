@@ -78,7 +78,7 @@ export interface ConnectionOptions {
   readonly handshakeTimeoutMs?: number;
   /** A member of any other cluster refuses the connection. */
   readonly cluster?: string | null;
-  /** Default: the folder in the environment variable SYNOD_CREDENTIALS. */
+  /** Default: the directory in the environment variable SYNOD_CREDENTIALS. */
   readonly credentials?: Credentials | false | undefined;
 }
 

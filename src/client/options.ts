@@ -10,10 +10,10 @@ export interface ClientOptions {
   /**
    * `host:port` or URL of one or more members; a host alone has port 7400. Any member serves any request. Default: the
    * endpoints in the environment variable SYNOD_ENDPOINT, separated by commas, or else in the `url` file of the
-   * credentials folder.
+   * credentials directory.
    */
   readonly endpoints?: readonly string[];
-  /** For a secure cluster. Default: the folder in the environment variable SYNOD_CREDENTIALS. `false` means none. */
+  /** For a secure cluster. Default: the directory in the environment variable SYNOD_CREDENTIALS. `false` means none. */
   readonly credentials?: Credentials | false | undefined;
   /** Timeout for a call, including retries. Default: 10 s. */
   readonly timeoutMs?: number;

@@ -9,7 +9,7 @@ export const FIRST_ENGINE_CODE = 240;
 
 /** Tells machines and their releases apart. */
 export interface MachineIdentity {
-  /** A member refuses the folders and the peers of a machine with another name. */
+  /** A member refuses the directories and the peers of a machine with another name. */
   readonly name: string;
   /**
    * The state versions that this release understands. Every log begins with `first`, which is 1. The state rises to

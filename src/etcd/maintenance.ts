@@ -15,7 +15,7 @@ export const MAINTENANCE_METHODS: readonly Method[] = [
   ALARM_METHOD,
   // Compaction frees memory by itself, so there is nothing to defragment.
   unary(["etcdserverpb.Maintenance/Defragment", "maintenance/defragment", "Empty", "Empty"], async () => ({})),
-  // No release of etcd can read a member's folder.
+  // No release of etcd can read a member's directory.
   unary(["etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", "Empty", "Empty"], () =>
     Promise.reject(etcdError("invalid downgrade target version")),
   ),

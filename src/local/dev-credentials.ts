@@ -6,13 +6,13 @@ import { joinPem } from "../security/certificates/pem.ts";
 
 const IDENTITY = "developer";
 
-/** The folder with the credentials for clients of a secure local cluster. */
-export function credentialsIn(keyFolder: string): string {
-  return join(keyFolder, "credentials");
+/** The directory with the credentials for clients of a secure local cluster. */
+export function credentialsIn(keyDir: string): string {
+  return join(keyDir, "credentials");
 }
 
 /** Writes a new CA, a certificate and access rules. Clients get a token and a certificate with all rights. */
-export async function secureKeyFolder(keyFolder: string, host: string): Promise<void> {
+export async function secureKeyDir(keyDir: string, host: string): Promise<void> {
   const { createCa, issueClientCertificate, issueServerCertificate } =
     await import("../security/certificates/issue.ts");
   const ca = await createCa("synod dev");
@@ -27,22 +27,22 @@ export async function secureKeyFolder(keyFolder: string, host: string): Promise<
       { ...subject, may: "backup" },
     ]),
   };
-  writeFiles(credentialsIn(keyFolder), { [CA_FILE]: ca.cert, token, "tls.crt": client.cert, "tls.key": client.key });
-  writeFiles(keyFolder, {
+  writeFiles(credentialsIn(keyDir), { [CA_FILE]: ca.cert, token, "tls.crt": client.cert, "tls.key": client.key });
+  writeFiles(keyDir, {
     [CA_FILE]: ca.cert,
     [TLS_FILE]: joinPem(server),
     [ACCESS_FILE]: JSON.stringify(access, null, 2),
   });
 }
 
-/** Undoes `secureKeyFolder`. If that never ran, the files belong to the user and are left alone. */
-export function openKeyFolder(keyFolder: string): void {
-  if (!existsSync(credentialsIn(keyFolder))) return;
-  for (const name of [ACCESS_FILE, TLS_FILE, CA_FILE]) rmSync(join(keyFolder, name), { force: true });
-  rmSync(credentialsIn(keyFolder), { recursive: true });
+/** Undoes `secureKeyDir`. If that never ran, the files belong to the user and are left alone. */
+export function openKeyDir(keyDir: string): void {
+  if (!existsSync(credentialsIn(keyDir))) return;
+  for (const name of [ACCESS_FILE, TLS_FILE, CA_FILE]) rmSync(join(keyDir, name), { force: true });
+  rmSync(credentialsIn(keyDir), { recursive: true });
 }
 
-function writeFiles(folder: string, files: Readonly<Record<string, string>>): void {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text, { mode: 0o600 });
+function writeFiles(directory: string, files: Readonly<Record<string, string>>): void {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text, { mode: 0o600 });
 }

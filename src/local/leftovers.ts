@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { SynodError } from "../base/errors/synod-error.ts";
-import type { DevFolder } from "./dev-folder.ts";
+import type { DevDirectory } from "./dev-directory.ts";
 import { readJson } from "./json-file.ts";
 
 const EXIT_TIMEOUT_MS = 5_000;
@@ -11,21 +11,21 @@ const POLL_MS = 10;
 
 /**
  * Kills node processes left behind by a manager that was killed; a paused node cannot notice that its manager has died.
- * The caller must hold the folder's lock. The pid may belong to another program by now, so a process counts only if its
- * command line names a node's data folder in `folder`. Returns the pids that were killed.
+ * The caller must hold the directory's lock. The pid may belong to another program by now, so a process counts only if
+ * its command line names a node's data directory in `directory`. Returns the pids that were killed.
  */
-export async function endLeftovers(folder: DevFolder): Promise<number[]> {
+export async function endLeftovers(directory: DevDirectory): Promise<number[]> {
   const ours: number[] = [];
-  for (const { name, pid } of recordedNodes(folder)) {
-    if ((await commandLine(pid)).includes(folder.dataOf(name))) ours.push(pid);
+  for (const { name, pid } of recordedNodes(directory)) {
+    if ((await commandLine(pid)).includes(directory.dataOf(name))) ours.push(pid);
   }
   for (const pid of ours) killQuietly(pid);
   await Promise.all(ours.map((pid) => untilGone(pid)));
   return ours;
 }
 
-function recordedNodes(folder: DevFolder): { name: string; pid: number }[] {
-  const value = readJson(folder.clusterFile) as { nodes?: unknown } | null;
+function recordedNodes(directory: DevDirectory): { name: string; pid: number }[] {
+  const value = readJson(directory.clusterFile) as { nodes?: unknown } | null;
   const rows = Array.isArray(value?.nodes) ? (value.nodes as { name?: unknown; pid?: unknown }[]) : [];
   return rows.flatMap(({ name, pid }) =>
     typeof name === "string" && typeof pid === "number" && Number.isInteger(pid) && pid > 1 ? [{ name, pid }] : [],

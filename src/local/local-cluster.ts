@@ -1,11 +1,11 @@
 import { MAX_MEMBERS } from "../base/limits.ts";
-import { readKeyFolder } from "../security/cluster-key/key-folder.ts";
+import { readKeyDir } from "../security/cluster-key/key-directory.ts";
 import { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { asSentence, SynodError } from "../base/errors/synod-error.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
-import { requireKnownFormat } from "../engine/storage/folder/identity-file.ts";
-import { credentialsIn, openKeyFolder, secureKeyFolder } from "./dev-credentials.ts";
-import { DevFolder, type DevNode, type DevSettings } from "./dev-folder.ts";
+import { requireKnownFormat } from "../engine/storage/directory/identity-file.ts";
+import { credentialsIn, openKeyDir, secureKeyDir } from "./dev-credentials.ts";
+import { DevDirectory, type DevNode, type DevSettings } from "./dev-directory.ts";
 import type { LocalNode } from "./local-node.ts";
 import { endLeftovers } from "./leftovers.ts";
 import { joinCluster, leaveCluster, type MembershipTask } from "./membership.ts";
@@ -14,12 +14,12 @@ import { claimPorts, findPorts, HOST } from "./ports.ts";
 import { ifPossible } from "./if-possible.ts";
 import { writeJson } from "./json-file.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
-import { keptForkError, readFence } from "../engine/storage/folder/fence-file.ts";
+import { keptForkError, readFence } from "../engine/storage/directory/fence-file.ts";
 
 export interface LocalClusterOptions extends NodeProcessesOptions {
-  /** The number of nodes, 1 to 9. Default: the size of the existing cluster in the folder, or 5. */
+  /** The number of nodes, 1 to 9. Default: the size of the existing cluster in the directory, or 5. */
   readonly nodes?: number | undefined;
-  /** Deletes the data of an earlier cluster in the folder first, and no other files. */
+  /** Deletes the data of an earlier cluster in the directory first, and no other files. */
   readonly fresh?: boolean;
   /** Runs the members without a key. Then anybody who reaches their ports can change the cluster. */
   readonly keyless?: boolean;
@@ -35,12 +35,12 @@ export interface LocalClusterOptions extends NodeProcessesOptions {
 }
 
 /**
- * A cluster that its folder keeps between runs. Locks that folder, gives the nodes their names, ports and key, and adds
- * and removes members.
+ * A cluster that its directory keeps between runs. Locks that directory, gives the nodes their names, ports and key,
+ * and adds and removes members.
  */
 export class LocalCluster extends NodeProcesses {
   readonly #options: LocalClusterOptions;
-  readonly #folder: DevFolder;
+  readonly #directory: DevDirectory;
   readonly #files = new NodeFileSystem();
   #settings: DevSettings | null = null;
   #keys: KeyRing | null = null;
@@ -55,16 +55,16 @@ export class LocalCluster extends NodeProcesses {
   constructor(options: LocalClusterOptions) {
     super(options);
     this.#options = options;
-    this.#folder = new DevFolder(options.folder);
+    this.#directory = new DevDirectory(options.directory);
     // Only the owner may read the token in the link.
     this.on("change", () =>
-      ifPossible(() => writeJson(this.#folder.clusterFile, { manager: this.#managerLink, nodes: this.list() })),
+      ifPossible(() => writeJson(this.#directory.clusterFile, { manager: this.#managerLink, nodes: this.list() })),
     );
   }
 
-  /** The credentials folder for clients, if the cluster is secure. */
+  /** The credentials directory for clients, if the cluster is secure. */
   get credentials(): string | undefined {
-    return this.#options.secure === true ? credentialsIn(this.#folder.keyFolder) : undefined;
+    return this.#options.secure === true ? credentialsIn(this.#directory.keyDir) : undefined;
   }
 
   /** Empty until the manager listens. */
@@ -73,7 +73,7 @@ export class LocalCluster extends NodeProcesses {
   }
 
   /**
-   * Opens the folder if necessary, starts every node and bootstraps a new cluster. Resolves when all nodes are
+   * Opens the directory if necessary, starts every node and bootstraps a new cluster. Resolves when all nodes are
    * listening, possibly before a leader is elected. Shuts everything down if it fails.
    *
    * Throws the same errors as `open`, and `SYNOD_ERR_NODE_STATE` if a node of a new cluster does not start. In an
@@ -93,24 +93,24 @@ export class LocalCluster extends NodeProcesses {
   }
 
   /**
-   * Locks the folder, kills processes that a killed manager left behind, and assigns an address to every node. Starts
-   * no node. Throws `SYNOD_ERR_FOLDER_LOCKED` if another manager uses the folder, `SYNOD_ERR_VERSION` if this release
-   * cannot read its data, and the errors of `DevFolder.settings`.
+   * Locks the directory, kills processes that a killed manager left behind, and assigns an address to every node.
+   * Starts no node. Throws `SYNOD_ERR_DIRECTORY_LOCKED` if another manager uses the directory, `SYNOD_ERR_VERSION` if
+   * this release cannot read its data, and the errors of `DevDirectory.settings`.
    */
   async open(): Promise<void> {
     this.requireNotEnding();
     this.#unlock = await this.#lock();
     try {
-      for (const pid of await endLeftovers(this.#folder))
+      for (const pid of await endLeftovers(this.#directory))
         this.#report(`killed process ${pid}, left over from an earlier run`);
-      if (this.#options.fresh === true) this.#folder.clear();
-      const settings = this.#folder.settings(this.#options.nodes);
-      for (const { name } of settings.nodes) await requireKnownFormat(this.#files, this.#folder.dataOf(name));
+      if (this.#options.fresh === true) this.#directory.clear();
+      const settings = this.#directory.settings(this.#options.nodes);
+      for (const { name } of settings.nodes) await requireKnownFormat(this.#files, this.#directory.dataOf(name));
       if (this.#options.keyless !== true) {
-        this.#folder.ensureKey();
-        if (this.#options.secure === true) await secureKeyFolder(this.#folder.keyFolder, HOST);
-        else openKeyFolder(this.#folder.keyFolder);
-        this.#keys = new KeyRing(await readKeyFolder(this.#folder.keyFolder));
+        this.#directory.ensureKey();
+        if (this.#options.secure === true) await secureKeyDir(this.#directory.keyDir, HOST);
+        else openKeyDir(this.#directory.keyDir);
+        this.#keys = new KeyRing(await readKeyDir(this.#directory.keyDir));
       }
       if (this.#options.firstPort !== undefined) this.#portClaim = await claimPorts(HOST, this.#options.firstPort);
       const nodes = await this.#withFreePorts(settings.nodes.map((node) => this.#withUsualPorts(node)));
@@ -142,15 +142,15 @@ export class LocalCluster extends NodeProcesses {
     const nodeOptions = [
       "--log-level",
       logLevel,
-      ...(proxy === undefined ? ["--peers-file", this.#folder.peersFile] : []),
-      ...(this.#keys === null ? [] : ["--key-folder", this.#folder.keyFolder]),
+      ...(proxy === undefined ? ["--peers-file", this.#directory.peersFile] : []),
+      ...(this.#keys === null ? [] : ["--key-dir", this.#directory.keyDir]),
       ...(etcdPort === undefined ? [] : ["--etcd-listen", `${HOST}:${etcdPort}`]),
     ];
     return this.launch(name, `${HOST}:${port}`, { nodeOptions });
   }
 
   /**
-   * Starts a new node with an empty folder and makes it a voter. Throws:
+   * Starts a new node with an empty directory and makes it a voter. Throws:
    *
    * - `SYNOD_ERR_NODE_STATE` if it does not start; the node is then discarded;
    * - `SYNOD_ERR_TOO_MANY_MEMBERS`;
@@ -168,7 +168,7 @@ export class LocalCluster extends NodeProcesses {
         `A local cluster has at most ${MAX_MEMBERS} nodes. Remove one first.`,
       );
     const name = `n${nextNumber}`;
-    this.#folder.requireFree(name);
+    this.#directory.requireFree(name);
     return this.#change(name, async () => {
       this.#addNode(name);
       try {
@@ -205,7 +205,7 @@ export class LocalCluster extends NodeProcesses {
     this.#requireBootstrapped();
     const node = this.child(name);
     return this.#change(name, async () => {
-      if ((await readFence(new NodeFileSystem(), this.dataFolder(name)))?.kind === "forked") throw keptForkError();
+      if ((await readFence(new NodeFileSystem(), this.dataDir(name)))?.kind === "forked") throw keptForkError();
       await leaveCluster({ ...this.#taskFor(name), force });
       if (node.alive) await this.stop(name);
       this.#deleteNode(name);
@@ -262,7 +262,7 @@ export class LocalCluster extends NodeProcesses {
   #deleteNode(name: string): void {
     const settings = this.#requireSettings();
     this.#save({ ...settings, nodes: settings.nodes.filter((node) => node.name !== name) });
-    this.#folder.removeData(name);
+    this.#directory.removeData(name);
   }
 
   /** The link to the manager's page, with the token that its requests need. Null before the manager listens. */
@@ -277,14 +277,14 @@ export class LocalCluster extends NodeProcesses {
     this.emit("change");
   }
 
-  /** Terminates every process within 2 s, whatever its state, and unlocks the folder. Safe to call repeatedly. */
+  /** Terminates every process within 2 s, whatever its state, and unlocks the directory. Safe to call repeatedly. */
   override shutdown(graceMs?: number): Promise<void> {
     return (this.#shutdown ??= super.shutdown(graceMs).then(() => this.#close()));
   }
 
   async #close(): Promise<void> {
     // With the nodes stopped, any change in progress will soon fail. Wait for it, because it must not write to the
-    // folder after the lock is released.
+    // directory after the lock is released.
     await this.#changing?.done;
     this.#managerLink = null;
     if (this.#settings !== null) this.emit("change");
@@ -300,11 +300,11 @@ export class LocalCluster extends NodeProcesses {
 
   async #lock(): Promise<() => Promise<void>> {
     try {
-      return await this.#files.lock(this.#folder.lockFile);
+      return await this.#files.lock(this.#directory.lockFile);
     } catch (error) {
-      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_FOLDER_LOCKED") throw error;
-      const message = `A local cluster is already running in ${this.#folder.path}. List its nodes with \`synod dev list\`.`;
-      throw new SynodError("SYNOD_ERR_FOLDER_LOCKED", message);
+      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_DIRECTORY_LOCKED") throw error;
+      const message = `A local cluster is already running in ${this.#directory.path}. List its nodes with \`synod dev list\`.`;
+      throw new SynodError("SYNOD_ERR_DIRECTORY_LOCKED", message);
     }
   }
 
@@ -348,9 +348,9 @@ export class LocalCluster extends NodeProcesses {
   /** Makes these the nodes of the cluster: on disk, for their peers, and here. */
   #save(settings: DevSettings): void {
     this.#settings = settings;
-    this.#folder.save(settings);
+    this.#directory.save(settings);
     const peers = settings.nodes.filter(({ port }) => port !== null).map(({ name, port }) => [name, `${HOST}:${port}`]);
-    writeJson(this.#folder.peersFile, Object.fromEntries(peers));
+    writeJson(this.#directory.peersFile, Object.fromEntries(peers));
     const names = settings.nodes.map(({ name }) => name);
     for (const name of this.children.keys()) if (!names.includes(name)) this.children.delete(name);
     for (const name of names) if (!this.children.has(name)) this.addChild(name);

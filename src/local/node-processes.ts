@@ -26,8 +26,8 @@ export interface ProgramOptions {
 }
 
 export interface NodeProcessesOptions extends ProgramOptions {
-  /** Gets a data folder and a log for each node. */
-  readonly folder: string;
+  /** Gets a data directory and a log for each node. */
+  readonly directory: string;
   /** Makes each node reach each peer through a proxy of its own. Clients still reach the nodes directly. */
   readonly proxy?: StartProxy | undefined;
   /** Time limit for a node to start listening, and for the bootstrap, in milliseconds. */
@@ -40,7 +40,7 @@ export interface NodeProcessesOptions extends ProgramOptions {
  * node changes.
  */
 export class NodeProcesses extends EventEmitter<{ change: [] }> {
-  readonly folder: string;
+  readonly directory: string;
   readonly #options: NodeProcessesOptions;
   readonly #readyTimeoutMs: number;
   readonly #proxies: PeerProxies | undefined;
@@ -50,18 +50,18 @@ export class NodeProcesses extends EventEmitter<{ change: [] }> {
 
   constructor(options: NodeProcessesOptions) {
     super();
-    this.folder = resolve(options.folder);
+    this.directory = resolve(options.directory);
     this.#options = options;
     this.#readyTimeoutMs = options.readyTimeoutMs ?? READY_MS;
-    this.#proxies = options.proxy && new PeerProxies(this.folder, options.proxy, (name) => this.portOf(name));
+    this.#proxies = options.proxy && new PeerProxies(this.directory, options.proxy, (name) => this.portOf(name));
   }
 
-  dataFolder(name: string): string {
-    return join(this.folder, name);
+  dataDir(name: string): string {
+    return join(this.directory, name);
   }
 
   logPath(name: string): string {
-    return join(this.folder, `${name}.log`);
+    return join(this.directory, `${name}.log`);
   }
 
   /** Throws `SYNOD_ERR_NO_SUCH_MEMBER`, as does every method that acts on a node. */
@@ -83,7 +83,7 @@ export class NodeProcesses extends EventEmitter<{ change: [] }> {
   /** Starts a node, new or not, and resolves when it listens. `own` adds to the options of all nodes. */
   async launch(name: string, listen = `${HOST}:0`, own: ProgramOptions = {}): Promise<LocalNode> {
     const { entry = [process.execPath, OWN_PROGRAM, "node"] } = { ...this.#options, ...own };
-    const place = ["--name", name, "--data", this.dataFolder(name), "--listen", listen];
+    const place = ["--name", name, "--data", this.dataDir(name), "--listen", listen];
     if (this.#proxies !== undefined) place.push("--peers-file", await this.#proxies.add(name));
     const more = [this.#options, own].flatMap(({ nodeOptions = [] }) => nodeOptions);
     return this.run(name, [...entry, ...place, ...more], own.env);

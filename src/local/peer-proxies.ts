@@ -10,14 +10,14 @@ export type StartProxy = (target: () => number | null, from: string, to: string)
 
 /** A proxy for each direction between each pair of nodes, and the files that tell the nodes about them. */
 export class PeerProxies {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #start: StartProxy;
   readonly #portOf: (name: string) => number | null;
   /** For each node, the addresses at which it reaches its peers. */
   readonly #addresses = new Map<string, Record<string, string>>();
 
-  constructor(folder: string, start: StartProxy, portOf: (name: string) => number | null) {
-    this.#folder = folder;
+  constructor(directory: string, start: StartProxy, portOf: (name: string) => number | null) {
+    this.#directory = directory;
     this.#start = start;
     this.#portOf = portOf;
   }
@@ -44,6 +44,6 @@ export class PeerProxies {
   }
 
   #fileOf(name: string): string {
-    return join(this.#folder, `${name}-peers.json`);
+    return join(this.#directory, `${name}-peers.json`);
   }
 }

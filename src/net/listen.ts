@@ -36,7 +36,7 @@ const PORT_PROBLEMS: Readonly<Record<string, string>> = {
 
 const SOCKET_PROBLEMS: Readonly<Record<string, string>> = {
   EADDRINUSE: "another process listens there, or another file has that name",
-  EACCES: "its folder is missing, or this user may not write there",
+  EACCES: "its directory is missing, or this user may not write there",
   EINVAL: "the path is too long",
 };
 

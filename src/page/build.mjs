@@ -1,5 +1,5 @@
 // Builds the page and the talk: two self-contained HTML files. They work from disk, from any web server and
-// from a member, and load nothing else. `node src/page/build.mjs [FOLDER]` writes them, by default to `dist`.
+// from a member, and load nothing else. `node src/page/build.mjs [DIRECTORY]` writes them, by default to `dist`.
 // This is plain JavaScript, so that it works on whichever Node.js version runs npm.
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -9,15 +9,15 @@ import { slides } from "./talk/slides.mjs";
 
 const PAGE = import.meta.dirname;
 const ROOT = join(PAGE, "../..");
-const FOLDER = process.argv[2] ?? join(ROOT, "dist");
+const DIRECTORY = process.argv[2] ?? join(ROOT, "dist");
 /** The public URL of the page, or empty if it has none. */
 const ADDRESS = (process.env.SYNOD_PAGE_URL ?? "").replaceAll('"', "%22").replaceAll("<", "%3C");
 
-/** The scripts in a folder, by file name. */
-function scriptsIn(folder) {
-  const files = readdirSync(join(ROOT, folder)).filter((file) => file.endsWith(".txt"));
+/** The scripts in a directory, by file name. */
+function scriptsIn(directory) {
+  const files = readdirSync(join(ROOT, directory)).filter((file) => file.endsWith(".txt"));
   return Object.fromEntries(
-    files.sort().map((file) => [basename(file, ".txt"), readFileSync(join(ROOT, folder, file), "utf8")]),
+    files.sort().map((file) => [basename(file, ".txt"), readFileSync(join(ROOT, directory, file), "utf8")]),
   );
 }
 
@@ -118,7 +118,7 @@ ${body}
 <script type="module">${inScript(code)}</script>
 </html>
 `;
-  writePage(join(FOLDER, file), html, [...moduleIds, ...engineModules]);
+  writePage(join(DIRECTORY, file), html, [...moduleIds, ...engineModules]);
 }
 
 await write("page.html", {

@@ -13,6 +13,6 @@ const css = ["styles/tokens.css", "styles/lanes.css", "styles/still.css"]
   .replaceAll(/\/\*.*?\*\/|\s*\n\s*/g, "");
 
 const { module } = await runnerImport(join(PAGE, "pictures/still.tsx"), { logLevel: "error" });
-const folder = process.argv[2] ?? IMAGES;
+const directory = process.argv[2] ?? IMAGES;
 for (const { file, script, ...still } of JSON.parse(readFileSync(join(IMAGES, "drawings.json"), "utf8")))
-  writeFileSync(join(folder, file), module.stillOf(readFileSync(join(ROOT, script), "utf8"), still, css));
+  writeFileSync(join(directory, file), module.stillOf(readFileSync(join(ROOT, script), "utf8"), still, css));

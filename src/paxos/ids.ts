@@ -1,9 +1,9 @@
 import { assert } from "../base/codec/assert.ts";
 
 /**
- * Identifies one member: 32 lowercase hex digits, generated randomly when its data folder is created. Promises, votes
- * and ballots belong to this id, never to the member's name. A member that lost its disk therefore comes back as a
- * different one (rule 13, lost disk, new member).
+ * Identifies one member: 32 lowercase hex digits, generated randomly when its data directory is created. Promises,
+ * votes and ballots belong to this id, never to the member's name. A member that lost its disk therefore comes back as
+ * a different one (rule 13, lost disk, new member).
  */
 export type MemberId = string & { readonly __brand: "MemberId" };
 

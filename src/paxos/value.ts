@@ -17,7 +17,7 @@ export type Value =
   | { readonly kind: "noop" }
   /**
    * The first new entry of every leader. The leader serves once this entry is chosen (rule 3, adopt per slot). A member
-   * whose folder went back in time can use a ballot again. `boot` tells its two barriers apart.
+   * whose directory went back in time can use a ballot again. `boot` tells its two barriers apart.
    */
   | { readonly kind: "barrier"; readonly ballot: Ballot; readonly boot?: number | undefined }
   /** A batch of client commands. The core never looks inside. */

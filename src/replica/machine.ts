@@ -44,7 +44,7 @@ export interface Snapshots<State, Part> {
 
 /** A deterministic state machine. Its state, commands and results are plain data. */
 export interface Machine<State = unknown, Command = never, Result = unknown, Q = unknown, Part = unknown> {
-  /** Members refuse the folders and peers of a machine with another name, so never change it. Default: `machine`. */
+  /** Members refuse the directories and peers of a machine with another name, so never change it. Default: `machine`. */
   readonly name?: string;
   /** The state of a new cluster: an object, array, Map or Set of at most 1,000 KiB. An existing cluster ignores it. */
   readonly initial: State;

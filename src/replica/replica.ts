@@ -33,7 +33,7 @@ export interface ReplicaEvents {
  *   await replica.ready();
  *
  * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong, the port is taken, or this platform cannot run a member.
- * @throws `SYNOD_ERR_FOLDER_LOCKED` if another member uses the data directory.
+ * @throws `SYNOD_ERR_DIRECTORY_LOCKED` if another member uses the data directory.
  */
 export async function startReplica<State, Command, Result, Q>(
   machine: Machine<State, Command, Result, Q>,

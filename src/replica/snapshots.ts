@@ -98,7 +98,7 @@ export class UserTable implements StateTable {
       if (!isContainer(kindOf(root))) throw badData(["It"], "is missing, or returned no state");
       return new State(copy(root, ["state"]));
     } catch (cause) {
-      throw failureOf("snapshots.restore", cause, "The data folder is intact. Fix the function, and start again.");
+      throw failureOf("snapshots.restore", cause, "The data directory is intact. Fix the function, and start again.");
     }
   }
 }

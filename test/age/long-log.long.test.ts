@@ -11,8 +11,8 @@ const PRINT_PEAK = `data:text/javascript,process.on("exit", () => console.log("p
 
 async function peaksMib(untilSlot: number): Promise<{ start: number; recover: number }> {
   const old = await oldMembers({ lives: ["lock", "renewals"], hours: 0, untilSlot });
-  const copy = old.members.dataFolder("copy");
-  cpSync(old.members.dataFolder(NAMES[0]), copy, { recursive: true });
+  const copy = old.members.dataDir("copy");
+  cpSync(old.members.dataDir(NAMES[0]), copy, { recursive: true });
   const program = new Program([process.execPath, "--import", PRINT_PEAK, MAIN, "recover", "--data", copy, "--yes"]);
   expect(await program.ended, program.output).toBe(0);
   expect(Number(/up to slot (\d+)/.exec(program.output)?.[1])).toBeGreaterThan(0.99 * old.slot);

@@ -36,12 +36,12 @@ test.skipIf(findTool("promtool") === null)(
       // Tables and caches fill in the first ten days.
       expect.soft(peakOf(2), name).toBeLessThan(1.05 * peakOf(1));
     }
-    expect.soft(await alertsIn(hours, members.folder)).toEqual([]);
+    expect.soft(await alertsIn(hours, members.directory)).toEqual([]);
     // The same check must notice one bad scrape.
     const full = JSON.parse(
       JSON.stringify(hours.slice(0, 3)).replace("synod_disk_full 0", "synod_disk_full 1"),
     ) as Hour[];
-    expect.soft(await alertsIn(full, members.folder)).toEqual(["SynodDiskFull"]);
+    expect.soft(await alertsIn(full, members.directory)).toEqual(["SynodDiskFull"]);
     await expectRestart(old);
   },
 );

@@ -18,16 +18,16 @@ export interface OldMembers extends OldCluster {
   readonly ports: readonly number[];
 }
 
-/** Members that have old folders, and do not run yet. A concurrent test must pass its own `onTestFinished`. */
+/** Members that have old directories, and do not run yet. A concurrent test must pass its own `onTestFinished`. */
 export async function oldMembers(
-  plan: Omit<AgePlan, "folder" | "addresses">,
+  plan: Omit<AgePlan, "directory" | "addresses">,
   atEnd = onTestFinished,
 ): Promise<OldMembers> {
   const members = await SeparateMembers.create({ nodeOptions: MEMORY });
   atEnd(() => members.remove());
   const ports = await freePorts(NAMES.length);
   const addresses = ports.map((port) => `127.0.0.1:${port}`);
-  return { members, ports, ...(await writeOldCluster({ ...plan, folder: members.folder, addresses })) };
+  return { members, ports, ...(await writeOldCluster({ ...plan, directory: members.directory, addresses })) };
 }
 
 /**
@@ -36,7 +36,7 @@ export async function oldMembers(
  */
 export async function expectRestart(old: OldMembers): Promise<number> {
   const { members, ports } = old;
-  for (const name of NAMES.slice(1)) await killDuringStart(name, members.dataFolder(name));
+  for (const name of NAMES.slice(1)) await killDuringStart(name, members.dataDir(name));
   const etcd = `127.0.0.1:${(await freePorts(1))[0]}`;
   // The TTL of the lock runs once there is a quorum, so the check does not wait for the third member.
   await members.start(NAMES.slice(0, 1), { ports, flags: ["--etcd-listen", etcd] });

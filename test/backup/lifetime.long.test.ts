@@ -63,22 +63,22 @@ async function live(world: World): Promise<void> {
 }
 
 it.each(SEEDS)("keeps every promise with seed %i", async (seed) => {
-  const folder = mkdtempSync(join(tmpdir(), `synod-lifetime-${seed}-`));
-  const world = new World(seed, folder);
+  const directory = mkdtempSync(join(tmpdir(), `synod-lifetime-${seed}-`));
+  const world = new World(seed, directory);
   await live(world).catch((error: Error) => {
-    writeFileSync(join(folder, "trace"), world.trace.join("\n"));
+    writeFileSync(join(directory, "trace"), world.trace.join("\n"));
     const step = world.trace.findLast((line) => line.startsWith("step"));
-    throw new Error(`Seed ${seed}, ${step}: ${error.message}\n${folder} has the archives and a trace.`, {
+    throw new Error(`Seed ${seed}, ${step}: ${error.message}\n${directory} has the archives and a trace.`, {
       cause: error,
     });
   });
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 it("does not rely on the full backup of a copy that has run beside it", async ({ onTestFinished }) => {
-  const folder = mkdtempSync(join(tmpdir(), "synod-lifetime-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const world = new World(1, folder);
+  const directory = mkdtempSync(join(tmpdir(), "synod-lifetime-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const world = new World(1, directory);
   steps.install(world);
   await steps.settle(world);
   const [{ cluster }] = world.sites as [Site];

@@ -122,7 +122,7 @@ export class CountedCluster {
     return {
       ...files,
       open: (...args) => files.open(...args).then(countedFile),
-      syncFolder: this.#counted("syncs", files.syncFolder),
+      syncDirectory: this.#counted("syncs", files.syncDirectory),
       durableWriter: () => twoStepWriter,
     };
   }

@@ -8,22 +8,22 @@ import { SYNOD, synod } from "../../tools/harness/process/separate-members.ts";
 import { clusterFile, Program, Scratch } from "../../tools/harness/program.ts";
 import { ROOT } from "../../tools/programs.ts";
 
-/** Runs `synod dev` for the tests of a block, and gives them commands in its folder. */
+/** Runs `synod dev` for the tests of a block, and gives them commands in its directory. */
 function useCluster(options: readonly string[], env: Record<string, string> = {}, node = process.execPath) {
   const scratch = new Scratch();
-  const folder = scratch.folder();
+  const directory = scratch.directory();
   const start = (args: readonly string[], variables = {}): Program => {
-    const program = new Program([node, ...SYNOD.slice(1), ...args], variables, folder);
+    const program = new Program([node, ...SYNOD.slice(1), ...args], variables, directory);
     scratch.onClean(() => (program.child.kill(), program.ended));
     return program;
   };
   beforeAll(() => start(["dev", "--port=0", ...options], env).says(/Ctrl-C stops everything/));
   afterAll(() => scratch.clean());
-  const run = (...args: string[]) => synod(args, {}, folder);
+  const run = (...args: string[]) => synod(args, {}, directory);
   return {
-    folder,
+    directory,
     run,
-    nodes: () => clusterFile(join(folder, ".synod/dev")).nodes,
+    nodes: () => clusterFile(join(directory, ".synod/dev")).nodes,
     async chaos(...args: string[]): Promise<Program> {
       expect(await run("check")).toMatchObject({ code: 0 });
       return start(["chaos", "--yes", "--report", "report.html", ...args]);
@@ -34,7 +34,7 @@ function useCluster(options: readonly string[], env: Record<string, string> = {}
 const resultOf = ({ output }: Program): Result => JSON.parse(/^\{$.*^\}$/ms.exec(output)?.[0] ?? output) as Result;
 
 describe("synod chaos on a sound cluster", () => {
-  const { folder, run, nodes, chaos } = useCluster(["--nodes", "3", "--secure"]);
+  const { directory, run, nodes, chaos } = useCluster(["--nodes", "3", "--secure"]);
   const contents = async (): Promise<unknown> => [await run("kv", "list"), await run("lease", "list")];
 
   it("passes, reports each new leader, and leaves the data as it was", async () => {
@@ -62,7 +62,7 @@ describe("synod chaos on a sound cluster", () => {
   describe.runIf(HAS_BROWSER)("its report", () => {
     const open = useBrowser();
     it("needs no other file, fits a phone and is accessible", async () => {
-      const file = join(folder, "report.html");
+      const file = join(directory, "report.html");
       expect(readFileSync(file, "utf8")).not.toMatch(/<script|src=|href=|url\(|NaN|undefined/);
       const { page, errors } = await open(pathToFileURL(file).href, { width: 360, height: 800 });
       expect(await page.locator("svg .fault").count()).toBe(6);
@@ -73,7 +73,7 @@ describe("synod chaos on a sound cluster", () => {
 
   it.each([
     [[], 1, /This tests the local cluster in .*Add --yes/s],
-    [["--yes", "--report", "no/such/folder.html"], 1, /Cannot write the report/],
+    [["--yes", "--report", "no/such/directory.html"], 1, /Cannot write the report/],
     [["--duration", "5m"], 1, /It repeats them, and ends after 300 s/],
     [["--yes", "--outage", "--faults", "2"], 1, /need --faults 3 or more/],
     [["--yes", "--drain"], 2, /need --kubernetes/],
@@ -147,10 +147,10 @@ describe("synod chaos on a build whose fencing tokens guard nothing", () => {
 });
 
 describe("synod chaos on a member whose disk goes back in time", () => {
-  const { folder, run, chaos } = useCluster(["--nodes", "1"]);
+  const { directory, run, chaos } = useCluster(["--nodes", "1"]);
 
   it("counts the lost writes", async () => {
-    const [data, copy] = [join(folder, ".synod/dev/n1"), join(folder, "copy")];
+    const [data, copy] = [join(directory, ".synod/dev/n1"), join(directory, "copy")];
     const program = await chaos("--watch", "--faults", "2", "--json");
     await program.says(/watching/);
     await run("dev", "stop", "n1");
@@ -172,7 +172,7 @@ it.each([
 ])("synod chaos %j says what is missing on an empty machine", async (options, advice) => {
   const scratch = new Scratch();
   onTestFinished(() => scratch.clean());
-  const home = scratch.folder();
+  const home = scratch.directory();
   const outcome = await synod(["chaos", ...options], { HOME: home, KUBECONFIG: "" }, home);
   expect(outcome).toEqual({ code: 1, output: expect.stringContaining(advice) });
 });

@@ -171,7 +171,7 @@ export const CASES: readonly Case[] = [
     gives: { cluster: { extraEnv: [{ name: "NODE_OPTIONS", value: "--report-on-fatalerror" }] } },
   },
   {
-    name: "a scratch folder in the members, for heap snapshots",
+    name: "a scratch directory in the members, for heap snapshots",
     values: {
       cluster: {
         extraVolumes: [{ name: "scratch", emptyDir: { sizeLimit: "1Gi" } }],

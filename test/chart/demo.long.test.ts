@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { inTemporaryFolder } from "../../tools/programs.ts";
+import { inTemporaryDirectory } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { chartLabels } from "../../src/controller/manifests/labels.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
@@ -65,10 +65,10 @@ describe.skipIf(!HAS_HELM)("the demo (needs helm)", () => {
   });
 
   it.skipIf(findTool("promtool") === null)("gives Prometheus a valid configuration with all alerts", () =>
-    inTemporaryFolder(async (folder) => {
+    inTemporaryDirectory(async (directory) => {
       const { data } = only(withDemo(), "ConfigMap", "synod-demo-prometheus");
-      for (const [name, text] of Object.entries<string>(data)) writeFileSync(join(folder, name), text);
-      expect(run("promtool", ["check", "config", join(folder, "prometheus.yml")])).toMatchObject({
+      for (const [name, text] of Object.entries<string>(data)) writeFileSync(join(directory, name), text);
+      expect(run("promtool", ["check", "config", join(directory, "prometheus.yml")])).toMatchObject({
         ok: true,
         output: expect.stringContaining(`${RULE_FILES.length} rule files found`),
       });

@@ -4,29 +4,29 @@ import { describe, expect, it } from "vitest";
 import { renderKustomizations } from "../../tools/k8s/render.ts";
 import { HAS_HELM, ROOT, run } from "./helm.ts";
 
-const FOLDERS = ["operator", "cluster"];
+const DIRECTORIES = ["operator", "cluster"];
 const HAS_KUBECTL = run("kubectl", ["version", "--client"]).ok;
 
 describe("the files for kubectl apply -k", () => {
   it.skipIf(!HAS_HELM)("match what the chart renders; run `npm run generate k8s` if not (needs helm)", () => {
-    const files = FOLDERS.flatMap((folder) =>
-      readdirSync(join(ROOT, "k8s", folder)).map((name) => `${folder}/${name}`),
+    const files = DIRECTORIES.flatMap((directory) =>
+      readdirSync(join(ROOT, "k8s", directory)).map((name) => `${directory}/${name}`),
     );
     const written = new Map(files.map((path) => [path, readFileSync(join(ROOT, "k8s", path), "utf8")]));
     expect(Object.fromEntries(written)).toEqual(Object.fromEntries(renderKustomizations()));
   });
 
-  it.skipIf(!HAS_KUBECTL).each(FOLDERS)("build: %s (needs kubectl)", (folder) => {
-    expect(run("kubectl", ["kustomize", join(ROOT, "k8s", folder)])).toMatchObject({
+  it.skipIf(!HAS_KUBECTL).each(DIRECTORIES)("build: %s (needs kubectl)", (directory) => {
+    expect(run("kubectl", ["kustomize", join(ROOT, "k8s", directory)])).toMatchObject({
       ok: true,
       output: expect.stringContaining("kind: "),
     });
   });
 
   it("do not mention Helm", () => {
-    for (const folder of FOLDERS) {
-      for (const name of readdirSync(join(ROOT, "k8s", folder))) {
-        expect([name, /helm/i.test(readFileSync(join(ROOT, "k8s", folder, name), "utf8"))]).toEqual([name, false]);
+    for (const directory of DIRECTORIES) {
+      for (const name of readdirSync(join(ROOT, "k8s", directory))) {
+        expect([name, /helm/i.test(readFileSync(join(ROOT, "k8s", directory, name), "utf8"))]).toEqual([name, false]);
       }
     }
   });

@@ -304,8 +304,8 @@ describe.skipIf(!HAS_HELM)("monitoring (needs helm)", () => {
   });
 
   it("includes every dashboard and every rule file", () => {
-    const files = (folder: string, ending: string): string[] =>
-      readdirSync(join(CHART, "files", folder))
+    const files = (directory: string, ending: string): string[] =>
+      readdirSync(join(CHART, "files", directory))
         .filter((name) => name.endsWith(ending))
         .map((name) => name.slice(0, -ending.length))
         .sort();

@@ -6,22 +6,22 @@ import { afterAll, describe, expect, it } from "vitest";
 import { VERSION } from "../../src/server/process/version.ts";
 import { CHART, clusterOf, HAS_HELM, only, render, template } from "./helm.ts";
 
-const folders: string[] = [];
+const directories: string[] = [];
 
 /** Makes a chart that has this one as a dependency. */
 function parent(dependency: object): string {
-  const folder = mkdtempSync(join(tmpdir(), "synod-parent-"));
-  folders.push(folder);
+  const directory = mkdtempSync(join(tmpdir(), "synod-parent-"));
+  directories.push(directory);
   const chart = { apiVersion: "v2", name: "shop", version: "1.0.0" };
   const dependencies = [{ name: "synod", version: VERSION, ...dependency }];
-  writeFileSync(join(folder, "Chart.yaml"), dump({ ...chart, dependencies }));
-  cpSync(CHART, join(folder, "charts", "synod"), { recursive: true });
-  return folder;
+  writeFileSync(join(directory, "Chart.yaml"), dump({ ...chart, dependencies }));
+  cpSync(CHART, join(directory, "charts", "synod"), { recursive: true });
+  return directory;
 }
 
 describe.skipIf(!HAS_HELM)("the chart as a dependency of another chart (needs helm)", () => {
   afterAll(() => {
-    for (const folder of folders) rmSync(folder, { recursive: true });
+    for (const directory of directories) rmSync(directory, { recursive: true });
   });
 
   it("is switched on and off by its condition", () => {

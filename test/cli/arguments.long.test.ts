@@ -12,7 +12,7 @@ import { synod } from "../../tools/harness/process/separate-members.ts";
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
-const run = (args: readonly string[], cwd = scratch.folder()) => synod(args, {}, cwd);
+const run = (args: readonly string[], cwd = scratch.directory()) => synod(args, {}, cwd);
 
 /** Runs the command in this process, which is a hundred times faster. */
 async function parse(args: readonly string[]): Promise<{ code: number; output: string }> {
@@ -128,7 +128,7 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
     "on Windows, where members cannot run, and says where they can: %s",
     async (...args) => {
       const windows = "data:text/javascript,Object.defineProperty(process, 'platform', { value: 'win32' })";
-      const program = new Program([process.execPath, "--import", windows, MAIN, ...args], {}, scratch.folder());
+      const program = new Program([process.execPath, "--import", windows, MAIN, ...args], {}, scratch.directory());
       expect(await program.ended).toBe(1);
       expect(program.output).toMatch(/^SYNOD_ERR_BAD_REQUEST: Members do not run on Windows .*WSL 2/);
     },
@@ -170,7 +170,7 @@ describe("the endpoint", () => {
   it("is not set if its variable is empty, and can have spaces and a trailing comma", async () => {
     const [port] = await freePorts(1, "127.0.0.2");
     const get = async (SYNOD_ENDPOINT: string): Promise<string> =>
-      (await synod(["kv", "get", "k"], { SYNOD_ENDPOINT }, scratch.folder())).output;
+      (await synod(["kv", "get", "k"], { SYNOD_ENDPOINT }, scratch.directory())).output;
     const [empty, untidy] = await Promise.all([get(""), get(` 127.0.0.2:${port}, \n`)]);
     expect(empty).toMatch(/No local cluster is running/);
     expect(untidy).toMatch(TRIED);

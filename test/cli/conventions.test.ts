@@ -56,7 +56,7 @@ it("the help, the completion and the reference leave out what only synod itself 
   onTestFinished(() => stdout.mockRestore());
   await buildProgram().parseAsync(["completion", "bash"], { from: "user" });
   const help = [program, ...commandsBelow(program)].filter((command) => !hidden.includes(command));
-  const internal = [...commands, "--peers-file", "--wait-for-folder", "--stop-with-parent"];
+  const internal = [...commands, "--peers-file", "--wait-for-directory", "--stop-with-parent"];
   for (const text of [
     help.map((command) => command.helpInformation()).join(),
     stdout.mock.calls.join(),

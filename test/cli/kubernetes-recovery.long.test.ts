@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { runSynod } from "./run-synod.ts";
 
 it.each([
-  ["recover", "required option '--data <folder>'"],
+  ["recover", "required option '--data <dir>'"],
   ["recover --data d --from demo-1", "--from needs --kubernetes"],
   ["--kubernetes demo recover --data d", "--data does not work with --kubernetes"],
   ["backup restore a.backup --data d", "required option '--name <name>'"],

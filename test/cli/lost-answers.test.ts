@@ -40,8 +40,8 @@ it.each([
     for (const [command] of calls) lost.add(command.join());
     return lost.size > size;
   });
-  const folder = line.includes("revert") ? ["--folder", scratch.folder()] : [];
-  const { code, output, errors } = await runSynod(proxy.url, [...line.split(" "), ...folder], input);
+  const directory = line.includes("revert") ? ["--directory", scratch.directory()] : [];
+  const { code, output, errors } = await runSynod(proxy.url, [...line.split(" "), ...directory], input);
   expect(code, errors).toBe(0);
   expect(output.toString()).toMatch(printed);
   expect(calls.length).toBeGreaterThan(lost.size);

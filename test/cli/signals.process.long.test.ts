@@ -10,7 +10,7 @@ const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
 function start(command: readonly string[]): Program {
-  const program = new Program(command, {}, scratch.folder());
+  const program = new Program(command, {}, scratch.directory());
   scratch.onClean(async () => program.child.kill() && program.ended);
   return program;
 }

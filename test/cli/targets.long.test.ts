@@ -36,18 +36,18 @@ beforeAll(async () => {
 /** A person whose shell points to production, with files from staging and places that hold nothing. */
 async function atWork(): Promise<Person> {
   const person = new Person({ SYNOD_ENDPOINT: production.endpoints.join() });
-  mkdirSync(join(person.folder, "empty"));
-  mkdirSync(join(person.folder, "theirs"));
-  writeFileSync(join(person.folder, "theirs/dev.json.bak"), "somebody else's");
-  writeFileSync(join(person.folder, "theirs/n1.log"), "somebody else's");
-  writeFileSync(join(person.folder, "no-keys"), '{"exportedKeys":0,"revision":1}\n');
-  writeFileSync(join(person.folder, "export"), '{"key":"p/a","value":"staging"}\n{"exportedKeys":1,"revision":1}\n');
+  mkdirSync(join(person.directory, "empty"));
+  mkdirSync(join(person.directory, "theirs"));
+  writeFileSync(join(person.directory, "theirs/dev.json.bak"), "somebody else's");
+  writeFileSync(join(person.directory, "theirs/n1.log"), "somebody else's");
+  writeFileSync(join(person.directory, "no-keys"), '{"exportedKeys":0,"revision":1}\n');
+  writeFileSync(join(person.directory, "export"), '{"key":"p/a","value":"staging"}\n{"exportedKeys":1,"revision":1}\n');
   return person;
 }
 
-/** The names and contents of all files below the folders. */
-function filesIn(...folders: string[]): string[] {
-  const paths = folders.flatMap((folder) => globSync(`${folder}/**`)).sort();
+/** The names and contents of all files below the directories. */
+function filesIn(...directories: string[]): string[] {
+  const paths = directories.flatMap((directory) => globSync(`${directory}/**`)).sort();
   return paths.map((path) => `${path} ${statSync(path).isFile() ? readFileSync(path, "hex") : ""}`);
 }
 
@@ -117,8 +117,8 @@ it.each(REFUSALS)("synod %s %s refuses, and changes nothing", async (name, words
   const [person, { archive }] = [await atWork(), await reinstalled()];
   const state = async () => [
     (await production.client.range("", { only: "count" })).revision,
-    filesIn(archive, join(person.folder, "new"), join(person.folder, "theirs/{n1.log,dev.json.bak}")),
-    readFileSync(join(person.folder, "theirs/n1.log"), "utf8"),
+    filesIn(archive, join(person.directory, "new"), join(person.directory, "theirs/{n1.log,dev.json.bak}")),
+    readFileSync(join(person.directory, "theirs/n1.log"), "utf8"),
   ];
   const before = await state();
   const program = person.start(`synod ${name} ${words.replace("ARCHIVE", archive)} 2>&1`);
@@ -177,7 +177,7 @@ it("records a choice only after the person agrees", async () => {
   expect((await lost.read()).history).toBe(fresh.cluster);
 });
 
-it("recovers no folder against the archive of other clusters, and advises only its own options", async () => {
+it("recovers no directory against the archive of other clusters, and advises only its own options", async () => {
   const [person, { archive, lost }] = [await atWork(), await reinstalled()];
   await person.run(`synod backup restore ${archive} --cluster ${lost.cluster} ${NEW_MEMBER}`);
   const refusal = await person.run(`synod recover --data new --archive ${archive} --yes`, 1);

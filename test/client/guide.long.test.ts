@@ -17,22 +17,22 @@ const [CONNECT] = /^.*new SynodClient.*?\n/s.exec(SNIPPETS[0] as string) as RegE
 const NEST = ["@nestjs/common@12.7.2", "@nestjs/core@12.7.0", "@nestjs/schedule@12.0.4"];
 
 let cluster: Cluster;
-let folder: string;
+let directory: string;
 
 beforeAll(async () => {
   cluster = await startCluster();
-  folder = mkdtempSync(join(tmpdir(), "synod-guide-"));
-  writeFileSync(join(folder, "package.json"), "{}");
-  await run("npm", ["install", "--prefer-offline", "--ignore-scripts", "--no-audit", ...NEST], { cwd: folder });
-  mkdirSync(join(folder, "node_modules/@types"), { recursive: true });
-  symlinkSync(REPOSITORY, join(folder, "node_modules/synod-client"));
+  directory = mkdtempSync(join(tmpdir(), "synod-guide-"));
+  writeFileSync(join(directory, "package.json"), "{}");
+  await run("npm", ["install", "--prefer-offline", "--ignore-scripts", "--no-audit", ...NEST], { cwd: directory });
+  mkdirSync(join(directory, "node_modules/@types"), { recursive: true });
+  symlinkSync(REPOSITORY, join(directory, "node_modules/synod-client"));
   for (const name of ["@opentelemetry", "@types/node", "node-cron", "zod"])
-    symlinkSync(join(REPOSITORY, "node_modules", name), join(folder, "node_modules", name));
+    symlinkSync(join(REPOSITORY, "node_modules", name), join(directory, "node_modules", name));
   compile();
 });
 afterAll(async () => {
   await cluster.close();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 function programOf(snippet: string): string {
@@ -44,16 +44,16 @@ function programOf(snippet: string): string {
 
 /** Checks the types too. */
 function compile(): void {
-  SNIPPETS.forEach((snippet, index) => writeFileSync(join(folder, `${index}.mts`), programOf(snippet)));
+  SNIPPETS.forEach((snippet, index) => writeFileSync(join(directory, `${index}.mts`), programOf(snippet)));
   const compilerOptions = { experimentalDecorators: true, erasableSyntaxOnly: false, noEmit: false };
   const project = { extends: join(REPOSITORY, "tsconfig.json"), compilerOptions, include: ["*.mts"] };
-  writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(project));
-  const checked = spawnSync(join(REPOSITORY, "node_modules/.bin/tsc"), ["-p", folder], { encoding: "utf8" });
+  writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(project));
+  const checked = spawnSync(join(REPOSITORY, "node_modules/.bin/tsc"), ["-p", directory], { encoding: "utf8" });
   expect([checked.stdout, checked.status]).toEqual(["", 0]);
 }
 
 it.each(SNIPPETS)("snippet %$ of the guide prints what its comments say", async (snippet) => {
-  const file = join(folder, `${SNIPPETS.indexOf(snippet)}.mjs`);
+  const file = join(directory, `${SNIPPETS.indexOf(snippet)}.mjs`);
   const terminal = new Terminal(`${process.execPath} --conditions=synod-source ${file}`, { NO_COLOR: "1" });
   onTestFinished(() => terminal.kill("SIGKILL"));
   const lines = Array.from(snippet.matchAll(/console\.log.*; \/\/ (.*)/g), ([, line]) => line as string);

@@ -51,7 +51,7 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
     let client: SynodClient;
     afterAll(() => scratch.clean());
     beforeAll(async () => {
-      cluster = new LocalCluster({ folder: scratch.folder(), nodes: 3, entry: [...SYNOD, "node"] });
+      cluster = new LocalCluster({ directory: scratch.directory(), nodes: 3, entry: [...SYNOD, "node"] });
       scratch.onClean(() => cluster.shutdown());
       await cluster.open();
       scratch.onClean(await serveManager(cluster));
@@ -164,7 +164,7 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       await shows(page, /jobs\/\s+2\s+\d+ B.*address:127.0.0.1\s+[1-9]/s);
       await expectAccessible(page);
       expect(command).not.toContain("npx");
-      await run("sh", ["-c", command], { cwd: scratch.folder() });
+      await run("sh", ["-c", command], { cwd: scratch.directory() });
       await link(page, "Locks").click();
       await shows(page, /0 waiters.*holds\s+ben/s);
       await expect(anna.release()).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });

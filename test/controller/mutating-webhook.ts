@@ -93,8 +93,8 @@ export class MutatingWebhook {
 }
 
 function makeCertificate(): { readonly key: Buffer; readonly cert: Buffer } {
-  const folder = mkdtempSync(join(tmpdir(), "synod-webhook-"));
-  const [key, cert] = [join(folder, "key.pem"), join(folder, "cert.pem")];
+  const directory = mkdtempSync(join(tmpdir(), "synod-webhook-"));
+  const [key, cert] = [join(directory, "key.pem"), join(directory, "cert.pem")];
   try {
     const subject = ["-subj", "/CN=webhook", "-addext", `subjectAltName=IP:${HOST}`];
     const files = ["-keyout", key, "-out", cert];
@@ -103,6 +103,6 @@ function makeCertificate(): { readonly key: Buffer; readonly cert: Buffer } {
     });
     return { key: readFileSync(key), cert: readFileSync(cert) };
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }

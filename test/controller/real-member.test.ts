@@ -16,14 +16,14 @@ import { systemClock } from "../../src/base/system/system-clock.ts";
 
 /** Starts the member x-0 with the files of the cluster's Secret, as a kubelet does. */
 async function startMember({ server }: Fixture): Promise<RunningNode> {
-  const folder = await mkdtemp(join(tmpdir(), "synod-real-member-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const keyFolder = join(folder, "key");
-  await mkdir(keyFolder);
+  const directory = await mkdtemp(join(tmpdir(), "synod-real-member-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const keyDir = join(directory, "key");
+  await mkdir(keyDir);
   const files = server.get(`${CORE}/secrets`, "x-key")?.["data"] as Record<string, string>;
-  for (const [name, data] of Object.entries(files)) await writeFile(join(keyFolder, name), Buffer.from(data, "base64"));
-  const options = { name: "x-0", data: join(folder, "data"), listen: "127.0.0.1:0", logLevel: "silent" };
-  const node = await startNode({ ...options, keyFolder, secure: true });
+  for (const [name, data] of Object.entries(files)) await writeFile(join(keyDir, name), Buffer.from(data, "base64"));
+  const options = { name: "x-0", data: join(directory, "data"), listen: "127.0.0.1:0", logLevel: "silent" };
+  const node = await startNode({ ...options, keyDir, secure: true });
   onTestFinished(() => node.stop());
   return node;
 }

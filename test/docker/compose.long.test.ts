@@ -32,7 +32,7 @@ describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () =>
   });
 
   /** As in a member's pod, only the volume can be written. */
-  const LIKE_A_POD = `docker run --rm -i --read-only --network container:synod-test-a-1 -e SYNOD_KEY_FOLDER=/key \
+  const LIKE_A_POD = `docker run --rm -i --read-only --network container:synod-test-a-1 -e SYNOD_KEY_DIR=/key \
     -v "$PWD/key:/key:ro" -v synod-test_data-a:/var/lib/synod --entrypoint env synod-test-a`;
 
   it.each([
@@ -55,9 +55,9 @@ describe.runIf(HAS_DOCKER)("the Compose guide, as printed (needs Docker)", () =>
   it.each([
     ["backup save x.backup", "kubectl exec POD -- synod backup save - >"],
     ["backup check -", "(see --scratch)"],
-    ["backup restore - --name a --data d --peers a=a:1", "Choose a folder"],
+    ["backup restore - --name a --data d --peers a=a:1", "Choose a directory"],
     ["kv import", "with --kubernetes NAME"],
-    ["kv revert p/ --revision 1 --folder d", "with --kubernetes NAME"],
+    ["kv revert p/ --revision 1 --directory d", "with --kubernetes NAME"],
     ["chaos --yes", "with --report"],
     ["dev", "with --data"],
   ])("says what to do if `synod %s` meets a read-only root", async (words, cure) => {

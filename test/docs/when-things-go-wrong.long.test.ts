@@ -18,21 +18,21 @@ it("the local commands of the page lead through all three disasters", { timeout:
     .flatMap(({ code }) => code.replaceAll("\\\n", "").trim().split("\n"));
   const endpoints = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const peers = `--peers ${NAMES.map((name, index) => `${name}=${endpoints[index]}`).join()}`;
-  /** All members share this machine, so only their addresses and folders differ from the page. */
+  /** All members share this machine, so only their addresses and directories differ from the page. */
   const on = (name: string, command = `${commands.shift()}`): string =>
     command
       .replace(/--peers \S+/, peers)
       .replace("/var/lib/synod/member", name)
       .replace("--name a", `--name ${name}`);
   const person = new Person({ SYNOD_ENDPOINT: endpoints.join() });
-  mkdirSync(join(person.folder, "key"));
-  writeFileSync(join(person.folder, "key/current"), "7a".repeat(32), { mode: 0o600 });
+  mkdirSync(join(person.directory, "key"));
+  writeFileSync(join(person.directory, "key/current"), "7a".repeat(32), { mode: 0o600 });
   const start = () =>
-    NAMES.map((name) => person.start(`synod node --name ${name} --data ${name} --key-folder key ${peers}`));
+    NAMES.map((name) => person.start(`synod node --name ${name} --data ${name} --key-dir key ${peers}`));
   let running = start();
   const lose = async (names: readonly string[]): Promise<void> => {
     await Promise.all(running.map((program) => end(program, "SIGKILL")));
-    for (const name of names) rmSync(join(person.folder, name), { recursive: true });
+    for (const name of names) rmSync(join(person.directory, name), { recursive: true });
   };
   const connect = (): SynodClient => new SynodClient({ endpoints, timeoutMs: STEP_TIMEOUT_MS });
   const expectKeys = async (): Promise<void> => {
@@ -47,7 +47,7 @@ it("the local commands of the page lead through all three disasters", { timeout:
       .toBe(revision);
   };
   for (let key = 1; key <= KEYS; key++) await client.put(`config/${key}`, "value");
-  running.push(person.start("synod backup run backups/demo --key-folder key"));
+  running.push(person.start("synod backup run backups/demo --key-dir key"));
   await archived();
 
   await client.delete({ prefix: "config/" });

@@ -15,8 +15,8 @@ import { scene } from "./support/scene.ts";
 const BOUND_MS = 120_000;
 const stage = scene("age");
 
-/** Creates the claim of a member, and copies a data folder into it. */
-async function fillVolume(place: Place, ordinal: number, folder: string): Promise<void> {
+/** Creates the claim of a member, and copies a data directory into it. */
+async function fillVolume(place: Place, ordinal: number, directory: string): Promise<void> {
   const name = claimName("synod", ordinal);
   const metadata = { name, namespace: place.namespace };
   const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
@@ -40,7 +40,7 @@ async function fillVolume(place: Place, ordinal: number, folder: string): Promis
     { apiVersion: "v1", kind: "Pod", metadata, spec: { securityContext, containers: [container], volumes } },
   );
   await place.kubectl("wait", `pod/${name}`, "--for=condition=Ready", "--timeout=120s");
-  await place.kubectl("cp", folder, `${name}:/volume/data`);
+  await place.kubectl("cp", directory, `${name}:/volume/data`);
   await place.kubectl("delete", "pod", name);
 }
 
@@ -48,12 +48,12 @@ test("pods on the volumes of an old cluster pass `synod chaos`, and keep its dat
   const { place } = stage();
   const scratch = new Scratch();
   onTestFinished(() => scratch.clean());
-  const folder = scratch.folder();
+  const directory = scratch.directory();
   const addresses = new PaxosUnderTest(place.api, place.view, place.namespace, "synod").addresses(NAMES.length);
   // The slowdown also gives the lock a TTL that outlasts the test.
   const lives = ["lock", "writer", "visitors"] as const;
-  const { acknowledged } = await writeOldCluster({ folder, addresses, lives, hours: 48, slowdown: 180 });
-  await Promise.all(NAMES.map((name, ordinal) => fillVolume(place, ordinal, join(folder, name))));
+  const { acknowledged } = await writeOldCluster({ directory, addresses, lives, hours: 48, slowdown: 180 });
+  await Promise.all(NAMES.map((name, ordinal) => fillVolume(place, ordinal, join(directory, name))));
   const { cluster } = await Release.apply(place);
   await cluster.untilFullStrength(BOUND_MS);
   const restarts = (): unknown[] => cluster.pods.map(({ status }) => status?.containerStatuses?.[0]?.restartCount);
@@ -65,7 +65,7 @@ test("pods on the volumes of an old cluster pass `synod chaos`, and keep its dat
     return output;
   };
   process.stdout.write(
-    await run("chaos", "--yes", "--outage", "--timeout", "120", "--report", join(folder, "chaos.html")),
+    await run("chaos", "--yes", "--outage", "--timeout", "120", "--report", join(directory, "chaos.html")),
   );
   await cluster.untilFullStrength(BOUND_MS);
   expect(restarts()).toEqual([0, 0, 0]);

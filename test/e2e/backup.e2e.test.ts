@@ -60,12 +60,12 @@ describe("backups, as their page says", () => {
   });
 
   test("a backup from another machine can be restored, too", async () => {
-    await type("kubectl exec synod-0 -- synod backup save - --key-folder /etc/synod/key > demo.backup");
+    await type("kubectl exec synod-0 -- synod backup save - --key-dir /etc/synod/key > demo.backup");
     await type(commandsIn("From your machine to a volume"));
     const restoreFrom = { claimName: "backups", path: "demo.backup" };
     const demo = { apiVersion: "synod.dev/v1alpha1", kind: "PaxosCluster", metadata: { name: "demo" } };
     await writeFile(
-      join(terminal.folder, "demo.yaml"),
+      join(terminal.directory, "demo.yaml"),
       JSON.stringify({ ...demo, spec: { replicas: 1, image: IMAGE, restoreFrom } }),
     );
     await type("kubectl apply -f demo.yaml");

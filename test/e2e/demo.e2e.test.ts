@@ -40,7 +40,7 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
 
   /** Runs `npm run demo`. Its "new" cluster is the namespace of this test, and has the images already. */
   async function startDemo(platform: "kind" | "minikube"): Promise<Program> {
-    const HOME = scratch.folder();
+    const HOME = scratch.directory();
     const config = JSON.parse(await kubectl(["config", "view", "--minify", "--flatten", "-o", "json"]));
     config.contexts[0].context.namespace = cluster.namespace;
     writeFileSync(join(HOME, "config"), JSON.stringify(config), { mode: 0o600 });

@@ -21,11 +21,11 @@ const urlsOf = ({ pods }: PaxosUnderTest, scheme: string): string[] =>
 describe("an etcd port with a root password", () => {
   const here = scene("etcd-password");
   let cluster: PaxosUnderTest;
-  let folder: string;
+  let directory: string;
 
   const apply = async (object: object): Promise<void> => {
-    await writeFile(join(folder, "object.json"), JSON.stringify(object));
-    await cluster.kubectl("apply", "-f", join(folder, "object.json"));
+    await writeFile(join(directory, "object.json"), JSON.stringify(object));
+    await cluster.kubectl("apply", "-f", join(directory, "object.json"));
   };
   const setSecret = (name: string, stringData: object): Promise<void> =>
     apply({ apiVersion: "v1", kind: "Secret", metadata: { name }, stringData });
@@ -46,10 +46,10 @@ describe("an etcd port with a root password", () => {
   };
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), "synod-e2e-password-"));
+    directory = await mkdtemp(join(tmpdir(), "synod-e2e-password-"));
     ({ cluster } = await Release.apply(here().place, { cluster: { etcd: ETCD } }));
     await cluster.kubectl("wait", "synod/synod", "--for=condition=Ready", `--timeout=${BOUND_MS}ms`);
-    return () => rm(folder, { recursive: true });
+    return () => rm(directory, { recursive: true });
   });
   beforeEach(({ skip }) => needs("pod addresses", skip));
 
@@ -109,10 +109,10 @@ describe("an etcd port with a root password", () => {
     const old = await startEtcd();
     await connect(old).call("KV/Put", { ...OWN, value: Buffer.from("gold") });
     await protect(connect(old));
-    await etcdctl(old, "--user=root:root", "snapshot", "save", join(folder, "etcd.db"));
+    await etcdctl(old, "--user=root:root", "snapshot", "save", join(directory, "etcd.db"));
     const server = await S3Server.start(cluster.pod("synod-0").status?.hostIP);
     onTestFinished(() => server.stop());
-    await server.upload("etcd.db", await readFile(join(folder, "etcd.db")));
+    await server.upload("etcd.db", await readFile(join(directory, "etcd.db")));
     await setSecret("s3", {
       AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
       AWS_SECRET_ACCESS_KEY: CREDENTIALS.secretAccessKey,

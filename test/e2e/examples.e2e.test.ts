@@ -21,20 +21,20 @@ interface Line {
 
 describe("the examples, as their pages say", () => {
   const here = scene("examples");
-  let folder: string;
+  let directory: string;
 
   beforeAll(async () => {
     const { place } = here();
-    folder = await mkdtemp(join(tmpdir(), "synod-e2e-examples-"));
+    directory = await mkdtemp(join(tmpdir(), "synod-e2e-examples-"));
     const { cluster } = await Release.apply(place);
     await cluster.untilFullStrength(START_BOUND_MS);
   });
-  afterAll(() => rm(folder, { recursive: true }));
+  afterAll(() => rm(directory, { recursive: true }));
 
   /** Applies an example with the image under test, and deletes it afterwards. */
   const withExample = async (name: string, body: () => Promise<void>, patches: object[] = []): Promise<void> => {
     const { place } = here();
-    const path = join(folder, name);
+    const path = join(directory, name);
     const kustomization = {
       resources: [relative(path, join(REPOSITORY, "examples", name))],
       images: [{ name: "synod", newTag: IMAGE.split(":")[1] }],
@@ -115,8 +115,8 @@ describe("the examples, as their pages say", () => {
       .replace("replicas: 3", "replicas: 1")
       .replace("main.ts", "witness-main.ts")
       .replace(/image: .*/, `image: ${IMAGE}`);
-    await writeFile(join(folder, "witness.yaml"), manifest);
-    await place.kubectl("apply", "-f", join(folder, "witness.yaml"));
+    await writeFile(join(directory, "witness.yaml"), manifest);
+    await place.kubectl("apply", "-f", join(directory, "witness.yaml"));
     await place.kubectl("rollout", "status", "deploy/witness");
     const { pod } = await untilPrinted("app=witness", "that it listens", ({ text }) => text.includes("listens"));
     return `http://${await place.kubectl("get", "pod", pod, "-o", "jsonpath={.status.podIP}")}:8080`;

@@ -9,7 +9,7 @@ import { IMAGE, MISSING_IMAGE } from "../../tools/harness/kubernetes/images.ts";
 import { kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
 import { Release } from "../../tools/harness/kubernetes/release.ts";
 import { run } from "../../tools/harness/kubernetes/run-command.ts";
-import { inTemporaryFolder } from "../../tools/programs.ts";
+import { inTemporaryDirectory } from "../../tools/programs.ts";
 import { CREDENTIALS, S3Server } from "../backup/files/s3-server.ts";
 import { argoCdHealth } from "../support/argo-cd.ts";
 import { addRules } from "./support/cut.ts";
@@ -71,7 +71,7 @@ describe("a cluster under GitOps, with the examples of values.yaml", () => {
     await expect(exec("synod", "kv", "put", "other", "red")).rejects.toThrow("SYNOD_ERR_FORBIDDEN");
 
     const files = filesOf(JSON.parse(await place.kubectl("get", "secret/synod-etcd-patroni", "-ojson")));
-    const printed = await inTemporaryFolder((directory) => {
+    const printed = await inTemporaryDirectory((directory) => {
       const flags = Object.entries({ cacert: "ca.crt", cert: "tls.crt", key: "tls.key" }).map(([flag, name]) => {
         writeFileSync(join(directory, name), files[name] ?? "");
         return `--${flag}=${join(directory, name)}`;

@@ -21,12 +21,12 @@ describe.skipIf(others.length > 0)(
   `kubectl apply -k (needs a cluster without other PaxosClusters${others.map((name) => ` ${name}`).join(",")})`,
   () => {
     const here = scene("kustomize");
-    let folder: string;
+    let directory: string;
     let cluster: PaxosUnderTest;
 
     /** Writes a kustomization on top of one in the repository, as k8s/README.md shows. */
     const overlay = async (name: "operator" | "cluster", more: object): Promise<string> => {
-      const path = join(folder, name);
+      const path = join(directory, name);
       await mkdir(path);
       const kustomization = {
         apiVersion: "kustomize.config.k8s.io/v1beta1",
@@ -40,7 +40,7 @@ describe.skipIf(others.length > 0)(
 
     beforeAll(async () => {
       const { api, view, namespace } = here().place;
-      folder = await mkdtemp(join(tmpdir(), "synod-e2e-kustomize-"));
+      directory = await mkdtemp(join(tmpdir(), "synod-e2e-kustomize-"));
       const images = [{ name: "synod", newTag: IMAGE.split(":")[1] }];
       const operator = await overlay("operator", { namespace, nameSuffix: `-${namespace}`, images });
       const replaceImage = JSON.stringify([{ op: "replace", path: "/spec/image", value: IMAGE }]);
@@ -55,9 +55,9 @@ describe.skipIf(others.length > 0)(
     });
     afterAll(async () => {
       // Cluster-scoped objects are not deleted with the namespace.
-      const rendered = await kubectl(["kustomize", join(folder, "operator")]);
+      const rendered = await kubectl(["kustomize", join(directory, "operator")]);
       await kubectl(["delete", "--ignore-not-found", "-l", CONTROLLER, "-f", "-"], { input: rendered });
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     });
 
     test("starts the operator and a cluster that stores data", async () => {
@@ -72,14 +72,14 @@ describe.skipIf(others.length > 0)(
     });
 
     test("changes nothing when applied again", async () => {
-      const again = await kubectl(["apply", "-k", join(folder, "cluster")]);
+      const again = await kubectl(["apply", "-k", join(directory, "cluster")]);
       expect(again.trim()).toBe("paxoscluster.synod.dev/synod unchanged");
       const versions = async (): Promise<unknown> =>
         (
-          await kubectl(["get", "-k", join(folder, "operator"), "-o", "jsonpath={.items[*].metadata.generation}"])
+          await kubectl(["get", "-k", join(directory, "operator"), "-o", "jsonpath={.items[*].metadata.generation}"])
         ).trim();
       const before = await versions();
-      await kubectl(["apply", "--server-side", "-k", join(folder, "operator")]);
+      await kubectl(["apply", "--server-side", "-k", join(directory, "operator")]);
       expect(await versions()).toBe(before);
     });
 
@@ -87,11 +87,11 @@ describe.skipIf(others.length > 0)(
       const {
         place: { api, view },
       } = here();
-      await kubectl(["delete", "-k", join(folder, "cluster")]);
+      await kubectl(["delete", "-k", join(directory, "cluster")]);
       await view.until("the cluster's pods are gone", END_BOUND_MS, () =>
         cluster.pods.length === 0 ? null : `there are ${cluster.pods.length}`,
       );
-      const rendered = await kubectl(["kustomize", join(folder, "operator")]);
+      const rendered = await kubectl(["kustomize", join(directory, "operator")]);
       const deleted = await kubectl(["delete", "-l", CONTROLLER, "-f", "-"], { input: rendered });
       expect(
         deleted

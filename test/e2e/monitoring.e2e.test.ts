@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { inTemporaryFolder } from "../../tools/programs.ts";
+import { inTemporaryDirectory } from "../../tools/programs.ts";
 import type { Result } from "../../src/chaos/result.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
@@ -27,8 +27,8 @@ const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : testCluste
 
 function runChaos({ name, namespace }: PaxosUnderTest): Promise<Result> {
   const command = [join(ROOT, "bin/synod.mjs"), "chaos", "--kubernetes", name, "--namespace", namespace];
-  return inTemporaryFolder(async (folder) => {
-    const options = ["--yes", "--faults", "3", "--json", "--report", join(folder, "report.html")];
+  return inTemporaryDirectory(async (directory) => {
+    const options = ["--yes", "--faults", "3", "--json", "--report", join(directory, "report.html")];
     return JSON.parse(await run(process.execPath, [...command, ...options], { timeoutMs: 240_000 })) as Result;
   });
 }

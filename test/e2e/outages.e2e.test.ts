@@ -10,7 +10,7 @@ import { Release } from "../../tools/harness/kubernetes/release.ts";
 import { run } from "../../tools/harness/kubernetes/run-command.ts";
 import { ROOT } from "../../tools/harness/paths.ts";
 import { findTool } from "../../tools/install/path.ts";
-import { inTemporaryFolder } from "../../tools/programs.ts";
+import { inTemporaryDirectory } from "../../tools/programs.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { FIRST_TILES, Shown } from "../monitoring/shown-dashboard.ts";
 import { scene } from "./support/scene.ts";
@@ -103,8 +103,8 @@ describe.skipIf(WHY_NOT)(`each tile agrees with the clients${WHY_NOT === undefin
     const command = [join(ROOT, "bin/synod.mjs"), "chaos", "--kubernetes", cluster.name, "-n", cluster.namespace];
     const options = ["--outage", "--yes", "--faults", "3", "--report"];
     const seen = await watch(() =>
-      inTemporaryFolder((folder) =>
-        run(process.execPath, [...command, ...options, join(folder, "report.html")], { timeoutMs: 240_000 }),
+      inTemporaryDirectory((directory) =>
+        run(process.execPath, [...command, ...options, join(directory, "report.html")], { timeoutMs: 240_000 }),
       ),
     );
     expect(await untruths(open(prometheus, seen.fromMs), seen)).toEqual([]);

@@ -19,42 +19,43 @@ const FORK = { GITHUB_REPOSITORY: "Team/Fork", SYNOD_REGISTRY: "registry.test", 
 
 describe.runIf(findTool("buildah") && findTool("syft"))("the files of a release (needs buildah and syft)", () => {
   const here = scene("release");
-  let folder: string;
+  let directory: string;
   let plan: Plan;
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), "synod-release-"));
+    directory = await mkdtemp(join(tmpdir(), "synod-release-"));
     const env = { ...process.env, ...FORK };
-    await run("npm", ["run", "release", "--", "--dry-run", "--folder", folder], { cwd: ROOT, env });
-    plan = await readBuild(folder);
+    await run("npm", ["run", "release", "--", "--dry-run", "--directory", directory], { cwd: ROOT, env });
+    plan = await readBuild(directory);
   }, SLOW.timeoutMs);
-  afterAll(() => rm(folder, { recursive: true }));
+  afterAll(() => rm(directory, { recursive: true }));
 
-  test("run a cluster from the npm packages", () => tryPackages(plan, (name) => join(folder, packageFile(plan, name))));
+  test("run a cluster from the npm packages", () =>
+    tryPackages(plan, (name) => join(directory, packageFile(plan, name))));
 
   test("list the one dependency of the client", async () => {
-    const sbom = await readFile(join(folder, `${packageFile(plan, "synod-client")}.spdx.json`), "utf8");
+    const sbom = await readFile(join(directory, `${packageFile(plan, "synod-client")}.spdx.json`), "utf8");
     expect(sbom.match(/pkg:npm\/[^@]+/g)).toEqual(["pkg:npm/ws"]);
   });
 
   test("list the libraries inside synod-replica, and none for Kubernetes or AWS", async () => {
-    const sbom = await readFile(join(folder, `${packageFile(plan, "synod-replica")}.spdx.json`), "utf8");
+    const sbom = await readFile(join(directory, `${packageFile(plan, "synod-replica")}.spdx.json`), "utf8");
     expect(sbom).toContain("pkg:npm/fastify@");
     expect(sbom).not.toMatch(/pkg:npm\/(%40kubernetes|%40aws|vitest)/);
   });
 
   test("run a cluster from the chart and the image", async () => {
-    await testCluster.loadArchive(join(folder, imageFile(plan)));
-    await tryChart(plan, join(folder, chartFile(plan)), here().place.namespace);
+    await testCluster.loadArchive(join(directory, imageFile(plan)));
+    await tryChart(plan, join(directory, chartFile(plan)), here().place.namespace);
   });
 
   test.runIf(hasNetworks())("take the place of etcd's image (needs root)", () =>
-    tryEtcdImage(`oci-archive:${join(folder, imageFile(plan, "etcd"))}`),
+    tryEtcdImage(`oci-archive:${join(directory, imageFile(plan, "etcd"))}`),
   );
 
   test("list what synod needs to run, and no tools for development", async () => {
     for (const file of [packageFile(plan, "synod"), `${imageFile(plan)}.${OWN_ARCHITECTURE}`]) {
-      const sbom = await readFile(join(folder, `${file}.spdx.json`), "utf8");
+      const sbom = await readFile(join(directory, `${file}.spdx.json`), "utf8");
       expect(["fastify", "vitest"].filter((name) => sbom.includes(`pkg:npm/${name}@`))).toEqual(["fastify"]);
     }
   });

@@ -49,7 +49,7 @@ describe("a kubeconfig is enough to undo a delete whose history is gone", () => 
     await kubectl(`apply -f - <<< '${JSON.stringify({ apiVersion: "v1", metadata: { name: "archive" }, ...object })}'`);
     await kubectl(`patch synod/${cluster.name} --type merge -p '${JSON.stringify({ spec: { backup } })}'`);
     await expect.poll(archivers, PATIENCE).not.toContain(earlier);
-    writeFileSync(join(person.folder, "keys"), `${LINES}{"exportedKeys":150,"revision":1}`);
+    writeFileSync(join(person.directory, "keys"), `${LINES}{"exportedKeys":150,"revision":1}`);
     await person.run(`synod ${where} kv import keys`);
     const isArchived = async () =>
       (await cluster.statuses()).some((status) => status?.archive?.revision === status?.revision);
@@ -61,7 +61,7 @@ describe("a kubeconfig is enough to undo a delete whose history is gone", () => 
     await person.run(`synod ${where} compact`);
     expect(await person.run(undo)).toMatch(/no longer has.*Chose revision.*Reverted 150 keys/s);
     await person.run(`synod ${where} kv export > reverted`);
-    expect(readFileSync(join(person.folder, "reverted"), "utf8").startsWith(LINES)).toBe(true);
+    expect(readFileSync(join(person.directory, "reverted"), "utf8").startsWith(LINES)).toBe(true);
     expect(await person.run(`synod ${where} kv revert p/ --time 2001-01-01T00:00Z`, 1)).toMatch(
       /^SYNOD_ERR_NO_RESTORE_POINT/m,
     );

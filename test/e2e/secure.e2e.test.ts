@@ -115,9 +115,10 @@ describe("a cluster without any security settings", () => {
     skip,
   }) => {
     needs("pod addresses", skip);
-    const folder = await mkdtemp(join(tmpdir(), "synod-e2e-etcd-"));
-    onTestFinished(() => rm(folder, { recursive: true }));
-    for (const [name, text] of Object.entries(secret("synod-etcd-patroni"))) await writeFile(join(folder, name), text);
+    const directory = await mkdtemp(join(tmpdir(), "synod-e2e-etcd-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    for (const [name, text] of Object.entries(secret("synod-etcd-patroni")))
+      await writeFile(join(directory, name), text);
     const service = { type: "LoadBalancer", loadBalancerSourceRanges: ["0.0.0.0/0"] };
     await expect(cluster.patchSpec({ service, security: { clients: "Accept" } })).rejects.toThrow("must be ClusterIP");
     await expect(cluster.patchSpec({ service: { ...service, type: "NodePort" } })).rejects.toThrow("does not limit");
@@ -129,8 +130,13 @@ describe("a cluster without any security settings", () => {
     const status = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip: address, ipMode: "Proxy" }] } } });
     await cluster.kubectl("patch", "service/synod", "--subresource=status", "--type=merge", "-p", status);
     await untilServed("that address", (pem) => certificatesIn(pem)[0]?.checkIP(address ?? "") !== undefined);
-    const anonymous = [`--endpoints=https://${address}:2379`, `--cacert=${folder}/ca.crt`];
-    const patroni = [...anonymous, `--cert=${folder}/tls.crt`, `--key=${folder}/tls.key`, "--command-timeout=30s"];
+    const anonymous = [`--endpoints=https://${address}:2379`, `--cacert=${directory}/ca.crt`];
+    const patroni = [
+      ...anonymous,
+      `--cert=${directory}/tls.crt`,
+      `--key=${directory}/tls.key`,
+      "--command-timeout=30s",
+    ];
     expect(await run("etcdctl", [...patroni, "get", "a"])).toBe("a\n1\n");
     await expect(run("etcdctl", [...anonymous, "--command-timeout=2s", "get", "a"])).rejects.toThrow("ended with 1");
     await allow([{ commonName: "patroni", prefix: "service/", may: "write" }]);

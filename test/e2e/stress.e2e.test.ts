@@ -58,17 +58,17 @@ async function expose(place: Place, pod: string): Promise<string> {
   return place.kubectl("get", "service", name, "-o", "jsonpath={.spec.clusterIP}");
 }
 
-/** Writes a folder with a token for the members' own port, and a certificate for their etcd port. */
+/** Writes a directory with a token for the members' own port, and a certificate for their etcd port. */
 async function saveCredentials(cluster: PaxosUnderTest): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "synod-e2e-stress-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(join(tmpdir(), "synod-e2e-stress-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
   const audience = audienceOf(cluster.name, cluster.namespace);
   const files = {
     ...filesOf({ ...cluster.view.secrets.named("synod-etcd-stress"), kind: "Secret" }),
     token: await cluster.kubectl("create", "token", "default", `--audience=${audience}`),
   };
-  for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
-  return folder;
+  for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text);
+  return directory;
 }
 
 /** Collects restarts and kills of containers as they happen, because a deleted pod takes its status with it. */

@@ -32,12 +32,12 @@ async function typeBlock(terminal: Terminal, block: string): Promise<void> {
 }
 
 /** The example runs the image under test, on the laptop's node. */
-async function copyExample({ folder }: Terminal): Promise<void> {
+async function copyExample({ directory }: Terminal): Promise<void> {
   const example = "examples/elect-a-leader";
-  cpSync(join(ROOT, example), join(folder, example), { recursive: true });
+  cpSync(join(ROOT, example), join(directory, example), { recursive: true });
   const patch = `[{"op": "add", "path": "/spec/template/spec/nodeName", "value": "${await firstNode()}"}]`;
   appendFileSync(
-    join(folder, example, "kustomization.yaml"),
+    join(directory, example, "kustomization.yaml"),
     `images: [{name: synod, newTag: ${PREFIX}}]\npatches: [{target: {kind: Deployment}, patch: '${patch}'}]\n`,
   );
 }

@@ -84,7 +84,7 @@ describe("volumes that outlive their claims", () => {
 describe("a volume that only root can write gets a cure that works", () => {
   const here = onClass("root-only");
 
-  /** Runs the command for minikube, on the folder that the claim has here. */
+  /** Runs the command for minikube, on the directory that the claim has here. */
   async function cure(said: () => Promise<string>, claim: string): Promise<void> {
     const { place } = here();
     let text = "";
@@ -92,8 +92,8 @@ describe("a volume that only root can write gets a cure that works", () => {
     const [, command, path] = /minikube ssh 'sudo (.+?) (\/\S+)'/.exec(text) ?? [];
     expect(path?.replace("?", "0")).toBe(`/tmp/hostpath-provisioner/${place.namespace}/${claim}`);
     const volume = await place.kubectl("get", "pvc", claim, "-ojsonpath={.spec.volumeName}");
-    const folder = await place.kubectl("get", "pv", volume, "-ojsonpath={.spec.hostPath.path}");
-    await testCluster.onNode(await firstNode(), "sh", "-c", `${command} ${folder}`);
+    const directory = await place.kubectl("get", "pv", volume, "-ojsonpath={.spec.hostPath.path}");
+    await testCluster.onNode(await firstNode(), "sh", "-c", `${command} ${directory}`);
   }
 
   test("for a member", async () => {

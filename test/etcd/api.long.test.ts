@@ -36,18 +36,18 @@ beforeAll(async () => {
 afterAll(async () => {
   client.close();
   await cluster.shutdown();
-  await rm(cluster.folder, { recursive: true, force: true });
+  await rm(cluster.directory, { recursive: true, force: true });
 });
 
 const bytes = (text: string): Buffer => Buffer.from(text);
-const under = (folder: string) => ({ key: bytes(`${folder}/`), range_end: bytes(`${folder}0`) });
+const under = (directory: string) => ({ key: bytes(`${directory}/`), range_end: bytes(`${directory}0`) });
 const keysOf = (kvs: Reply[] = []): string[] => kvs.map(({ key }) => key);
 const put = (key: string, value: string, more = {}): Promise<Reply> =>
   client.call("KV/Put", { key: bytes(key), value: bytes(value), ...more });
 
 /** Five values that do not fit into one page of the state. */
-async function putLarge(folder: string): Promise<string[]> {
-  const keys = [1, 2, 3, 4, 5].map((number) => `${folder}/${number}`);
+async function putLarge(directory: string): Promise<string[]> {
+  const keys = [1, 2, 3, 4, 5].map((number) => `${directory}/${number}`);
   for (const key of keys) await put(key, "x".repeat(600_000));
   return keys;
 }

@@ -17,7 +17,7 @@ let url = "";
 
 beforeAll(async () => {
   cluster = await SecureCluster.create(FILES);
-  await cluster.members.start(["n1"], { flags: ["--key-folder", cluster.keyFolder, "--etcd-listen", "127.0.0.1:0"] });
+  await cluster.members.start(["n1"], { flags: ["--key-dir", cluster.keyDir, "--etcd-listen", "127.0.0.1:0"] });
   await cluster.bootstrap();
   await cluster.setAccess({ rules: RULES });
   url = (await cluster.admin().status()).etcd ?? "";
@@ -93,11 +93,11 @@ test("removing a rule ends the watches of a connected client", async () => {
   await expect(client.call("KV/Range", { key })).rejects.toThrow("permission denied");
 });
 
-test("a port with a certificate of its own still asks for the client certificates of the key folder", async () => {
+test("a port with a certificate of its own still asks for the client certificates of the key directory", async () => {
   const other = await SecureCluster.create({ "tls.pem": FILES["tls.pem"], "ca.crt": ca.cert });
   onTestFinished(() => other.members.remove());
-  const pem = join(other.keyFolder, "tls.pem");
-  const flags = ["--key-folder", other.keyFolder, "--etcd-listen", "127.0.0.1:0"];
+  const pem = join(other.keyDir, "tls.pem");
+  const flags = ["--key-dir", other.keyDir, "--etcd-listen", "127.0.0.1:0"];
   await other.members.start(["n1"], { flags: [...flags, "--etcd-cert-file", pem, "--etcd-key-file", pem] });
   await other.bootstrap();
   const { etcd } = await other.admin().status();

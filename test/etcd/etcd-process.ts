@@ -23,7 +23,7 @@ export interface EtcdOptions {
 /** One etcd member with an empty store. It does not sync its disk, because it never restarts. */
 export class EtcdProcess {
   readonly url: string;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #child: ChildProcess;
 
   static async start({ scheme = "http", flags }: EtcdOptions = {}): Promise<EtcdProcess> {
@@ -35,10 +35,10 @@ export class EtcdProcess {
 
   private constructor(url: string, peerUrl: string, moreFlags: EtcdOptions["flags"]) {
     this.url = url;
-    this.#folder = mkdtempSync(join(tmpdir(), "synod-etcd-"));
+    this.#directory = mkdtempSync(join(tmpdir(), "synod-etcd-"));
     const flags = {
       name: "e1",
-      "data-dir": this.#folder,
+      "data-dir": this.#directory,
       "listen-client-urls": url,
       "advertise-client-urls": url,
       "listen-peer-urls": peerUrl,
@@ -65,6 +65,6 @@ export class EtcdProcess {
     const exited = once(this.#child, "exit");
     this.#child.kill("SIGKILL");
     await exited;
-    rmSync(this.#folder, { recursive: true });
+    rmSync(this.#directory, { recursive: true });
   }
 }

@@ -11,7 +11,7 @@ const VALUE = "x".repeat(50_000);
 const KEYS = Array.from({ length: 800 }, (_, index) => `large/${1_000 + index}`);
 
 const bytes = (text: string): Buffer => Buffer.from(text);
-const under = (folder: string) => ({ key: bytes(`${folder}/`), range_end: bytes(`${folder}0`) });
+const under = (directory: string) => ({ key: bytes(`${directory}/`), range_end: bytes(`${directory}0`) });
 const LARGE = under("large");
 const LARGE_JSON = { key: btoa("large/"), range_end: btoa("large0") };
 

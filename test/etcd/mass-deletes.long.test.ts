@@ -16,7 +16,7 @@ const VALUE = "v".repeat(10_000);
 const PATIENT = { timeout: 120_000 };
 
 const bytes = (text: string): Buffer => Buffer.from(text);
-const under = (folder: string) => ({ key: bytes(`${folder}/`), range_end: bytes(`${folder}0`) });
+const under = (directory: string) => ({ key: bytes(`${directory}/`), range_end: bytes(`${directory}0`) });
 const put = (key: string, value = "", more = {}) => ({
   request_put: { key: bytes(key), value: bytes(value), ...more },
 });
@@ -48,10 +48,10 @@ function connect(url: string): GrpcClient {
 }
 
 /** Returns the revision of the last write. */
-async function fill(client: GrpcClient, folder: string, lease = 0): Promise<number> {
+async function fill(client: GrpcClient, directory: string, lease = 0): Promise<number> {
   let revision = 0;
   for (let first = 0; first < KEYS; first += 100) {
-    const success = Array.from({ length: 100 }, (_, at) => put(`${folder}/${first + at}`, VALUE, { lease }));
+    const success = Array.from({ length: 100 }, (_, at) => put(`${directory}/${first + at}`, VALUE, { lease }));
     ({ revision } = (await client.call("KV/Txn", { success })).header);
   }
   return revision;

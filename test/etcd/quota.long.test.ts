@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../../tools/harness/free-ports.ts";
 import { Program } from "../../tools/harness/program.ts";
-import { temporaryFolder } from "./command/machine.ts";
+import { temporaryDirectory } from "./command/machine.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 import { findEtcd } from "./etcd-process.ts";
 import { untilHealthy } from "./until-healthy.ts";
@@ -27,7 +27,7 @@ class Server {
     const server = new Server(client as string, [
       ...command,
       "--quota-backend-bytes=2000000",
-      `--data-dir=${temporaryFolder()}/data`,
+      `--data-dir=${temporaryDirectory()}/data`,
       `--listen-client-urls=${client}`,
       `--advertise-client-urls=${client}`,
       `--listen-peer-urls=${peer}`,

@@ -34,11 +34,11 @@ afterAll(async () => {
 });
 
 /** Both the gateway and protobufjs take bytes as base64. */
-const under = (folder: string) => ({ key: btoa(`${folder}/`), range_end: btoa(`${folder}0`) });
-const puts = (folder: string, length: number, value = "") =>
-  Array.from({ length }, (_, at) => ({ request_put: { key: btoa(`${folder}/${at}`), value: btoa(value) } }));
-const countOn = async (client: GrpcClient, folder: string): Promise<number> =>
-  (await client.call("KV/Range", { ...under(folder), count_only: true })).count;
+const under = (directory: string) => ({ key: btoa(`${directory}/`), range_end: btoa(`${directory}0`) });
+const puts = (directory: string, length: number, value = "") =>
+  Array.from({ length }, (_, at) => ({ request_put: { key: btoa(`${directory}/${at}`), value: btoa(value) } }));
+const countOn = async (client: GrpcClient, directory: string): Promise<number> =>
+  (await client.call("KV/Range", { ...under(directory), count_only: true })).count;
 
 test("each member has its own limit on operations, and applies what another has accepted", async () => {
   const success = puts("many", MOST);

@@ -198,7 +198,7 @@ test("the common name of a client certificate is the user, within the access rul
   ];
   const cluster = await SecureCluster.create({ ...FILES, "access.json": JSON.stringify({ ...ACCESS, rules }) });
   onTestFinished(() => cluster.members.remove());
-  await cluster.members.start(["n1"], { flags: ["--key-folder", cluster.keyFolder, "--etcd-listen", "127.0.0.1:0"] });
+  await cluster.members.start(["n1"], { flags: ["--key-dir", cluster.keyDir, "--etcd-listen", "127.0.0.1:0"] });
   await cluster.bootstrap();
   const url = (await cluster.admin().status()).etcd ?? "";
   const as = async (name: string): Promise<GrpcClient> =>

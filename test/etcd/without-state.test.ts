@@ -1,17 +1,17 @@
 import { expect, it, onTestFinished } from "vitest";
 import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
-import { saveFence } from "../../src/engine/storage/folder/fence-file.ts";
+import { saveFence } from "../../src/engine/storage/directory/fence-file.ts";
 import { startNode } from "../../src/etcd/process/start-node.ts";
 import { METHODS } from "../../src/etcd/router.ts";
 import { freePorts } from "../../tools/harness/free-ports.ts";
 import { bootstrapAlone } from "../support/bootstrap-alone.ts";
-import { temporaryFolder } from "./command/machine.ts";
+import { temporaryDirectory } from "./command/machine.ts";
 
 /** These methods describe one member, so it may answer them without a leader. */
 const ABOUT_ITSELF = ["maintenance/status", "maintenance/alarm", "maintenance/defragment"];
 
 it.each(["empty", "fenced"])("a member that starts %s answers only about itself", async (state) => {
-  const data = temporaryFolder();
+  const data = temporaryDirectory();
   const etcdListen = `127.0.0.1:${(await freePorts(1))[0]}`;
   const start = () => startNode({ name: "a", data, listen: "127.0.0.1:0", etcdListen, logLevel: "silent" });
   if (state === "fenced") {

@@ -65,7 +65,7 @@ it("embedded: another copy continues to count when the leader stops", async () =
   const [setUp = "", start = ""] = commandsOf("embedded");
   const ports = await freePorts(3);
   const PEERS = setUp.replace(/.*PEERS=/, "").replaceAll(/:\d+/g, () => `:${ports.pop()}`);
-  const env = { PEERS, KEY: "5e".repeat(32), DATA: scratch.folder() };
+  const env = { PEERS, KEY: "5e".repeat(32), DATA: scratch.directory() };
   const copies = ["a", "b", "c"].map((name) => type(start.replace("NAME=a", `NAME=${name}`), env));
   const leaderOf = (some: Terminal[]) => Promise.any(some.map((copy) => copy.says(/counts \d+\./).then(() => copy)));
   const firstCount = ({ output }: Terminal): number => Number(/counts (\d+)/.exec(output)?.[1]);

@@ -38,7 +38,7 @@ const ALLOWED = ["use(socket.bytesRead);", "export class Sink extends Writable {
 /** An override replaces a rule's options, so these are one of each kind: plain, with banned globals, and exempt. */
 const PLACES = ["src/net", "src/client", "src/simulation/simulator/command", "src/console", "src", "bin"];
 
-it("lint refuses the usual ways to undocumented APIs, in every kind of folder", () => {
+it("lint refuses the usual ways to undocumented APIs, in every kind of directory", () => {
   const examples = PLACES.flatMap((place) =>
     [...REFUSED, ...ALLOWED].map((code, index) => ({ code, file: `${place}/example-${index}.ts` })),
   );

@@ -17,7 +17,7 @@ it.each([
     const node = { url: "http://one", restart, stop: () => ${stop}, stopTimeoutMs: () => 1 };
     await runNodeProcess(async () => node, { name: "one", stopWithParent: true });`;
   const crashed = Promise.withResolvers<void>();
-  const node = new ChildNode("one", join(scratch.folder(), "log"), () => {
+  const node = new ChildNode("one", join(scratch.directory(), "log"), () => {
     if (node.state === "crashed") crashed.resolve();
   });
   const command = [process.execPath, "--input-type=module", "--eval", program];

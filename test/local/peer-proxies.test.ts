@@ -10,7 +10,7 @@ it("gives each node one proxy to each other node, whether it starts with them, l
   const ports: Record<string, number> = { 1: 7_001, 2: 7_002, 3: 7_003 };
   const targets = new Map<number, () => number | null>();
   const proxies = new PeerProxies(
-    scratch.folder(),
+    scratch.directory(),
     async (target, from, to) => {
       const port = Number(from + to);
       expect(targets.has(port)).toBe(false);

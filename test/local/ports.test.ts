@@ -11,8 +11,8 @@ import { Scratch } from "../../tools/harness/program.ts";
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
-async function open(firstPort: number, folder = scratch.folder()): Promise<LocalCluster> {
-  const cluster = new LocalCluster({ folder, nodes: 1, firstPort });
+async function open(firstPort: number, directory = scratch.directory()): Promise<LocalCluster> {
+  const cluster = new LocalCluster({ directory, nodes: 1, firstPort });
   scratch.onClean(() => cluster.shutdown());
   await cluster.open();
   return cluster;
@@ -26,8 +26,8 @@ it("only one local cluster at a time has the usual ports, even while its nodes a
   expect(portOf(first)).toBe(port);
   expect(portOf(second)).not.toBe(port);
   await Promise.all([first.shutdown(), second.shutdown()]);
-  expect(portOf(await open(port, second.folder))).toBe(port);
-  expect(portOf(await open(port, first.folder))).not.toBe(port);
+  expect(portOf(await open(port, second.directory))).toBe(port);
+  expect(portOf(await open(port, first.directory))).not.toBe(port);
 });
 
 it("a local cluster avoids a port that another program has", async () => {
@@ -48,7 +48,7 @@ it.each([
           { host: "127.0.0.1", port },
           { host: "localhost", port: 0 },
         ],
-        join(scratch.folder(), "new"),
+        join(scratch.directory(), "new"),
       ),
   ],
 ])("%s does not wait for a client that connects while it tries its ports", async (_, probe) => {

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { DASHBOARD_FILES, DASHBOARD_FOLDER } from "../../tools/dashboards/files.ts";
+import { DASHBOARD_FILES, DASHBOARD_DIRECTORY } from "../../tools/dashboards/files.ts";
 import { exposedFamilies } from "../../tools/reference/metric-families.ts";
 import { COLOURS } from "../../src/chaos/colours.ts";
 import { expressionsOf, type Dashboard, metricsIn, readDashboard } from "../../tools/dashboards/read.ts";
@@ -18,10 +18,10 @@ function panelsOf(dashboard: Dashboard): Dashboard["panels"] {
 
 describe("the dashboards", () => {
   it("are up to date with their sources, and there are no other files", () => {
-    expect(readdirSync(DASHBOARD_FOLDER).sort()).toEqual([...NAMES].sort());
+    expect(readdirSync(DASHBOARD_DIRECTORY).sort()).toEqual([...NAMES].sort());
     for (const name of NAMES)
       expect(
-        readFileSync(new URL(name, DASHBOARD_FOLDER), "utf8"),
+        readFileSync(new URL(name, DASHBOARD_DIRECTORY), "utf8"),
         `${name} is outdated: run "npm run generate dashboards"`,
       ).toBe(DASHBOARD_FILES[name]);
   });

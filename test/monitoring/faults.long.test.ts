@@ -2,9 +2,9 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { findTool } from "../../tools/install/path.ts";
-import { inTemporaryFolder, run } from "../../tools/programs.ts";
+import { inTemporaryDirectory, run } from "../../tools/programs.ts";
 import { FAULTS, FIRST_STARTS, HEALTHY, type Series } from "./faults.ts";
-import { readAlerts, RULE_FILES, RULES_FOLDER } from "./rules.ts";
+import { readAlerts, RULE_FILES, RULES_DIRECTORY } from "./rules.ts";
 
 const PROMTOOL = findTool("promtool");
 /** Counts the alerts that have fired at any time. Two that differ only in another label count as two. */
@@ -29,7 +29,7 @@ it("every alert has a fault that raises only it", () => {
 it.skipIf(PROMTOOL === null).each([...casesOf(FAULTS, HEALTHY), ...casesOf(FIRST_STARTS, {})])(
   "[needs promtool] if $name, exactly these alerts fire: $alerts",
   ({ alerts, before, effects }) =>
-    inTemporaryFolder(async (folder) => {
+    inTemporaryDirectory(async (directory) => {
       const after: Series = Object.assign({}, before, ...effects);
       const series = Object.entries(after).map(([name, values]) => ({
         series: withTarget(name),
@@ -43,10 +43,10 @@ it.skipIf(PROMTOOL === null).each([...casesOf(FAULTS, HEALTHY), ...casesOf(FIRST
         { input_series: series, promql_expr_test: [{ expr: FIRED, eval_time: "90m", exp_samples: fired }] },
       ];
       const rules = {
-        rule_files: [join(RULES_FOLDER, "*.yaml")],
+        rule_files: [join(RULES_DIRECTORY, "*.yaml")],
         group_eval_order: ["synod-cluster", "synod-controller"],
       };
-      const file = join(folder, "test.yaml");
+      const file = join(directory, "test.yaml");
       await writeFile(file, JSON.stringify({ ...rules, tests }));
       expect(await run(PROMTOOL as string, ["test", "rules", file])).toContain("SUCCESS");
     }),

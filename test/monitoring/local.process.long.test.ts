@@ -151,7 +151,7 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
   const { name: leader } = await cluster.leader();
   const [broken = ""] = cluster.names.filter((name) => name !== leader);
   await cluster.kill(broken);
-  await damageLog(cluster.dataFolder(broken));
+  await damageLog(cluster.dataDir(broken));
   await cluster.start(broken);
   await untilFiring(prometheus, [`SynodDiskFailing/${broken}`]);
   const fenced = (await prometheus.firing()).find(({ name }) => name === "SynodDiskFailing");

@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { inTemporaryFolder, run } from "../../tools/programs.ts";
+import { inTemporaryDirectory, run } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { fill, queriesOf, readDashboard } from "../../tools/dashboards/read.ts";
 
@@ -163,14 +163,14 @@ const PROMTOOL = findTool("promtool");
 it.skipIf(PROMTOOL === null).each(CASES)(
   "[needs promtool] $panel $name",
   ({ panel, series, shows, at = "2m", interval = "1m" }) =>
-    inTemporaryFolder(async (folder) => {
+    inTemporaryDirectory(async (directory) => {
       const query = queriesOf(readDashboard("synod-elections.json")).find(({ title }) => title === panel);
       const test = {
         interval,
         input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
         promql_expr_test: [{ expr: fill(query?.expr ?? "", VARIABLES), eval_time: at, exp_samples: [shows].flat() }],
       };
-      const file = join(folder, "test.yaml");
+      const file = join(directory, "test.yaml");
       await writeFile(file, JSON.stringify({ tests: [test] }));
       expect(await run(PROMTOOL as string, ["test", "rules", file])).toContain("SUCCESS");
     }),

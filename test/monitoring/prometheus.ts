@@ -73,7 +73,7 @@ export class Prometheus {
     scrapeConfigs: readonly object[],
     ruleFiles: readonly string[],
   ): Promise<Prometheus> {
-    const folder = await mkdtemp(join(tmpdir(), "synod-prometheus-"));
+    const directory = await mkdtemp(join(tmpdir(), "synod-prometheus-"));
     const config = {
       global: {
         scrape_interval: SCRAPE_INTERVAL,
@@ -84,13 +84,13 @@ export class Prometheus {
       scrape_configs: scrapeConfigs,
     };
     // JSON is YAML.
-    await writeFile(join(folder, "prometheus.yaml"), JSON.stringify(config));
-    await writeFile(join(folder, "rules.yaml"), JSON.stringify({ groups: ruleFiles.map(groupOf) }));
+    await writeFile(join(directory, "prometheus.yaml"), JSON.stringify(config));
+    await writeFile(join(directory, "rules.yaml"), JSON.stringify({ groups: ruleFiles.map(groupOf) }));
     const child = spawn(
       program,
       [
-        `--config.file=${join(folder, "prometheus.yaml")}`,
-        `--storage.tsdb.path=${join(folder, "data")}`,
+        `--config.file=${join(directory, "prometheus.yaml")}`,
+        `--storage.tsdb.path=${join(directory, "data")}`,
         "--web.listen-address=127.0.0.1:0",
       ],
       { stdio: ["ignore", "ignore", "pipe"] },
@@ -101,11 +101,11 @@ export class Prometheus {
         const ended = once(child, "exit");
         child.kill("SIGKILL");
         await ended;
-        await rm(folder, { recursive: true, force: true });
+        await rm(directory, { recursive: true, force: true });
       });
     } catch (error) {
       child.kill("SIGKILL");
-      await rm(folder, { recursive: true, force: true });
+      await rm(directory, { recursive: true, force: true });
       throw error;
     }
   }

@@ -6,7 +6,7 @@ import { REASONS } from "../../src/controller/resource/reasons.ts";
 import { PROBLEMS } from "../../src/engine/member/status.ts";
 import { exposedFamilies } from "../../tools/reference/metric-families.ts";
 import { metricsIn } from "../../tools/dashboards/read.ts";
-import { readAlerts, readRules, RULE_FILES, RULES_FOLDER } from "./rules.ts";
+import { readAlerts, readRules, RULE_FILES, RULES_DIRECTORY } from "./rules.ts";
 import { findTool } from "../../tools/install/path.ts";
 
 const DOCS = join(import.meta.dirname, "../../docs");
@@ -88,7 +88,7 @@ describe.skipIf(PROMTOOL === null)("promtool (skipped if it is not installed)", 
       "rules",
       "--lint=all",
       "--lint-fatal",
-      ...RULE_FILES.map((name) => join(RULES_FOLDER, name)),
+      ...RULE_FILES.map((name) => join(RULES_DIRECTORY, name)),
     );
     expect(checked.match(/SUCCESS: (\d+) rules found/g)).toEqual(
       RULE_FILES.map((name) => `SUCCESS: ${readRules(name).length} rules found`),

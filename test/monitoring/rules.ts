@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadYaml } from "@kubernetes/client-node";
 
-export const RULES_FOLDER = join(import.meta.dirname, "../../helm/synod/files/rules");
+export const RULES_DIRECTORY = join(import.meta.dirname, "../../helm/synod/files/rules");
 
 export interface Alert {
   readonly alert: string;
@@ -18,13 +18,13 @@ interface RuleFile {
   readonly groups: readonly { readonly name: string; readonly rules: readonly Rule[] }[];
 }
 
-export const RULE_FILES: readonly string[] = readdirSync(RULES_FOLDER)
+export const RULE_FILES: readonly string[] = readdirSync(RULES_DIRECTORY)
   .filter((name) => name.endsWith(".yaml"))
   .sort();
 
 /** The alerts and the recording rules. */
 export function readRules(file: string): Rule[] {
-  return loadYaml<RuleFile>(readFileSync(join(RULES_FOLDER, file), "utf8")).groups.flatMap(({ rules }) => rules);
+  return loadYaml<RuleFile>(readFileSync(join(RULES_DIRECTORY, file), "utf8")).groups.flatMap(({ rules }) => rules);
 }
 
 export const readAlerts = (file: string): Alert[] => readRules(file).filter((rule) => "alert" in rule);

@@ -13,7 +13,7 @@ afterEach(() => scratch.clean());
 
 /** The real launcher and bundler, around a program that is small enough to build at once. */
 function smallClone() {
-  const root = scratch.folder();
+  const root = scratch.directory();
   const write = (file: string, text: string): void => {
     mkdirSync(dirname(join(root, "src", file)), { recursive: true });
     writeFileSync(join(root, "src", file), text);
@@ -56,7 +56,7 @@ describe("synod in a clone", () => {
 describe("the bundle", () => {
   async function memberWith(hook: string): Promise<Program> {
     const url = `data:text/javascript,${encodeURIComponent(`export const hook = ${hook}`)}`;
-    const member = memberProgram("a", scratch.folder(), [], { SYNOD_TEST_HOOK: url });
+    const member = memberProgram("a", scratch.directory(), [], { SYNOD_TEST_HOOK: url });
     await member.ended;
     return member;
   }

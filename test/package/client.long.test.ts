@@ -44,13 +44,13 @@ afterAll(async () => {
 });
 
 it("installs one dependency, and less than 1 MB in blocks of 4 KiB", () => {
-  const folder = join(cwd, "node_modules");
-  expect(globSync("**/package.json", { cwd: folder }).sort()).toEqual([
+  const directory = join(cwd, "node_modules");
+  expect(globSync("**/package.json", { cwd: directory }).sort()).toEqual([
     "synod-client/package.json",
     "ws-for-synod/package.json",
   ]);
   expect(
-    globSync(`${folder}/**`).reduce((sum, path) => sum + Math.ceil(statSync(path).size / 4096) * 4096, 0),
+    globSync(`${directory}/**`).reduce((sum, path) => sum + Math.ceil(statSync(path).size / 4096) * 4096, 0),
   ).toBeLessThan(1_000_000);
 });
 

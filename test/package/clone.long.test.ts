@@ -17,7 +17,7 @@ describe.runIf(NODE_20 !== null && PNPM !== null).each([
 
   it(`serves a cluster after \`${commands}\``, { timeout: INSTALL_MS }, async () => {
     expect(await clone.type("node --version")).toMatch(/^v20\./);
-    const cluster = new Program(["bash", "-c", commands], { PATH }, clone.folder, { detached: true });
+    const cluster = new Program(["bash", "-c", commands], { PATH }, clone.directory, { detached: true });
     onTestFinished(() => stop(cluster));
     await cluster.says(/Ctrl-C stops everything/);
     await clone.type(`${synod} kv put greeting hello`);

@@ -8,7 +8,7 @@ import { ROOT, run } from "../../tools/programs.ts";
 const FIRST = readFileSync(join(import.meta.dirname, "job-queue.js"), "utf8");
 const PATIENT = { timeout: 60_000, interval: 100 };
 const scratch = new Scratch();
-const cwd = scratch.folder();
+const cwd = scratch.directory();
 
 type Edit = readonly [before: string, after: string];
 const ATTEMPTS = "job.attempts = (job.attempts ?? 0) + 1;";

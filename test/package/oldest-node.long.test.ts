@@ -63,7 +63,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(cwd, { recursive: true }));
 
 describe.runIf(findTool("node22") && findTool("node24"))("the packed synod-replica (needs node22 and node24)", () => {
-  it("survives a killed leader on the oldest Node.js, and then each folder moves through a mixed cluster", async () => {
+  it("survives a killed leader on the oldest Node.js, and then each directory moves through a mixed cluster", async () => {
     write("replica.mts", REPLICA);
     const peers = (await freePorts(3)).map((port, index) => `n${index}=127.0.0.1:${port}`).join();
     const startOn = (node: string, index: number): Program =>

@@ -15,7 +15,7 @@ const TICK_MS = 10;
 const ENV = { NODE_DISABLE_COMPILE_CACHE: "1", NODE_EXTRA_CA_CERTS: "" };
 
 const scratch = new Scratch();
-const installed = scratch.folder();
+const installed = scratch.directory();
 const synod = join(installed, "bin/synod.mjs");
 beforeAll(() => {
   for (const name of ["bin", "dist", "package.json"])
@@ -36,10 +36,10 @@ async function medianRatio(measure: () => Promise<number>): Promise<number> {
   return ratios.toSorted((a, b) => a - b)[RUNS >> 1] as number;
 }
 
-/** From an empty folder until the member has founded a cluster and is ready. */
+/** From an empty directory until the member has founded a cluster and is ready. */
 async function memberCpuMs(): Promise<number> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const flags = ["--name=a", `--data=${scratch.folder()}`, `--peers=a=${address}`, "--without-key"];
+  const flags = ["--name=a", `--data=${scratch.directory()}`, `--peers=a=${address}`, "--without-key"];
   const member = new Program([process.execPath, synod, "node", ...flags, "--stop-with-parent"], ENV);
   try {
     await member.says(/leaderReady/);

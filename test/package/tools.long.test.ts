@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { inTemporaryFolder, ROOT, run } from "../../tools/programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../../tools/programs.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { serve } from "../support/serve.ts";
@@ -47,7 +47,7 @@ describe.each([
   ["cjs", "out.cjs"],
 ])("a bundle by esbuild in the format %s", (format, file) => {
   it.each([IMPORT, REQUIRE])("runs without node_modules: %s", (firstLine) =>
-    inTemporaryFolder(async (elsewhere) => {
+    inTemporaryDirectory(async (elsewhere) => {
       write("in.js", firstLine, WORK, 'work().then((text) => console.log(text, "require" in globalThis));');
       const flags = ["--bundle", "--minify", "--platform=node", `--format=${format}`];
       await run(tool("esbuild"), ["in.js", ...flags, `--outfile=${join(elsewhere, file)}`], { cwd });

@@ -8,8 +8,8 @@ import { ROOT } from "../../tools/harness/paths.ts";
 
 /** Builds the page and the talk for the tests of a file, and returns the URL of one of them. */
 export function useBuilt(file: "page.html" | "talk.html"): string {
-  const folder = mkdtempSync(join(tmpdir(), "synod-page-"));
-  beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "src/page/build.mjs"), folder]));
-  afterAll(() => rmSync(folder, { recursive: true }));
-  return pathToFileURL(join(folder, file)).href;
+  const directory = mkdtempSync(join(tmpdir(), "synod-page-"));
+  beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "src/page/build.mjs"), directory]));
+  afterAll(() => rmSync(directory, { recursive: true }));
+  return pathToFileURL(join(directory, file)).href;
 }

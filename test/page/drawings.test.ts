@@ -8,18 +8,18 @@ import { ROOT } from "../../tools/harness/paths.ts";
 const IMAGES = join(ROOT, "docs/images");
 const MAX_BYTES = 12 * 1024;
 
-const folder = mkdtempSync(join(tmpdir(), "synod-drawings-"));
+const directory = mkdtempSync(join(tmpdir(), "synod-drawings-"));
 const drawings = JSON.parse(readFileSync(join(IMAGES, "drawings.json"), "utf8")) as { file: string }[];
 const documents = ["README.md", "docs/explanation/protocol.md"]
   .map((file) => readFileSync(join(ROOT, file), "utf8"))
   .join("\n");
 
-beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "src/page/stills.mjs"), folder]));
-afterAll(() => rmSync(folder, { recursive: true }));
+beforeAll(() => void execFileSync(process.execPath, [join(ROOT, "src/page/stills.mjs"), directory]));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 describe.each(drawings)("the drawing $file", ({ file }) => {
   it("shows what its scenario does today: `npm run generate drawings` writes it again", () => {
-    expect(readFileSync(join(IMAGES, file), "utf8")).toBe(readFileSync(join(folder, file), "utf8"));
+    expect(readFileSync(join(IMAGES, file), "utf8")).toBe(readFileSync(join(directory, file), "utf8"));
   });
 
   it("is small, and part of a document", () => {

@@ -13,7 +13,7 @@ const scratch = new Scratch();
 afterAll(() => scratch.clean());
 
 async function startCluster(): Promise<LocalCluster> {
-  const cluster = new LocalCluster({ folder: scratch.folder(), nodes: 3, entry: [...SYNOD, "node"] });
+  const cluster = new LocalCluster({ directory: scratch.directory(), nodes: 3, entry: [...SYNOD, "node"] });
   scratch.onClean(() => cluster.shutdown());
   await cluster.open();
   const close = await serveManager(cluster);

@@ -23,13 +23,15 @@ const SMALL_PHONE = { width: 360, height: 640 };
 const LAPTOP = { width: 1280, height: 900 };
 const MAX_COMPRESSED_BYTES = 200_000;
 
-const folder = mkdtempSync(join(tmpdir(), "synod-page-"));
-const file = join(folder, "page.html");
+const directory = mkdtempSync(join(tmpdir(), "synod-page-"));
+const file = join(directory, "page.html");
 const LAST = `lessons/${ONE_SCREEN}`;
 const lessons = [...scriptsIn("docs/lessons").map(([name]) => `lessons/${name}`), LAST];
 
-beforeAll(() => void execFileSync(process.execPath, [join(import.meta.dirname, "../../src/page/build.mjs"), folder]));
-afterAll(() => rmSync(folder, { recursive: true }));
+beforeAll(
+  () => void execFileSync(process.execPath, [join(import.meta.dirname, "../../src/page/build.mjs"), directory]),
+);
+afterAll(() => rmSync(directory, { recursive: true }));
 
 const FIRST = "lessons/01-the-last-seat";
 const THIRD = "lessons/03-the-point-of-no-return";
@@ -75,8 +77,8 @@ async function shareAsFile(page: Page, name: string): Promise<string> {
     page.waitForEvent("download"),
     page.getByRole("button", { name: "Share", exact: true }).click(),
   ]);
-  await saved.saveAs(join(folder, name));
-  return pathToFileURL(join(folder, name)).href;
+  await saved.saveAs(join(directory, name));
+  return pathToFileURL(join(directory, name)).href;
 }
 
 /** Tabs to the first answer, as a keyboard user would, and selects the one with this text. */

@@ -94,9 +94,9 @@ describe.skipIf(!HAS_BROWSER)("the talk", () => {
   });
 
   it("prints with one command, with and without notes", () => {
-    const folder = dirname(fileURLToPath(url));
-    execFileSync(process.execPath, [join(ROOT, "tools/print-talk.ts"), folder]);
-    expect(pagesOf(readFileSync(join(folder, "talk.pdf")))).toEqual(SLIDES.map(() => "960 by 540"));
-    expect(pagesOf(readFileSync(join(folder, "talk-notes.pdf")))).toEqual(SLIDES.map(() => "595 by 842"));
+    const directory = dirname(fileURLToPath(url));
+    execFileSync(process.execPath, [join(ROOT, "tools/print-talk.ts"), directory]);
+    expect(pagesOf(readFileSync(join(directory, "talk.pdf")))).toEqual(SLIDES.map(() => "960 by 540"));
+    expect(pagesOf(readFileSync(join(directory, "talk-notes.pdf")))).toEqual(SLIDES.map(() => "595 by 842"));
   });
 });

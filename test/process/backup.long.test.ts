@@ -27,7 +27,7 @@ it("a backup under load has the state of one moment, and becomes a new cluster t
       const acknowledged = await put(url, "before", "1");
       const end = new AbortController();
       const load = raiseBoth(url, end.signal);
-      const file = join(restored.folder, "backup");
+      const file = join(restored.directory, "backup");
       const saved = await synod(["backup", "save", file, "--endpoint", cluster.node(follower).url]);
       expect(saved).toMatchObject({
         code: 0,
@@ -39,7 +39,7 @@ it("a backup under load has the state of one moment, and becomes a new cluster t
       expect(Number(old.body)).toBe(last);
 
       const [port] = await freePorts(1);
-      const member = ["--name", "a", "--data", join(restored.folder, "a"), "--address", `127.0.0.1:${port}`];
+      const member = ["--name", "a", "--data", join(restored.directory, "a"), "--address", `127.0.0.1:${port}`];
       expect(await synod(["backup", "restore", file, ...member])).toMatchObject({ code: 0 });
       const [own = ""] = await restored.start(["a"], { ports: [port as number] });
       expect((await put(own, "first", "1")).status).toBe(200);
@@ -58,7 +58,7 @@ it("a backup under load has the state of one moment, and becomes a new cluster t
   ));
 
 it("a member that is cut off refuses to take a backup, and leaves no file", () =>
-  SeparateMembers.use(({ folder }) =>
+  SeparateMembers.use(({ directory }) =>
     withCluster({ nodes: 3, disk: "real" }, async (cluster) => {
       const leader = await cluster.leader();
       const [asked = "", other = ""] = cluster.names.filter((name) => name !== leader.name);
@@ -66,9 +66,9 @@ it("a member that is cut off refuses to take a backup, and leaves no file", () =
       expect((await put(leader.url, "missed", "1")).status).toBe(200);
       for (const name of [other, leader.name]) await cluster.stop(name);
       await cluster.start(asked);
-      const file = join(folder, "backup");
+      const file = join(directory, "backup");
       const { code, output } = await synod(["backup", "save", file, "--endpoint", cluster.node(asked).url]);
-      expect([code, readdirSync(folder)]).toEqual([1, []]);
+      expect([code, readdirSync(directory)]).toEqual([1, []]);
       expect(output).toContain("SYNOD_ERR_NO_LEADER");
     }),
   ));

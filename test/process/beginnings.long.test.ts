@@ -32,7 +32,7 @@ test.for(WAYS.map((way) => [way.name, way] as const))("what clients hold meets %
   frozen.resolve();
   await nextTurn();
   await site.kill();
-  if (way.keepsFolder !== true) site.loseData();
+  if (way.keepsDirectory !== true) site.loseData();
   await way.begin(site, way.member(site));
 
   await site.logIn();

@@ -18,9 +18,9 @@ async function writeKeys(url: string): Promise<void> {
 }
 
 /** The position of the last written value in the log. */
-async function lastRecord(folder: string): Promise<{ readonly file: string; readonly from: number }> {
-  for (const { file } of (await filesOf(folder)).filter((one) => one.file.endsWith(".log")).reverse()) {
-    const from = (await readFile(join(folder, file))).lastIndexOf(`value ${KEYS - 1} `);
+async function lastRecord(directory: string): Promise<{ readonly file: string; readonly from: number }> {
+  for (const { file } of (await filesOf(directory)).filter((one) => one.file.endsWith(".log")).reverse()) {
+    const from = (await readFile(join(directory, file))).lastIndexOf(`value ${KEYS - 1} `);
     if (from >= 0) return { file, from };
   }
   throw new Error("the log does not contain the last value");
@@ -52,12 +52,12 @@ async function outcomeAt(url: string, consistency: Consistency): Promise<"fenced
   return outcome;
 }
 
-/** Starts a member for each place, on a copy of `folder`. It runs in this process, which saves most of the time. */
-async function flipAll(folder: string, name: string, places: readonly Place[], consistency: Consistency) {
+/** Starts a member for each place, on a copy of `directory`. It runs in this process, which saves most of the time. */
+async function flipAll(directory: string, name: string, places: readonly Place[], consistency: Consistency) {
   const tally = { fenced: 0, correct: 0 };
-  const data = `${folder}-flipped`;
+  const data = `${directory}-flipped`;
   for (const place of places) {
-    await cp(folder, data, { recursive: true });
+    await cp(directory, data, { recursive: true });
     await flipBit(data, place);
     logged.mockClear();
     try {
@@ -75,11 +75,11 @@ it("a single member with a flipped bit on disk serves correct data or reports th
   withCluster({ nodes: 1, disk: "real", segmentBytes: 16_384, snapshotBytes: 24_576 }, async (cluster) => {
     await writeKeys((await cluster.leader()).url);
     await cluster.kill("n1");
-    const folder = cluster.dataFolder("n1");
-    const last = await lastRecord(folder);
+    const directory = cluster.dataDir("n1");
+    const last = await lastRecord(directory);
     const inLast = Array.from({ length: 67 }, (_, index) => ({ file: last.file, at: last.from + index * 29 }));
-    const places = [...spread(await filesOf(folder), 133), ...inLast];
-    const tally = await flipAll(folder, "n1", places, "linearizable");
+    const places = [...spread(await filesOf(directory), 133), ...inLast];
+    const tally = await flipAll(directory, "n1", places, "linearizable");
     expect(tally.fenced + tally.correct).toBe(200);
     expect(tally.fenced).toBeGreaterThan(100);
   }));
@@ -89,10 +89,10 @@ it("one of three members with a flipped bit on disk serves correct local reads o
     const { name, url } = await cluster.leader();
     await writeKeys(url);
     for (const one of cluster.names) await cluster.kill(one);
-    const folder = cluster.dataFolder(name);
-    const last = await lastRecord(folder);
+    const directory = cluster.dataDir(name);
+    const last = await lastRecord(directory);
     const inLast = Array.from({ length: 30 }, (_, index) => ({ file: last.file, at: last.from + index * 61 }));
-    const tally = await flipAll(folder, name, [...spread(await filesOf(folder), 70), ...inLast], "local");
+    const tally = await flipAll(directory, name, [...spread(await filesOf(directory), 70), ...inLast], "local");
     expect(tally.fenced + tally.correct).toBe(100);
     expect(tally.fenced).toBeGreaterThan(50);
   }));

@@ -20,9 +20,9 @@ async function writeMuch(url: string, round: number): Promise<void> {
   }
 }
 
-/** The slot of the newest snapshot in the folder of a member; 0 without one. */
+/** The slot of the newest snapshot in the directory of a member; 0 without one. */
 async function newestSnapshot(cluster: TestCluster, name: string): Promise<number> {
-  const names = await readdir(join(cluster.dataFolder(name), "snapshots"));
+  const names = await readdir(join(cluster.dataDir(name), "snapshots"));
   return Math.max(0, ...names.map((file) => Number(/^(\d+)\.snap$/.exec(file)?.[1] ?? 0)));
 }
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import type { Status } from "../../src/api/types.ts";
 import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
-import { readFence } from "../../src/engine/storage/folder/fence-file.ts";
+import { readFence } from "../../src/engine/storage/directory/fence-file.ts";
 import { until, withCluster } from "../../tools/harness/process/cluster.ts";
 import { call, get, put } from "../../tools/harness/process/http.ts";
 import { withSettings } from "../../tools/harness/process/member-hook.ts";
@@ -16,7 +16,7 @@ async function untilFenced(url: string): Promise<Status> {
   return statusOf(url);
 }
 
-it("a process on a copy of a running member's folder is fenced, and stays fenced; the member keeps working", () =>
+it("a process on a copy of a running member's directory is fenced, and stays fenced; the member keeps working", () =>
   withCluster({ nodes: 3, disk: "real", keyed: true }, async (cluster) => {
     const { name: leader, url } = await cluster.leader();
     const [copied = ""] = cluster.names.filter((name) => name !== leader);
@@ -24,8 +24,8 @@ it("a process on a copy of a running member's folder is fenced, and stays fenced
     await cluster.kill(copied);
     const outside = await SeparateMembers.create();
     onTestFinished(() => outside.remove());
-    await cp(cluster.dataFolder(copied), outside.dataFolder(copied), { recursive: true });
-    const flags = ["--peers-file", join(cluster.folder, "peers.json"), "--key-folder", join(cluster.folder, "key")];
+    await cp(cluster.dataDir(copied), outside.dataDir(copied), { recursive: true });
+    const flags = ["--peers-file", join(cluster.directory, "peers.json"), "--key-dir", join(cluster.directory, "key")];
     await cluster.start(copied);
     await cluster.untilServing(copied);
     await cluster.untilLinked(copied);
@@ -43,13 +43,13 @@ it("a process on a copy of a running member's folder is fenced, and stays fenced
     expect(await cluster.status(copied)).toMatchObject({ fence: null });
   }));
 
-it("a member whose folder was restored from a backup is fenced, and the others keep working", () =>
+it("a member whose directory was restored from a backup is fenced, and the others keep working", () =>
   withCluster({ nodes: 3, disk: "real", keyed: true }, async (cluster) => {
     const { name: leader, url } = await cluster.leader();
     const [restored = ""] = cluster.names.filter((name) => name !== leader);
     await cluster.kill(restored);
-    const backup = join(cluster.folder, "backup");
-    await cp(cluster.dataFolder(restored), backup, { recursive: true });
+    const backup = join(cluster.directory, "backup");
+    await cp(cluster.dataDir(restored), backup, { recursive: true });
     await cluster.start(restored);
     await cluster.untilServing(restored);
     for (let number = 0; number < 10; number++)
@@ -59,8 +59,8 @@ it("a member whose folder was restored from a backup is fenced, and the others k
     await cluster.start(restored);
     await cluster.untilServing(restored);
     await cluster.kill(restored);
-    await rm(cluster.dataFolder(restored), { recursive: true });
-    await cp(backup, cluster.dataFolder(restored), { recursive: true });
+    await rm(cluster.dataDir(restored), { recursive: true });
+    await cp(backup, cluster.dataDir(restored), { recursive: true });
     await cluster.start(restored);
     expect((await untilFenced(cluster.node(restored).url)).fence?.reason).toMatch(
       /copied or restored volume: it ends with record \d+, and had record \d+/,
@@ -68,7 +68,7 @@ it("a member whose folder was restored from a backup is fenced, and the others k
     expect((await put(url, "k", "after")).status).toBe(200);
     // The member stops voting first, and then saves its fence. After a crash in between, only a peer could tell it.
     await until("the fence is saved", async () =>
-      (await readFence(new NodeFileSystem(), cluster.dataFolder(restored))) === null ? "no file" : null,
+      (await readFence(new NodeFileSystem(), cluster.dataDir(restored))) === null ? "no file" : null,
     );
     // It does not vote after a restart either: with one more member down there is no quorum.
     await cluster.kill(restored);

@@ -1,9 +1,9 @@
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-/** The position of a byte in a data folder. */
+/** The position of a byte in a data directory. */
 export interface Place {
-  /** Relative to the folder. */
+  /** Relative to the directory. */
   readonly file: string;
   readonly at: number;
 }
@@ -13,10 +13,10 @@ export interface FileOf {
   readonly bytes: number;
 }
 
-/** The files in the folder of a stopped member, except the lock file, which has no data. */
-export async function filesOf(folder: string): Promise<FileOf[]> {
-  const names = (await readdir(folder, { recursive: true })).filter((name) => name !== "lock").sort();
-  const all = await Promise.all(names.map(async (file) => ({ file, stats: await stat(join(folder, file)) })));
+/** The files in the directory of a stopped member, except the lock file, which has no data. */
+export async function filesOf(directory: string): Promise<FileOf[]> {
+  const names = (await readdir(directory, { recursive: true })).filter((name) => name !== "lock").sort();
+  const all = await Promise.all(names.map(async (file) => ({ file, stats: await stat(join(directory, file)) })));
   return all.filter(({ stats }) => stats.isFile()).map(({ file, stats }) => ({ file, bytes: stats.size }));
 }
 
@@ -34,14 +34,14 @@ export function spread(files: readonly FileOf[], count: number): Place[] {
   });
 }
 
-export async function flipBit(folder: string, { file, at }: Place): Promise<void> {
-  const bytes = await readFile(join(folder, file));
+export async function flipBit(directory: string, { file, at }: Place): Promise<void> {
+  const bytes = await readFile(join(directory, file));
   bytes[at] = (bytes[at] as number) ^ (1 << (at % 8));
-  await writeFile(join(folder, file), bytes);
+  await writeFile(join(directory, file), bytes);
 }
 
 /** Flips one bit in the written part of the first log segment. */
-export async function damageLog(folder: string): Promise<void> {
-  const log = (await filesOf(folder)).find(({ file }) => file.endsWith(".log"));
-  await flipBit(folder, { file: log?.file ?? "", at: 30 });
+export async function damageLog(directory: string): Promise<void> {
+  const log = (await filesOf(directory)).find(({ file }) => file.endsWith(".log"));
+  await flipBit(directory, { file: log?.file ?? "", at: 30 });
 }

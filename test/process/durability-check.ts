@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { SWAP_FILE } from "../../src/engine/storage/folder/folder-layout.ts";
+import { SWAP_FILE } from "../../src/engine/storage/directory/directory-layout.ts";
 import { entrySlot } from "../../src/engine/storage/log/log-summary.ts";
 import { type DurableRecord, durableRecords } from "./durable-records.ts";
 import { answeredRevisions, sentStreams, sentToPeers } from "./sent-stream.ts";

@@ -17,16 +17,16 @@ export interface DurableRecord {
 }
 
 /**
- * All records that a member wrote to `folder`. A start reads them only if it also finds their segment, the member's
+ * All records that a member wrote to `directory`. A start reads them only if it also finds their segment, the member's
  * identity and the bootstrap record.
  */
 export function durableRecords(
   calls: readonly SystemCall[],
-  { folder, memberId }: { readonly folder: string; readonly memberId: MemberId },
+  { directory, memberId }: { readonly directory: string; readonly memberId: MemberId },
   disk: TracedDisk,
 ): DurableRecord[] {
   return calls.filter(isBatchWrite).flatMap((write) => {
-    const needed = [write.target, `${folder}/identity.json`, `${folder}/bootstrap.json`];
+    const needed = [write.target, `${directory}/identity.json`, `${directory}/bootstrap.json`];
     const durableAt = Math.max(...needed.map((path) => disk.durableAt(path, write.returnedAt)));
     return recordsOf(write, memberId).map((record) => ({ record, write, durableAt }));
   });

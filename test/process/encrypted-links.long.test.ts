@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import type { StartProxy } from "../../src/local/peer-proxies.ts";
-import { readKeyFolder } from "../../src/security/cluster-key/key-folder.ts";
+import { readKeyDir } from "../../src/security/cluster-key/key-directory.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
 import { get, put } from "../../tools/harness/process/http.ts";
@@ -34,19 +34,19 @@ async function withWires(keyed: boolean, body: (cluster: WiredCluster) => Promis
   };
   await SeparateMembers.use(
     async (members) => {
-      const key = join(members.folder, "key");
+      const key = join(members.directory, "key");
       await mkdir(key);
       await writeFile(join(key, "current"), "5".repeat(64));
       await Promise.all(
         NAMES.map((name, index) =>
           members.start([name], {
             ports: [ports[index] ?? 0],
-            flags: keyed ? ["--key-folder", key] : [],
-            env: name === "c" && canPreload ? shiftedClock(members.folder, DAY_S) : {},
+            flags: keyed ? ["--key-dir", key] : [],
+            env: name === "c" && canPreload ? shiftedClock(members.directory, DAY_S) : {},
           }),
         ),
       );
-      await members.bootstrap(keyed ? new KeyRing(await readKeyFolder(key)) : null);
+      await members.bootstrap(keyed ? new KeyRing(await readKeyDir(key)) : null);
       await body({
         urls: members.urls,
         wires: [...wires.values()],

@@ -11,7 +11,7 @@ it("a member with a damaged log is fenced, the others keep working, and `synod m
       const [broken = "", other = ""] = cluster.names.filter((name) => name !== leader);
       expect((await put(url, "k", "before")).status).toBe(200);
       await cluster.kill(broken);
-      await damageLog(cluster.dataFolder(broken));
+      await damageLog(cluster.dataDir(broken));
       await cluster.start(broken);
       expect(await cluster.status(broken)).toMatchObject({
         role: "fenced",

@@ -45,7 +45,7 @@ describe.each([
 
   beforeAll(async () => {
     cluster = await SecureCluster.create(files);
-    const flags = ["--key-folder", cluster.keyFolder, "--etcd-listen", "127.0.0.1:0", "--memory-mib", `${MEMORY_MIB}`];
+    const flags = ["--key-dir", cluster.keyDir, "--etcd-listen", "127.0.0.1:0", "--memory-mib", `${MEMORY_MIB}`];
     await cluster.members.start(["a"], { flags });
     await cluster.bootstrap();
     const port = Number(new URL(cluster.url).port);

@@ -19,20 +19,20 @@ async function write(cluster: TestCluster, name: string, prefix: string, count: 
     expect((await put(cluster.node(name).url, `${prefix}${index}`, value)).status).toBe(200);
 }
 
-/** A and B acknowledge 11 keys while C is down. Then B's folder goes back in time, and A ends. */
+/** A and B acknowledge 11 keys while C is down. Then B's directory goes back in time, and A ends. */
 async function rollBack(cluster: TestCluster, end: "stop" | "kill" | "pause") {
   const [a = "", b = "", c = ""] = cluster.names;
-  const copy = join(cluster.folder, "copy");
+  const copy = join(cluster.directory, "copy");
   await write(cluster, a, "common", 1);
   await cluster.stop(c);
   await cluster.stop(b);
-  await cp(cluster.dataFolder(b), copy, { recursive: true });
+  await cp(cluster.dataDir(b), copy, { recursive: true });
   await cluster.start(b);
   await write(cluster, a, "lost", 11);
   await cluster.stop(b);
   await cluster[end](a);
-  await rm(cluster.dataFolder(b), { recursive: true });
-  await cp(copy, cluster.dataFolder(b), { recursive: true });
+  await rm(cluster.dataDir(b), { recursive: true });
+  await cp(copy, cluster.dataDir(b), { recursive: true });
   return { a, b, c, url: (name: string) => cluster.node(name).url };
 }
 
@@ -76,8 +76,8 @@ it("the last copy of acknowledged writes is kept until a person has saved it", (
     const reset = ["member", "reset", id, "--endpoint", url(a)];
     await expect(synod(...reset)).rejects.toThrow(/keeps one side of a fork/);
     await expect(cluster.remove(a)).rejects.toThrow(/keeps one side of a fork/);
-    const file = join(cluster.folder, "kept.jsonl");
-    await writeFile(file, await synod("fork", "export", "--data", cluster.dataFolder(a)));
+    const file = join(cluster.directory, "kept.jsonl");
+    await writeFile(file, await synod("fork", "export", "--data", cluster.dataDir(a)));
     await synod("kv", "import", file, "--endpoint", url(b));
     for (let index = 0; index < 11; index++) expect((await get(url(c), `lost${index}`)).body).toBe("v");
     expect(await synod(...reset, "--discard-fork")).toContain("is deleting its data");
@@ -86,7 +86,7 @@ it("the last copy of acknowledged writes is kept until a person has saved it", (
   }));
 
 it.each(["kill", "pause"] as const)(
-  "a member that was removed and left far behind after a %s keeps its folder",
+  "a member that was removed and left far behind after a %s keeps its directory",
   (end) =>
     withCluster({ nodes: 3, disk: "real", etcd: true }, async (cluster) => {
       const { a, b, c, url } = await rollBack(cluster, end);
@@ -97,7 +97,7 @@ it.each(["kill", "pause"] as const)(
       await Promise.all([cluster.start(b), cluster.start(c)]);
       await (end === "kill" ? cluster.start(a) : cluster.resume(a));
       await untilFenced(cluster, a, "forked");
-      expect((await synod("fork", "export", "--data", cluster.dataFolder(a))).match(/lost\d+/g)).toHaveLength(11);
+      expect((await synod("fork", "export", "--data", cluster.dataDir(a))).match(/lost\d+/g)).toHaveLength(11);
 
       const { alarms = [] } = await etcd(cluster, b, "maintenance/alarm", {});
       expect(alarms).toHaveLength(1);

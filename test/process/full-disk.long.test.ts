@@ -12,14 +12,14 @@ const valueOf = (number: number): string => `value ${number} `.padEnd(4_000, "v"
 /** Runs `body` on a bootstrapped cluster in which each member has its own small file system. */
 async function onSmallDisks(
   nodes: number,
-  mount: (folder: string) => Promise<SmallDisk>,
+  mount: (directory: string) => Promise<SmallDisk>,
   body: (cluster: TestCluster, diskOf: (name: string) => SmallDisk) => Promise<void>,
 ): Promise<void> {
   const cluster = new TestCluster({ nodes, disk: "real", segmentBytes: 65_536, snapshotBytes: 128 * 1024 });
   const disks = new Map<string, SmallDisk>();
   try {
     await cluster.open();
-    for (const name of cluster.names) disks.set(name, await mount(cluster.dataFolder(name)));
+    for (const name of cluster.names) disks.set(name, await mount(cluster.dataDir(name)));
     await cluster.startAll();
     await cluster.leader();
     await body(cluster, (name) => disks.get(name) as SmallDisk);
@@ -27,7 +27,7 @@ async function onSmallDisks(
     await cluster.shutdown();
     for (const disk of disks.values()) await disk.remove();
   }
-  await rm(cluster.folder, { recursive: true, force: true });
+  await rm(cluster.directory, { recursive: true, force: true });
 }
 
 /** Resolves once `holds` returns true. */
@@ -43,8 +43,8 @@ async function writeUntilRefused(url: string): Promise<Answer> {
   throw new Error("no write was refused");
 }
 
-const tmpfs = (folder: string): Promise<SmallDisk> => SmallDisk.tmpfs(folder, 2 * MIB);
-const ext4 = (folder: string): Promise<SmallDisk> => SmallDisk.ext4(folder, 16 * MIB);
+const tmpfs = (directory: string): Promise<SmallDisk> => SmallDisk.tmpfs(directory, 2 * MIB);
+const ext4 = (directory: string): Promise<SmallDisk> => SmallDisk.ext4(directory, 16 * MIB);
 
 describe.skipIf(!mountable("tmpfs"))("a real file system that fills", () => {
   it("lets a cleanly stopped member restart without a single free block", () =>
@@ -60,7 +60,7 @@ describe.skipIf(!mountable("tmpfs"))("a real file system that fills", () => {
   it("is not filled by the history of one key", () =>
     onSmallDisks(
       1,
-      (folder) => SmallDisk.tmpfs(folder, 8 * MIB),
+      (directory) => SmallDisk.tmpfs(directory, 8 * MIB),
       async (cluster) => {
         const { url } = await cluster.leader();
         for (let number = 0; number < 700; number++)
@@ -170,7 +170,7 @@ describe.skipIf(!mountable("ext4"))("a real file system that becomes read-only",
       expect((await put((await cluster.leader()).url, "k", "v")).status).toBe(200);
       await cluster.stop("n1");
       diskOf("n1").readOnly(true);
-      const node = memberProgram("n1", cluster.dataFolder("n1"));
+      const node = memberProgram("n1", cluster.dataDir("n1"));
       expect(await node.ended).toBe(1);
       expect(node.output).toContain("SYNOD_ERR_DISK");
       diskOf("n1").readOnly(false);

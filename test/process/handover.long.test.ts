@@ -72,7 +72,7 @@ async function violationsUntil(
     const run = new TracedRun(cluster);
     for (let round = 1; ; round++) {
       await playRound(run);
-      steps = replay(cluster.folder, run.processes);
+      steps = replay(cluster.directory, run.processes);
       if (isReached(steps)) return;
       expect(round, "rounds in which the slow disk was not overtaken").toBeLessThan(MAX_ROUNDS);
       await Promise.all(cluster.names.map((name) => cluster.start(name)));

@@ -21,9 +21,9 @@ afterAll(() => scratch.clean());
 
 const synod = (...args: readonly string[]) => run(args);
 
-/** A member with a key folder of its own. */
+/** A member with a key directory of its own. */
 interface Process extends SeparateMember {
-  readonly keyFolder: string;
+  readonly keyDir: string;
   keys(texts: { readonly current: string; readonly previous?: string }): Promise<void>;
 }
 
@@ -31,15 +31,15 @@ async function processes(names: readonly string[], flags: readonly string[] = []
   const members = await SeparateMembers.create();
   scratch.onClean(() => members.remove());
   const start = async (name: string): Promise<Process> => {
-    const keyFolder = join(members.folder, `${name}-key`);
+    const keyDir = join(members.directory, `${name}-key`);
     const keys: Process["keys"] = async (texts) => {
-      for (const [file, text] of Object.entries(texts)) await writeFile(join(keyFolder, file), text);
+      for (const [file, text] of Object.entries(texts)) await writeFile(join(keyDir, file), text);
     };
-    await mkdir(keyFolder);
+    await mkdir(keyDir);
     await keys({ current: keyText(1) });
-    return { ...(await members.add(name, ["--key-folder", keyFolder, ...flags])), keyFolder, keys };
+    return { ...(await members.add(name, ["--key-dir", keyDir, ...flags])), keyDir, keys };
   };
-  return { folder: members.folder, all: await Promise.all(names.map(start)) };
+  return { directory: members.directory, all: await Promise.all(names.map(start)) };
 }
 
 const found = (members: readonly Process[], keys: KeyRing | null = new KeyRing([key(1)])): Promise<void> =>
@@ -65,7 +65,7 @@ it("bootstrap and membership changes need the cluster key, and the key can be ro
 
   const add = ["member", "add", new URL(m4.url).host, "--endpoint", m1.url];
   expect(await synod(...add)).toMatchObject({ code: 1, output: expect.stringContaining("SYNOD_ERR_UNTRUSTED") });
-  expect(await synod(...add, "--key-folder", m1.keyFolder)).toMatchObject({ code: 0 });
+  expect(await synod(...add, "--key-dir", m1.keyDir)).toMatchObject({ code: 0 });
   await ready(m4);
 
   const load = { on: true, written: 0 };
@@ -96,7 +96,7 @@ it("bootstrap and membership changes need the cluster key, and the key can be ro
     await ready(m2);
     expect((await m2.status()).keys).toEqual([names[1]]);
   }
-  for (const one of all) await rm(join(one.keyFolder, "previous"));
+  for (const one of all) await rm(join(one.keyDir, "previous"));
   load.on = false;
   await loaded;
   expect(load.written).toBeGreaterThan(20);
@@ -125,7 +125,7 @@ it("bootstrap and membership changes need the cluster key, and the key can be ro
 it("a removed member can be reset with the cluster key, and restarts as a new member", async () => {
   const { all } = await processes(["m1", "m2"]);
   const [m1, m2] = all as [Process, Process];
-  const keyFlags = ["--key-folder", m1.keyFolder];
+  const keyFlags = ["--key-dir", m1.keyDir];
   await found(all);
   await Promise.all(all.map(ready));
   const { id: memberId } = await m2.status();
@@ -149,27 +149,27 @@ it("a removed member can be reset with the cluster key, and restarts as a new me
   await ready(m2);
 });
 
-it("with --wait-for-folder a second process waits until the first releases the data folder, or until its timeout", async () => {
+it("with --wait-for-directory a second process waits until the first releases the data directory, or until its timeout", async () => {
   const {
-    folder,
+    directory,
     all: [m1],
   } = await processes(["m1"]);
-  const twin = (...flags: readonly string[]): Program => memberProgram("m1", join(folder, "m1"), flags);
+  const twin = (...flags: readonly string[]): Program => memberProgram("m1", join(directory, "m1"), flags);
   const hasty = twin();
   expect(await hasty.ended).toBe(1);
-  expect(hasty.output).toContain("SYNOD_ERR_FOLDER_LOCKED");
+  expect(hasty.output).toContain("SYNOD_ERR_DIRECTORY_LOCKED");
 
-  const impatient = twin("--wait-for-folder", "1");
+  const impatient = twin("--wait-for-directory", "1");
   await impatient.says(/waiting for it to end/);
   expect(await impatient.ended).toBe(1);
-  expect(impatient.output).toContain("SYNOD_ERR_FOLDER_LOCKED");
+  expect(impatient.output).toContain("SYNOD_ERR_DIRECTORY_LOCKED");
 
-  const stopped = twin("--wait-for-folder", "120");
+  const stopped = twin("--wait-for-directory", "120");
   await stopped.says(/waiting for it to end/);
   stopped.child.kill("SIGTERM");
   expect(await stopped.ended).toBe(0);
 
-  const patient = twin("--wait-for-folder", "120");
+  const patient = twin("--wait-for-directory", "120");
   scratch.onClean(async () => {
     patient.child.kill("SIGKILL");
     await patient.ended;

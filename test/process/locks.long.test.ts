@@ -27,7 +27,7 @@ function synod(args: readonly string[], env: Record<string, string> = {}): Progr
 
 /** A holder of a lock whose command ignores SIGTERM. */
 async function startStubborn(name: string): Promise<{ holder: Program; pids: readonly number[] }> {
-  const file = join(scratch.folder(), "pids");
+  const file = join(scratch.directory(), "pids");
   const holder = synod(["lock", "--ttl", TTL, name, "--", "sh", "-c", STUBBORN], { PIDS: file });
   const read = (): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
   await until("the command runs", () => Promise.resolve(read().endsWith("\n") ? null : "no process ids"));

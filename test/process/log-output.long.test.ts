@@ -11,13 +11,13 @@ import { MAIN } from "../../tools/harness/paths.ts";
 
 /* A member must start, serve and stop even if nobody reads its log output, or if writing it fails. */
 
-let folder = "";
+let directory = "";
 let child: ChildProcess | null = null;
 
-beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "synod-output-"))));
+beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), "synod-output-"))));
 afterEach(() => {
   child?.kill("SIGKILL");
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 /** Starts a member with the given standard output, stops it once it serves requests, and returns how it ended. */
@@ -27,7 +27,7 @@ async function runWith(
   const [port] = await freePorts(1);
   const member = spawn(
     process.execPath,
-    [MAIN, "node", "--name", "a", "--data", join(folder, "data"), "--listen", `127.0.0.1:${port}`],
+    [MAIN, "node", "--name", "a", "--data", join(directory, "data"), "--listen", `127.0.0.1:${port}`],
     {
       stdio: ["ignore", stdout, "pipe"],
     },
@@ -67,7 +67,7 @@ it("a member starts, serves and stops when the reader of its log output is gone"
 });
 
 it("a member starts, serves and ends in time when its log output blocks on a full pipe", async () => {
-  const path = join(folder, "pipe");
+  const path = join(directory, "pipe");
   expect(spawnSync("mkfifo", [path]).status).toBe(0);
   const reader = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
   fill(reader);

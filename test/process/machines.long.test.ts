@@ -9,11 +9,11 @@ import { hasNetworks, inNetwork } from "../support/own-network.ts";
 
 const CLUSTER = [process.execPath, join(import.meta.dirname, "loopback-cluster.ts")];
 
-let folder = "";
+let directory = "";
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "synod-machine-"));
+  directory = mkdtempSync(join(tmpdir(), "synod-machine-"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 async function outputOf(command: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
   const program = new Program(command, env);
@@ -31,17 +31,21 @@ describe("members that listen on [::]", () => {
   });
 
   it.skipIf(!canPreload)("form a cluster where the kernel has no IPv6 at all", async () => {
-    const env = failingCall(folder, { names: ["socket"], when: "(int)a == 10 /* AF_INET6 */", errno: "EAFNOSUPPORT" });
+    const env = failingCall(directory, {
+      names: ["socket"],
+      when: "(int)a == 10 /* AF_INET6 */",
+      errno: "EAFNOSUPPORT",
+    });
     expect(await outputOf([...CLUSTER, "127.0.0.1"], env)).toBe("hello\n");
   });
 });
 
-it.skipIf(!canPreload)("a data folder on a file system without locks is refused with that reason", async () => {
-  const env = failingCall(folder, {
+it.skipIf(!canPreload)("a data directory on a file system without locks is refused with that reason", async () => {
+  const env = failingCall(directory, {
     names: ["fcntl", "fcntl64"],
     when: "(int)b == 6 || (int)b == 7 /* F_SETLK, F_SETLKW */",
     errno: "ENOLCK",
   });
-  const node = ["node", "--name", "a", "--data", join(folder, "a"), "--listen", "127.0.0.1:0"];
+  const node = ["node", "--name", "a", "--data", join(directory, "a"), "--listen", "127.0.0.1:0"];
   expect(await synod(node, env)).toMatchObject({ code: 1, output: expect.stringContaining("has no file locks") });
 });

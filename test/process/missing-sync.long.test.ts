@@ -69,12 +69,12 @@ it("the linearizability checker detects that batches of the log are not synced",
 });
 
 it.each([
-  ["of the log folder after a segment was created", "log-folder", 1, /^fenced: .*no log/],
+  ["of the log directory after a segment was created", "log-directory", 1, /^fenced: .*no log/],
   ["of a snapshot file", "snapshot-file", 2, /^fenced: .*\.snap/],
-  ["of the snapshots folder after a rename", "snapshot-folder", 4, /^fenced: .*snapshot/],
+  ["of the snapshots directory after a rename", "snapshot-directory", 4, /^fenced: .*snapshot/],
   ["of the identity file", "identity-file", 1, /^fenced: .*identity/],
   ["of the bootstrap file", "bootstrap-file", 1, /^fenced: .*bootstrap/],
-  ["of the data folder after a rename", "data-folder", 2, /forgotten|^fenced: /],
+  ["of the data directory after a rename", "data-directory", 2, /forgotten|^fenced: /],
 ] as const)("a member detects a missing sync %s", async (_what, sync, atLeast, complaint) => {
   expect(await killWithout(sync, atLeast, SMALL)).toMatch(complaint);
 });

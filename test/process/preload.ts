@@ -22,8 +22,8 @@ export interface FailingCall {
   readonly errno: string;
 }
 
-/** Returns the environment variables for a process in which `call` fails. Uses files in `folder`. */
-export function failingCall(folder: string, { names, when, errno }: FailingCall): Readonly<Record<string, string>> {
+/** Returns the environment variables for a process in which `call` fails. Uses files in `directory`. */
+export function failingCall(directory: string, { names, when, errno }: FailingCall): Readonly<Record<string, string>> {
   const functions = names.map(
     (name) => `
 long ${name}(long a, long b, long c) {
@@ -33,13 +33,13 @@ long ${name}(long a, long b, long c) {
   return real(a, b, c);
 }`,
   );
-  return preload(folder, `#include <errno.h>\n${functions.join("\n")}\n`);
+  return preload(directory, `#include <errno.h>\n${functions.join("\n")}\n`);
 }
 
 /** Returns the environment variables for a process whose clock is ahead by this many seconds. */
-export function shiftedClock(folder: string, seconds: number): Readonly<Record<string, string>> {
+export function shiftedClock(directory: string, seconds: number): Readonly<Record<string, string>> {
   return preload(
-    folder,
+    directory,
     `
 #include <sys/time.h>
 #include <time.h>
@@ -67,13 +67,16 @@ time_t time(time_t *now) {
   );
 }
 
-/** Returns the environment variables for a process that lacks `space`, `syncs` or `names` while `folder` has that file. */
-export function missingResources(folder: string): Readonly<Record<string, string>> {
+/**
+ * Returns the environment variables for a process that lacks `space`, `syncs` or `names` while `directory` has that
+ * file.
+ */
+export function missingResources(directory: string): Readonly<Record<string, string>> {
   const fails = (name: string, resource: string, failure: string, when = "1"): string => `
 long own_${name}(long, long, long, long) __asm__("${name}");
 long own_${name}(long a, long b, long c, long d) {
   static long (*real)(long, long, long, long);
-  if (access("${join(folder, resource)}", F_OK) == 0 && ${when}) return ${failure};
+  if (access("${join(directory, resource)}", F_OK) == 0 && ${when}) return ${failure};
   if (!real) real = dlsym(RTLD_NEXT, "${name}");
   return real(a, b, c, d);
 }`;
@@ -84,13 +87,13 @@ long own_${name}(long a, long b, long c, long d) {
     ...["fsync", "fdatasync"].map((name) => fails(name, "syncs", "errno = EIO, -1")),
     fails("getaddrinfo", "names", "EAI_AGAIN"),
   ];
-  return preload(folder, parts.join("\n"));
+  return preload(directory, parts.join("\n"));
 }
 
 /** Compiles functions that replace those of the C library in a process with the returned environment variables. */
-function preload(folder: string, code: string): Readonly<Record<string, string>> {
-  const source = join(folder, "preload.c");
-  const library = join(folder, "preload.so");
+function preload(directory: string, code: string): Readonly<Record<string, string>> {
+  const source = join(directory, "preload.c");
+  const library = join(directory, "preload.so");
   writeFileSync(source, `#define _GNU_SOURCE\n#include <dlfcn.h>\n${code}`);
   execFileSync("cc", ["-shared", "-fPIC", "-o", library, source]);
   return { LD_PRELOAD: library };

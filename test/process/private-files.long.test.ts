@@ -11,10 +11,10 @@ import { synod } from "../../tools/harness/process/separate-members.ts";
 const mask = process.umask(0);
 afterAll(() => void process.umask(mask));
 
-/** The permission bits of everything below a folder, by path. */
-async function modesIn(folder: string): Promise<[path: string, mode: number][]> {
-  const paths = await readdir(folder, { recursive: true });
-  return Promise.all(paths.map(async (path) => [path, (await lstat(join(folder, path))).mode & 0o777]));
+/** The permission bits of everything below a directory, by path. */
+async function modesIn(directory: string): Promise<[path: string, mode: number][]> {
+  const paths = await readdir(directory, { recursive: true });
+  return Promise.all(paths.map(async (path) => [path, (await lstat(join(directory, path))).mode & 0o777]));
 }
 
 it("everything that synod writes is only for its owner, and on a shared volume for that volume's group", async () => {
@@ -24,7 +24,7 @@ it("everything that synod writes is only for its owner, and on a shared volume f
   await Promise.all([mkdir(own), mkdir(volume)]);
   // Kubernetes does this to a volume of a pod with an fsGroup.
   await chmod(volume, 0o2777);
-  const cluster = new LocalCluster({ folder: join(own, "dev"), nodes: 1, secure: true });
+  const cluster = new LocalCluster({ directory: join(own, "dev"), nodes: 1, secure: true });
   onTestFinished(() => cluster.shutdown());
   await cluster.startAll();
   const env = { SYNOD_ENDPOINT: String(cluster.list()[0]?.url), SYNOD_CREDENTIALS: String(cluster.credentials) };
@@ -47,16 +47,16 @@ it("everything that synod writes is only for its owner, and on a shared volume f
 it("a member and the command line warn about each key that other users can read", async () => {
   const cluster = await SecureCluster.create({ ...FILES, previous: "5b".repeat(32) });
   onTestFinished(() => cluster.members.remove());
-  const inFolder = (name: string): string => join(cluster.keyFolder, name);
-  await chmod(inFolder("previous"), 0o440);
+  const inDirectory = (name: string): string => join(cluster.keyDir, name);
+  await chmod(inDirectory("previous"), 0o440);
   await cluster.start(["a"]);
   await until("the member listens", async () => (cluster.members.logOf("a").includes("listening") ? null : "no"));
   const warned = (output: string): unknown => output.match(/(?<=Every user of this machine can read )[^\s,]+/g);
-  expect(warned(cluster.members.logOf("a"))).toEqual([inFolder("current"), inFolder("tls.pem")]);
-  const file = join(cluster.members.folder, "current");
+  expect(warned(cluster.members.logOf("a"))).toEqual([inDirectory("current"), inDirectory("tls.pem")]);
+  const file = join(cluster.members.directory, "current");
   await writeFile(file, "5b".repeat(32), { mode: 0o644 });
   const { output } = await synod(
-    ["member", "list", "--endpoint", cluster.url, "--key-folder", cluster.members.folder],
+    ["member", "list", "--endpoint", cluster.url, "--key-dir", cluster.members.directory],
     {},
   );
   expect(warned(output)).toEqual([file]);

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
-import { saveFence } from "../../src/engine/storage/folder/fence-file.ts";
+import { saveFence } from "../../src/engine/storage/directory/fence-file.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until, withCluster } from "../../tools/harness/process/cluster.ts";
 import { call, get, put } from "../../tools/harness/process/http.ts";
@@ -17,10 +17,10 @@ it("after the loss of two of three members the third becomes a new cluster with 
     const { name: survivor, url } = await cluster.leader();
     for (let index = 0; index < KEYS; index++) expect((await put(url, `k${index}`, valueOf(index))).status).toBe(200);
     const before = await cluster.status(survivor);
-    const data = cluster.dataFolder(survivor);
+    const data = cluster.dataDir(survivor);
     const early = recover(data, "--yes");
     expect(await early.ended).toBe(1);
-    expect(early.output).toContain("SYNOD_ERR_FOLDER_LOCKED");
+    expect(early.output).toContain("SYNOD_ERR_DIRECTORY_LOCKED");
 
     for (const name of cluster.names) await cluster.kill(name);
     const unconfirmed = recover(data);
@@ -65,7 +65,7 @@ it("refuses to make a second cluster while the other members still serve", () =>
     const [stopped = "", other = ""] = cluster.names;
     await cluster.kill(stopped);
     await cluster.untilServing(other);
-    const program = recover(cluster.dataFolder(stopped), "--yes");
+    const program = recover(cluster.dataDir(stopped), "--yes");
     expect(await program.ended).toBe(1);
     expect(program.output).toMatch(
       /leads the old cluster. Nothing was changed. If that cluster works, start this member again/,
@@ -75,10 +75,10 @@ it("refuses to make a second cluster while the other members still serve", () =>
 
     await cluster.kill(stopped);
     await cluster.untilServing(other);
-    await saveFence(new NodeFileSystem(), cluster.dataFolder(stopped), { kind: "forked", reason: "it differs" });
-    const forked = recover(cluster.dataFolder(stopped), "--yes");
+    await saveFence(new NodeFileSystem(), cluster.dataDir(stopped), { kind: "forked", reason: "it differs" });
+    const forked = recover(cluster.dataDir(stopped), "--yes");
     expect(await forked.ended).toBe(1);
-    expect(forked.output).toContain("Keep this folder");
+    expect(forked.output).toContain("Keep this directory");
     expect(forked.output).not.toMatch(/lost nothing|replace it/);
   }));
 

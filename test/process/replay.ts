@@ -25,7 +25,7 @@ export interface CheckedStep extends Step {
 
 /**
  * Shows the scenarios' `Checker` what real processes wrote, synced and sent, in the order of time. `processes` must
- * have all boots of all members, whose folders are below `root`. The members must not change.
+ * have all boots of all members, whose directories are below `root`. The members must not change.
  */
 export function replay(root: string, processes: readonly Traced[]): CheckedStep[] {
   const checker = new Checker(scenarioConfiguration(membersOf(processes).length));

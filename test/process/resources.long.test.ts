@@ -45,7 +45,7 @@ describe.skipIf(!canPreload)("however members run, they serve again without a pe
   }
 
   beforeAll(async () => {
-    switches = scratch.folder();
+    switches = scratch.directory();
     const env = missingResources(switches);
     pairs = await Promise.all(WAYS.map((way) => startPair(way, scratch, env)));
     await untilAllServe();

@@ -15,8 +15,8 @@ it("the command in `synod status` brings back a cluster whose volumes were resto
     const at = (name: string) => ({ name, url: `http://127.0.0.1:${portOf(name)}` });
     const flags = ["--without-key", "--peers", NAMES.map((name) => `${name}=127.0.0.1:${portOf(name)}`).join()];
     const start = (...names: string[]) => members.start(names, { ports: names.map(portOf), flags });
-    const copyOf = (name: string) => join(members.folder, `copy-${name}`);
-    const empty = (name: string) => rm(members.dataFolder(name), { recursive: true });
+    const copyOf = (name: string) => join(members.directory, `copy-${name}`);
+    const empty = (name: string) => rm(members.dataDir(name), { recursive: true });
 
     for (const copied of NAMES) {
       await start(...NAMES);
@@ -24,11 +24,11 @@ it("the command in `synod status` brings back a cluster whose volumes were resto
       await put(at(copied).url, copied, "v");
       for (const name of NAMES) expect((await get(at(name).url, copied)).body).toBe("v");
       for (const name of NAMES) await members.stop(name);
-      await cp(members.dataFolder(copied), copyOf(copied), { recursive: true });
+      await cp(members.dataDir(copied), copyOf(copied), { recursive: true });
     }
     for (const name of NAMES) {
       await empty(name);
-      await cp(copyOf(name), members.dataFolder(name), { recursive: true });
+      await cp(copyOf(name), members.dataDir(name), { recursive: true });
     }
     await start(...NAMES);
     for (const name of ["a", "b"])
@@ -44,13 +44,13 @@ it("the command in `synod status` brings back a cluster whose volumes were resto
     let output = "";
     for (const name of NAMES) {
       ({ output } = await synod(["status", "--endpoint", at(name).url]));
-      expect(output).toMatch(/The folders of a, b are old copies.* c has the newest data/);
+      expect(output).toMatch(/The directories of a, b are old copies.* c has the newest data/);
       expect(output).not.toContain("Start the members that are down");
     }
 
     await members.stopAll();
     const [, command = ""] = /^ {2}synod (recover .*)$/m.exec(output) ?? [];
-    const words = command.split(" ").map((word) => (word === "FOLDER" ? members.dataFolder("c") : word));
+    const words = command.split(" ").map((word) => (word === "DIRECTORY" ? members.dataDir("c") : word));
     expect(await synod([...words, "--yes"])).toMatchObject({ code: 0 });
     for (const name of ["a", "b"]) await empty(name);
     await start(...NAMES);

@@ -4,60 +4,60 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /**
- * A small file system mounted on a folder: tmpfs, or ext4 on a loop device. Needs root; `mountable` tells whether this
- * process can mount it.
+ * A small file system mounted on a directory: tmpfs, or ext4 on a loop device. Needs root; `mountable` tells whether
+ * this process can mount it.
  */
 export class SmallDisk {
-  readonly folder: string;
+  readonly directory: string;
   readonly #image: string | null;
 
-  private constructor(folder: string, image: string | null) {
-    this.folder = folder;
+  private constructor(directory: string, image: string | null) {
+    this.directory = directory;
     this.#image = image;
   }
 
-  static async tmpfs(folder: string, bytes: number): Promise<SmallDisk> {
-    await mkdir(folder, { recursive: true });
-    execFileSync("mount", ["-t", "tmpfs", "-o", `size=${bytes}`, "synod-test", folder]);
-    return new SmallDisk(folder, null);
+  static async tmpfs(directory: string, bytes: number): Promise<SmallDisk> {
+    await mkdir(directory, { recursive: true });
+    execFileSync("mount", ["-t", "tmpfs", "-o", `size=${bytes}`, "synod-test", directory]);
+    return new SmallDisk(directory, null);
   }
 
   /** Shows the files of `source`, and refuses every change, even by root. */
-  static async readOnlyView(folder: string, source: string): Promise<SmallDisk> {
-    await mkdir(folder, { recursive: true });
-    execFileSync("mount", ["-o", "bind,ro", source, folder]);
-    return new SmallDisk(folder, null);
+  static async readOnlyView(directory: string, source: string): Promise<SmallDisk> {
+    await mkdir(directory, { recursive: true });
+    execFileSync("mount", ["-o", "bind,ro", source, directory]);
+    return new SmallDisk(directory, null);
   }
 
-  static async ext4(folder: string, bytes: number): Promise<SmallDisk> {
-    const image = `${folder}.img`;
-    await mkdir(folder, { recursive: true });
+  static async ext4(directory: string, bytes: number): Promise<SmallDisk> {
+    const image = `${directory}.img`;
+    await mkdir(directory, { recursive: true });
     await writeFile(image, "");
     execFileSync("truncate", ["-s", String(bytes), image]);
     execFileSync("mkfs.ext4", ["-q", "-m", "0", image]);
-    execFileSync("mount", ["-o", "loop,errors=remount-ro", image, folder]);
-    return new SmallDisk(folder, image);
+    execFileSync("mount", ["-o", "loop,errors=remount-ro", image, directory]);
+    return new SmallDisk(directory, image);
   }
 
   readOnly(readOnly: boolean): void {
-    execFileSync("mount", ["-o", `remount,${readOnly ? "ro" : "rw"}`, this.folder]);
+    execFileSync("mount", ["-o", `remount,${readOnly ? "ro" : "rw"}`, this.directory]);
   }
 
   /** Makes ext4 read-only, even for open files, as the kernel does when the disk fails. */
   abort(): void {
-    execFileSync("mount", ["-o", "remount,abort", this.folder]);
+    execFileSync("mount", ["-o", "remount,abort", this.directory]);
   }
 
   /** Makes the file system usable again after `abort`. No file in it may be open. */
   repair(): void {
     if (this.#image === null) throw new Error("only ext4 can be repaired");
-    execFileSync("umount", [this.folder]);
+    execFileSync("umount", [this.directory]);
     try {
       execFileSync("e2fsck", ["-p", "-f", this.#image], { stdio: "ignore" });
     } catch {
       // e2fsck exits with a non-zero code when it has repaired something.
     }
-    execFileSync("mount", ["-o", "loop", this.#image, this.folder]);
+    execFileSync("mount", ["-o", "loop", this.#image, this.directory]);
   }
 
   /** Uses up `bytes` of space, or all of it. */
@@ -65,7 +65,7 @@ export class SmallDisk {
     try {
       execFileSync(
         "dd",
-        ["if=/dev/zero", `of=${this.folder}/filler`, "bs=4096", `count=${Math.ceil(bytes / 4096)}`, "conv=fsync"],
+        ["if=/dev/zero", `of=${this.directory}/filler`, "bs=4096", `count=${Math.ceil(bytes / 4096)}`, "conv=fsync"],
         { stdio: "ignore" },
       );
     } catch {
@@ -75,17 +75,17 @@ export class SmallDisk {
 
   /** Leaves a tmpfs no inode for another file. */
   useUpInodes(): void {
-    const { files, ffree } = statfsSync(this.folder);
-    execFileSync("mount", ["-o", `remount,nr_inodes=${files - ffree}`, this.folder]);
+    const { files, ffree } = statfsSync(this.directory);
+    execFileSync("mount", ["-o", `remount,nr_inodes=${files - ffree}`, this.directory]);
   }
 
   empty(): Promise<void> {
-    return rm(`${this.folder}/filler`, { force: true });
+    return rm(`${this.directory}/filler`, { force: true });
   }
 
   async remove(): Promise<void> {
-    execFileSync("umount", ["-l", this.folder]);
-    await rm(this.folder, { recursive: true, force: true });
+    execFileSync("umount", ["-l", this.directory]);
+    await rm(this.directory, { recursive: true, force: true });
     if (this.#image !== null) await rm(this.#image, { force: true });
   }
 }

@@ -21,13 +21,13 @@ const CALLS = "'/^(p?write|send|f(data)?sync$|ftruncate|open(at)?$|mkdir|rename|
 
 /**
  * Runs the command that follows under strace. With `-D` the command stays a direct child of its parent. The trace goes
- * to `<pid>.trace` in the folder that SYNOD_TEST_FOLDER names. It has the first `bytes` of each write. Each `fdatasync`
+ * to `<pid>.trace` in the directory that SYNOD_TEST_DIR names. It has the first `bytes` of each write. Each `fdatasync`
  * of the member `slow` takes longer.
  */
 export function straceWrapper(bytes: number, slow?: { readonly name: string; readonly syncMs: number }): string[] {
   const flags = `-D -f --seccomp-bpf -ttt -T -yy -xx -s ${bytes} -e signal=none -e trace=${CALLS}`;
   const delay = slow && `*" --name ${slow.name} "*) delay=--inject=fdatasync:delay_enter=${slow.syncMs}ms;;`;
-  const run = `exec strace ${flags} $delay -o "$SYNOD_TEST_FOLDER/$$.trace" -- "$@"`;
+  const run = `exec strace ${flags} $delay -o "$SYNOD_TEST_DIR/$$.trace" -- "$@"`;
   return ["sh", "-c", `delay=; case "$*" in ${delay ?? ""} esac; ${run}`, "sh"];
 }
 
@@ -81,7 +81,7 @@ interface Unfinished {
 export function parseTrace(trace: string): SystemCall[] {
   const calls: SystemCall[] = [];
   const unfinished = new Map<string, Unfinished>();
-  /** The path behind each file descriptor. A member names its files through the descriptor of its folder. */
+  /** The path behind each file descriptor. A member names its files through the descriptor of its directory. */
   const opened = new Map<string, string>();
   const real = (path: string): string => path.replace(/^\/proc\/self\/fd\/(\d+)/, (link, fd) => opened.get(fd) ?? link);
   trace.split("\n").forEach((text) => {

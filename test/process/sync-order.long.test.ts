@@ -37,34 +37,34 @@ class WritingRun extends TracedRun {
 
   /** Expects that each of these kinds of reliance occurred, and that all of any kind held. */
   expectDurable(kinds: readonly string[]): void {
-    const { folder } = this.cluster;
-    const all = reliances(folder, this.processes, this.values);
+    const { directory } = this.cluster;
+    const all = reliances(directory, this.processes, this.values);
     expect(all.filter(({ holds }) => !holds)).toEqual([]);
     expect(new Set(all.map(({ kind }) => kind))).toEqual(new Set(kinds));
     const answered = all.filter(({ kind }) => kind === "answer").map(({ what }) => what);
     expect(new Set(answered)).toEqual(new Set(this.values.values()));
 
     // Check the checker. If no sync returns in time, each kind must fail, and so must every acknowledgement.
-    const unsynced = reliances(folder, this.#without(isSync), this.values);
+    const unsynced = reliances(directory, this.#without(isSync), this.values);
     expect(new Set(unsynced.filter(({ holds }) => !holds).map(({ kind }) => kind))).toEqual(new Set(kinds));
     expect(unsynced.filter(({ kind, holds }) => holds && !/rename|deleted segment|exit/.test(kind))).toEqual([]);
-    // It must also notice if the syncs of any one kind of file or folder are missing, unless nothing changed there.
-    const disk = new TracedDisk(folder, this.calls);
+    // It must also notice if the syncs of any one kind of file or directory are missing, unless nothing changed there.
+    const disk = new TracedDisk(directory, this.calls);
     const changed = new Set(this.calls.filter((one) => disk.isChange(one)).flatMap(dirtiedBy));
-    const kindOf = ({ target }: SystemCall): string => relative(folder, target).replaceAll(/\d+/g, "N");
+    const kindOf = ({ target }: SystemCall): string => relative(directory, target).replaceAll(/\d+/g, "N");
     const syncs = this.calls.filter((one) => isSync(one) && changed.has(one.target));
     for (const kind of new Set(syncs.map(kindOf))) {
       const traces = this.#without((one) => isSync(one) && kindOf(one) === kind);
-      const holds = reliances(folder, traces, new Map()).every((reliance) => reliance.holds);
+      const holds = reliances(directory, traces, new Map()).every((reliance) => reliance.holds);
       expect(holds, `without the syncs of ./${kind}`).toBe(false);
     }
   }
 
   /** Expects that `Checker` accepts the run. If no sync returns in time, it must reject each message of these types. */
   expectSafe(types: readonly string[]): void {
-    const { folder } = this.cluster;
-    expect(violations(replay(folder, this.processes))).toEqual([]);
-    const unsynced = replay(folder, this.#without(isSync)).filter(({ sent }) => types.includes(sent?.type ?? ""));
+    const { directory } = this.cluster;
+    expect(violations(replay(directory, this.processes))).toEqual([]);
+    const unsynced = replay(directory, this.#without(isSync)).filter(({ sent }) => types.includes(sent?.type ?? ""));
     expect(new Set(unsynced.map(({ sent }) => sent?.type))).toEqual(new Set(types));
     expect(unsynced.filter(({ violation }) => violation === null)).toEqual([]);
   }
@@ -115,13 +115,13 @@ describe.skipIf(unavailable !== null)(
         const large = await call(`${url}/v1/transactions`, { method: "POST", body });
         expect(large.status, large.body).toBe(200);
         run.values.set(large.revision ?? 0, "<large>");
-        const backup = join(cluster.folder, "backups/new/one.backup");
+        const backup = join(cluster.directory, "backups/new/one.backup");
         await run.synod("backup", "save", backup, "--endpoint", url);
         await run.stop(name);
-        const restored = ["--name", "a", "--data", join(cluster.folder, "restored/a"), "--address", "127.0.0.1:1"];
+        const restored = ["--name", "a", "--data", join(cluster.directory, "restored/a"), "--address", "127.0.0.1:1"];
         await run.synod("backup", "restore", backup, ...restored);
-        // The second recovery opens the folder, and so moves the files of the first one into place.
-        for (let times = 0; times < 2; times++) await run.synod("recover", "--data", cluster.dataFolder(name), "--yes");
+        // The second recovery opens the directory, and so moves the files of the first one into place.
+        for (let times = 0; times < 2; times++) await run.synod("recover", "--data", cluster.dataDir(name), "--yes");
         expect(run.calls.some((one) => isBatchWrite(one) && one.bytes.length > DiskThread.MAX_BYTES)).toBe(true);
         run.expectDurable([...ON_DISK, "swap"]);
       }));

@@ -3,11 +3,11 @@ import type { SystemCall } from "./strace.ts";
 
 export const isSync = ({ name }: SystemCall): boolean => name.endsWith("sync");
 const changesContents = ({ name }: SystemCall): boolean => /write|truncate/.test(name);
-/** The files and folders that need a sync after a change. */
+/** The files and directories that need a sync after a change. */
 export const dirtiedBy = (call: SystemCall): string[] =>
   changesContents(call) ? [call.target] : [dirname(call.target), dirname(call.to ?? call.target)];
-const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`);
-/** The lock of a data folder holds no data. */
+const isWithin = (path: string, directory: string): boolean => path === directory || path.startsWith(`${directory}/`);
+/** The lock of a data directory holds no data. */
 const LOCK = /\/lock(-journal)?$/;
 
 /** Whether a call writes a batch to the log, not the zeros of a preallocated segment. */
@@ -33,8 +33,9 @@ function onAbandonedFiles(ordered: readonly SystemCall[]): SystemCall[] {
 }
 
 /**
- * When the changes below a folder became durable, by the rules of POSIX alone. A change of contents needs a sync of the
- * file. A new, moved or deleted name needs a sync of its folder. Only a sync that begins after the change counts.
+ * When the changes below a directory became durable, by the rules of POSIX alone. A change of contents needs a sync of
+ * the file. A new, moved or deleted name needs a sync of its directory. Only a sync that begins after the change
+ * counts.
  */
 export class TracedDisk {
   /** Each change, and when it was synced. Infinity if it never was. */
@@ -60,7 +61,7 @@ export class TracedDisk {
     return this.#changes.get(change) ?? -Infinity;
   }
 
-  /** When all that a file or folder held at `moment` was synced. */
+  /** When all that a file or directory held at `moment` was synced. */
   contentsSyncedAt(path: string, moment: number): number {
     return this.#lastSync(
       moment,
@@ -68,7 +69,10 @@ export class TracedDisk {
     );
   }
 
-  /** When a file, as it was at `moment`, became safe from a power loss: its contents, its name, and all folders above. */
+  /**
+   * When a file, as it was at `moment`, became safe from a power loss: its contents, its name, and all directories
+   * above.
+   */
   durableAt(path: string, moment: number): number {
     return this.#lastSync(moment, ({ target, to }) => isWithin(path, to ?? target));
   }

@@ -14,7 +14,7 @@ export interface Traced {
 }
 
 export interface TracedMember {
-  readonly folder: string;
+  readonly directory: string;
   readonly memberId: MemberId;
 }
 
@@ -35,7 +35,7 @@ export class TracedRun {
   async stop(name: string): Promise<void> {
     const { pid } = this.cluster.node(name);
     const { id } = await this.cluster.status(name);
-    const member = this.#members.get(name) ?? { folder: this.cluster.dataFolder(name), memberId: id as MemberId };
+    const member = this.#members.get(name) ?? { directory: this.cluster.dataDir(name), memberId: id as MemberId };
     this.#members.set(name, member);
     await this.cluster.stop(name);
     await this.#read(pid, member);
@@ -43,14 +43,14 @@ export class TracedRun {
 
   async synod(...args: string[]): Promise<void> {
     const program = new Program([...straceWrapper(16), process.execPath, MAIN, ...args], {
-      SYNOD_TEST_FOLDER: this.cluster.folder,
+      SYNOD_TEST_DIR: this.cluster.directory,
     });
     expect(await program.ended, program.output).toBe(0);
     await this.#read(program.child.pid, null);
   }
 
   async #read(pid: number | null | undefined, member: TracedMember | null): Promise<void> {
-    const path = join(this.cluster.folder, `${pid}.trace`);
+    const path = join(this.cluster.directory, `${pid}.trace`);
     const trace = await fileWith(path, "the end of the trace", (text) => isComplete(text, pid ?? 0));
     this.processes.push({ calls: parseTrace(trace), member });
   }

@@ -7,7 +7,7 @@ import { clusterFile, Program, type Scratch } from "../../tools/harness/program.
 /** A cluster of two. So a write proves that both members work. */
 export interface Pair {
   readonly way: string;
-  readonly folder: string;
+  readonly directory: string;
   /** All that the test has started so far. */
   readonly programs: readonly Program[];
   pids(): number[];
@@ -19,7 +19,7 @@ export const WAYS = ["synod node", "synod etcd", "synod dev", "startMember", "st
 type Way = (typeof WAYS)[number];
 
 export async function startPair(way: Way, scratch: Scratch, env: Record<string, string>): Promise<Pair> {
-  const folder = scratch.folder();
+  const directory = scratch.directory();
   const ports = await freePorts(4);
   const programs: Program[] = [];
   let restarts = way === "synod node" || way === "synod etcd";
@@ -33,12 +33,12 @@ export async function startPair(way: Way, scratch: Scratch, env: Record<string, 
     restarts = false;
     return Promise.all(programs.map(({ child, ended }) => (child.kill(), ended)));
   });
-  if (way === "synod dev") run([...SYNOD, "dev", "--nodes=2", "--port=0", `--data=${folder}`]);
-  else for (const index of [0, 1]) run(commandOf(way, folder, ports, index));
-  const nodes = () => (way === "synod dev" ? clusterFile(folder).nodes : []);
+  if (way === "synod dev") run([...SYNOD, "dev", "--nodes=2", "--port=0", `--data=${directory}`]);
+  else for (const index of [0, 1]) run(commandOf(way, directory, ports, index));
+  const nodes = () => (way === "synod dev" ? clusterFile(directory).nodes : []);
   return {
     way,
-    folder,
+    directory,
     programs,
     pids: () =>
       [...programs.map(({ child }) => child).filter(({ exitCode }) => exitCode === null), ...nodes()].flatMap(
@@ -48,9 +48,9 @@ export async function startPair(way: Way, scratch: Scratch, env: Record<string, 
   };
 }
 
-function commandOf(way: Way, folder: string, ports: readonly number[], index: number): string[] {
+function commandOf(way: Way, directory: string, ports: readonly number[], index: number): string[] {
   const name = `m${index}`;
-  const [data, listen, clientPort] = [join(folder, name), `127.0.0.1:${ports[index]}`, `${ports[index + 2]}`];
+  const [data, listen, clientPort] = [join(directory, name), `127.0.0.1:${ports[index]}`, `${ports[index + 2]}`];
   const peers = `m0=localhost:${ports[0]},m1=localhost:${ports[1]}`;
   if (way === "synod node")
     return [

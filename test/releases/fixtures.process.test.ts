@@ -12,7 +12,7 @@ import {
   writeOnce,
 } from "../../tools/fixtures/contents.ts";
 import { contentsFile, dataFile, FIXTURES } from "../../tools/fixtures/files.ts";
-import { keyFolder, NAMES, startMembers, type Urls } from "../../tools/fixtures/members.ts";
+import { keyDir, NAMES, startMembers, type Urls } from "../../tools/fixtures/members.ts";
 import { PLAIN_DATA, startDiary } from "../../tools/fixtures/replica.ts";
 import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
 import { run } from "../../tools/programs.ts";
@@ -27,7 +27,7 @@ const TEN_YEARS_LATER = {
 async function unpack(version: string, ...names: string[]): Promise<SeparateMembers> {
   const members = await SeparateMembers.create({ env: TEN_YEARS_LATER });
   onTestFinished(() => members.remove());
-  await run("tar", ["-xzf", dataFile(version), ...names], { cwd: members.folder });
+  await run("tar", ["-xzf", dataFile(version), ...names], { cwd: members.directory });
   return members;
 }
 
@@ -58,10 +58,10 @@ describe.each(VERSIONS)("the data of version %s", (version) => {
 
   it.each(["full.backup", "archive"])("is restored from %s, with its access rules", async (source) => {
     const members = await unpack(version, source);
-    const flags = ["--name", "a", "--data", "a", "--address", "a.invalid:7400", "--key-folder", keyFolder(members)];
-    const { code, output } = await synod(["backup", "restore", source, ...flags], TEN_YEARS_LATER, members.folder);
+    const flags = ["--name", "a", "--data", "a", "--address", "a.invalid:7400", "--key-dir", keyDir(members)];
+    const { code, output } = await synod(["backup", "restore", source, ...flags], TEN_YEARS_LATER, members.directory);
     expect(code, output).toBe(0);
-    const access = join(keyFolder(members), "access.json");
+    const access = join(keyDir(members), "access.json");
     expect(JSON.parse(readFileSync(access, "utf8")).rules).toEqual(RULES);
     // These rules would lock the test out.
     rmSync(access);
@@ -72,7 +72,7 @@ describe.each(VERSIONS)("the data of version %s", (version) => {
   });
 
   it("starts as a replica of a user's state machine", async () => {
-    await using replica = await startDiary((await unpack(version, "replica")).folder);
+    await using replica = await startDiary((await unpack(version, "replica")).directory);
     expect(await replica.query.values()).toStrictEqual([PLAIN_DATA, PLAIN_DATA]);
     expect(await replica.query.contexts()).toEqual(saved.replica);
     expect(await replica.execute("more")).toBe(3);

@@ -12,29 +12,33 @@ const GUIDE = BLOCKS.filter(({ page }) => page === "docs/how-to/state-machines.m
   code.replace("synod-replica", join(ROOT, "src/replica/index.ts")),
 );
 
-async function fromGuide(folder: string, index: number): Promise<Machine<unknown, unknown>> {
-  const file = join(folder, `${index}.mts`);
+async function fromGuide(directory: string, index: number): Promise<Machine<unknown, unknown>> {
+  const file = join(directory, `${index}.mts`);
   writeFileSync(file, GUIDE[index] ?? "");
   return Object.values(await import(file))[0] as Machine;
 }
 
-async function synod({ folder, addressOf }: Awaited<ReturnType<typeof plan>>, ...words: string[]): Promise<string> {
-  writeFileSync(join(folder, "current"), KEY);
-  const env = { SYNOD_KEY_FOLDER: folder, SYNOD_ENDPOINT: addressOf("a") };
+async function synod({ directory, addressOf }: Awaited<ReturnType<typeof plan>>, ...words: string[]): Promise<string> {
+  writeFileSync(join(directory, "current"), KEY);
+  const env = { SYNOD_KEY_DIR: directory, SYNOD_ENDPOINT: addressOf("a") };
   const program = new Program([process.execPath, join(ROOT, "bin/synod.mjs"), ...words], env);
   return `${await program.ended}\n${program.output}`;
 }
 
 it("the guide's program runs", async () => {
-  const { folder, addressOf } = await plan("a");
-  writeFileSync(join(folder, "main.mts"), GUIDE.slice(0, 2).join(""));
-  const program = new Program([process.execPath, "main.mts"], { NAME: "a", PEERS: `a=${addressOf("a")}`, KEY }, folder);
+  const { directory, addressOf } = await plan("a");
+  writeFileSync(join(directory, "main.mts"), GUIDE.slice(0, 2).join(""));
+  const program = new Program(
+    [process.execPath, "main.mts"],
+    { NAME: "a", PEERS: `a=${addressOf("a")}`, KEY },
+    directory,
+  );
   expect([await program.ended, program.output]).toEqual([0, expect.stringContaining("[ [ 'ada', 3 ] ]")]);
 });
 
 it("the guide's rolling update changes the behaviour once all members have it", async () => {
-  const { folder, start, startThree } = await plan("a", "b", "c");
-  const [old, next] = [await fromGuide(folder, 0), await fromGuide(folder, 3)];
+  const { directory, start, startThree } = await plan("a", "b", "c");
+  const [old, next] = [await fromGuide(directory, 0), await fromGuide(directory, 3)];
   const all = await startThree(old);
   let score = 0;
   const steps = [
@@ -78,18 +82,18 @@ it("a state that differs is mended once, then raises the alarm, and a rollback e
   expect(await synod(cluster, "status")).not.toContain("ALARM");
 });
 
-it("a member that lost its disk returns from the user's snapshot, and a broken restore harms no folder", async () => {
-  const { folder, start, startThree } = await plan("a", "b", "c");
-  const words = { ...(await fromGuide(folder, 4)), queries: { all: (state: unknown) => state } };
+it("a member that lost its disk returns from the user's snapshot, and a broken restore harms no directory", async () => {
+  const { directory, start, startThree } = await plan("a", "b", "c");
+  const words = { ...(await fromGuide(directory, 4)), queries: { all: (state: unknown) => state } };
   const padded = { ...words, apply: (state, [word], context) => words.apply(state, word, context) } satisfies Machine<
     unknown,
     unknown[]
   >;
   const [a, , c] = await startThree(padded);
   for (let count = 0; count < 70; count++) await a.execute([`word ${count}`, new Uint8Array(1e6)]);
-  await expect.poll(() => globSync("[ab]/**/*.snap", { cwd: folder }).length).toBeGreaterThan(1);
+  await expect.poll(() => globSync("[ab]/**/*.snap", { cwd: directory }).length).toBeGreaterThan(1);
   await c.close();
-  rmSync(join(folder, "c"), { recursive: true });
+  rmSync(join(directory, "c"), { recursive: true });
   const broken = { ...padded, snapshots: { save: () => [], restore: () => JSON.parse("") } };
   const stuck = await start(broken, "c");
   stuck.on("warning", () => {});
@@ -166,17 +170,17 @@ it("a close in the middle of an entry saves the whole entry", async () => {
   expect(await (await start(filling(1), "a")).query.sizes()).toEqual(Array(31).fill(1_000));
 });
 
-it("synod recover and synod fork export read the last folder with the user's module", async () => {
+it("synod recover and synod fork export read the last directory with the user's module", async () => {
   const cluster = await plan("a", "b", "c");
-  const board = await fromGuide(cluster.folder, 3);
+  const board = await fromGuide(cluster.directory, 3);
   const old = await cluster.startThree(board);
   await old[0].execute({ player: "ada", points: 3 });
   await Promise.all(old.map((replica) => replica.close()));
-  for (const name of "bc") rmSync(join(cluster.folder, name), { recursive: true });
-  const data = ["--data", join(cluster.folder, "a")];
+  for (const name of "bc") rmSync(join(cluster.directory, name), { recursive: true });
+  const data = ["--data", join(cluster.directory, "a")];
   expect(await synod(cluster, "recover", ...data)).toContain("--machine");
   expect(await synod(cluster, "recover", ...data, "--machine", "missing.ts")).toContain("SYNOD_ERR_BAD_REQUEST");
-  data.push("--machine", join(cluster.folder, "3.mts"));
+  data.push("--machine", join(cluster.directory, "3.mts"));
   expect(await synod(cluster, "fork", "export", ...data)).toContain("'ada' => 3");
   expect(await synod(cluster, "recover", ...data, "--peers", cluster.peers, "--yes")).toMatch(/^0\n/);
   const [, , c] = await cluster.startThree(board);
@@ -190,15 +194,15 @@ it("a slow apply causes a snapshot although the log is small, so that a restart 
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 40);
     },
   });
-  const { folder, start } = await plan("a");
+  const { directory, start } = await plan("a");
   const replica = await start(slow, "a", { memoryMib: 192 });
   await Promise.all(Array.from({ length: 100 }, () => replica.execute(1, { timeoutMs: 60_000 })));
-  await expect.poll(() => globSync("**/*.snap", { cwd: folder })).not.toEqual([]);
+  await expect.poll(() => globSync("**/*.snap", { cwd: directory })).not.toEqual([]);
 });
 
 it("the guide's shop keeps copies of its cart", async () => {
-  const { folder, start } = await plan("a");
-  const shop = await start({ ...(await fromGuide(folder, 2)), queries: { all: (state: unknown) => state } }, "a");
+  const { directory, start } = await plan("a");
+  const shop = await start({ ...(await fromGuide(directory, 2)), queries: { all: (state: unknown) => state } }, "a");
   for (const item of ["tea", "milk"]) await shop.execute(item);
   expect(await shop.query.all()).toMatchObject({ history: [{ items: [] }, { items: ["tea"] }] });
 });

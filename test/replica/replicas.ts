@@ -6,18 +6,18 @@ import { Scratch } from "../../tools/harness/program.ts";
 
 export const KEY = "c4".repeat(32);
 
-/** Plans a cluster in this process. Its members and folders go when the test ends. */
+/** Plans a cluster in this process. Its members and directories go when the test ends. */
 export async function plan(...names: string[]) {
   const scratch = new Scratch();
   onTestFinished(() => scratch.clean());
-  const folder = scratch.folder();
+  const directory = scratch.directory();
   const ports = await freePorts(names.length);
   const addressOf = (name: string): string => `127.0.0.1:${ports[names.indexOf(name)]}`;
   const peers = names.map((name) => `${name}=${addressOf(name)}`).join();
   async function start<S, C, R, Q>(machine: Machine<S, C, R, Q>, name: string, more: Partial<MemberOptions> = {}) {
     const replica = await startReplica(machine, {
       name,
-      data: join(folder, name),
+      data: join(directory, name),
       peers,
       key: KEY,
       logLevel: "silent",
@@ -31,5 +31,5 @@ export async function plan(...names: string[]) {
     await Promise.all(all.map((replica) => replica.ready()));
     return all;
   }
-  return { folder, peers, addressOf, start, startThree };
+  return { directory, peers, addressOf, start, startThree };
 }

@@ -12,10 +12,10 @@ const [, install = "", source = "", ...steps] = BLOCKS.filter(({ page }) => page
   ({ code }) => code,
 );
 const scratch = new Scratch();
-const cwd = scratch.folder();
+const cwd = scratch.directory();
 
 beforeAll(async () => {
-  await run("bash", ["-c", `TARBALL=${await packReplica(scratch.folder())}; ${install}`], { cwd });
+  await run("bash", ["-c", `TARBALL=${await packReplica(scratch.directory())}; ${install}`], { cwd });
   writeFileSync(join(cwd, "bank.mts"), source);
 });
 afterAll(() => scratch.clean());
@@ -39,7 +39,7 @@ it("the bank takes 30 lines, and the tutorial's commands print what it says", as
 });
 
 it("three processes keep the total under kills and a lost disk, and their history is linearizable", async () => {
-  const [ports, folder, all] = [await freePorts(6), scratch.folder(), [0, 1, 2]];
+  const [ports, directory, all] = [await freePorts(6), scratch.directory(), [0, 1, 2]];
   const PEERS = all.map((index) => `n${index}=127.0.0.1:${ports[index + 3]}`).join();
   const banks: Program[] = [];
   onTestFailed(() => console.log(banks.map(({ output }) => output).join("\n")));
@@ -47,9 +47,9 @@ it("three processes keep the total under kills and a lost disk, and their histor
   const kill = async (index: number) => (banks[index]?.child.kill("SIGKILL"), banks[index]?.ended);
   const restart = (index: number, losesDisk = false): Promise<void> =>
     (up[index] = kill(index).then(() => {
-      if (losesDisk) rmSync(join(folder, `data/n${index}`), { recursive: true });
+      if (losesDisk) rmSync(join(directory, `data/n${index}`), { recursive: true });
       const env = { NAME: `n${index}`, PORT: String(ports[index]), PEERS, KEY: "c4".repeat(32) };
-      return (banks[index] = new Program([process.execPath, join(cwd, "bank.mts")], env, folder)).says(/is ready/);
+      return (banks[index] = new Program([process.execPath, join(cwd, "bank.mts")], env, directory)).says(/is ready/);
     }));
   scratch.onClean(() => Promise.all(all.map(kill)));
   const ask = async <T>(index: number, path: string, body?: object): Promise<T> => {

@@ -6,13 +6,13 @@ import { startCluster } from "../../tools/stress/cluster.ts";
 import { StressRun } from "../../tools/stress/stress-run.ts";
 
 it("a neighbour keeps its lock of 10 s in a flood of each small unit", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "synod-floods-"));
-  const cluster = await startCluster(folder);
+  const directory = mkdtempSync(join(tmpdir(), "synod-floods-"));
+  const cluster = await startCluster(directory);
   const run = new StressRun(cluster, 10_000);
   onTestFinished(async () => {
     await run.close();
     await cluster.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
   await run.floodWithEachUnit(300);
 }, 180_000);

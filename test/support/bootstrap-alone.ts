@@ -1,6 +1,6 @@
 import { slot } from "../../src/paxos/ids.ts";
 import type { startNode } from "../../src/etcd/process/start-node.ts";
-import { foundedAt } from "../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../src/engine/storage/directory/origin.ts";
 
 /** Makes a member in this process the only voter of a new cluster. */
 export function bootstrapAlone({

@@ -35,7 +35,7 @@ export class FakeMember {
   archive: Status["archive"];
   leader: { readonly name: string; readonly round: number; readonly memberId: string } | null = null;
   keys: KeyRing | null = null;
-  /** The text of a security file in the member's key folder. */
+  /** The text of a security file in the member's key directory. */
   readFile: (name: string) => string = () => "";
   fence: Status["fence"] = null;
   peers: Status["peers"] = [];

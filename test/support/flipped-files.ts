@@ -3,7 +3,7 @@ import type { FileHandle, FileSystem, OpenMode } from "../../src/engine/storage/
 
 /**
  * Files in memory that can be opened again and again. Writes go to a layer above them, which `reset` discards. Reading
- * copies nothing, so a test that flips one byte pays only for opening the folder.
+ * copies nothing, so a test that flips one byte pays only for opening the directory.
  */
 export class FlippedFiles {
   readonly #base: ReadonlyMap<string, Uint8Array>;
@@ -33,27 +33,27 @@ export class FlippedFiles {
 
   fileSystem(): FileSystem {
     return {
-      makeFolder: async () => {},
-      list: async (folder) => this.#names(folder),
+      makeDirectory: async () => {},
+      list: async (directory) => this.#names(directory),
       readFile: async (path) => this.contents(path),
       open: async (path, mode) => this.#open(path, mode),
       rename: async (from, to) => this.#rename(from, to),
       remove: async (path) => void this.#over.set(path, null),
-      syncFolder: async () => {},
+      syncDirectory: async () => {},
       durableWriter: () => twoStepWriter,
       lock: async () => async () => {},
     };
   }
 
-  #names(folder: string): string[] {
-    const within = this.#pathsIn(folder).map((path) => path.slice(folder.length + 1).split("/", 1)[0] as string);
+  #names(directory: string): string[] {
+    const within = this.#pathsIn(directory).map((path) => path.slice(directory.length + 1).split("/", 1)[0] as string);
     return [...new Set(within)];
   }
 
-  /** The files below a folder, at any depth. */
-  #pathsIn(folder: string): string[] {
+  /** The files below a directory, at any depth. */
+  #pathsIn(directory: string): string[] {
     const paths = new Set([...this.#base.keys(), ...this.#over.keys()]);
-    return [...paths].filter((path) => path.startsWith(`${folder}/`) && this.contents(path) !== null);
+    return [...paths].filter((path) => path.startsWith(`${directory}/`) && this.contents(path) !== null);
   }
 
   #rename(from: string, to: string): void {

@@ -12,7 +12,7 @@ const SUDO = process.getuid?.() === 0 ? 'sudo() { "$@"; }' : "";
 
 export interface PrivateClone {
   /** Set once the tests begin. */
-  folder: string;
+  directory: string;
   /** Types commands into a shell in the clone. Resolves with their output, and rejects at the first that fails. */
   type(commands: string): Promise<string>;
 }
@@ -24,13 +24,13 @@ export interface PrivateClone {
 export function privateClone(cleanUp = "", variables: Record<string, string> = {}): PrivateClone {
   const env = { ...process.env, ...variables };
   const type = (commands: string) =>
-    run("bash", ["-ec", `${SUDO}\numask 077\n${commands}`], { cwd: clone.folder, env });
-  const clone = { folder: "", type };
+    run("bash", ["-ec", `${SUDO}\numask 077\n${commands}`], { cwd: clone.directory, env });
+  const clone = { directory: "", type };
   beforeAll(async () => {
-    clone.folder = await mkdtemp(join(tmpdir(), "synod-clone-"));
+    clone.directory = await mkdtemp(join(tmpdir(), "synod-clone-"));
     const files = "git ls-files -z --cached --others --exclude-standard";
     await type(`(cd "${ROOT}" && ${files} | tar -c --null --ignore-failed-read -T -) | tar -x --no-same-permissions`);
   });
-  afterAll(() => type(cleanUp).finally(() => rm(clone.folder, { recursive: true })));
+  afterAll(() => type(cleanUp).finally(() => rm(clone.directory, { recursive: true })));
   return clone;
 }

@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Writes shell scripts that stand in for programs. Returns their folder, for PATH. */
+/** Writes shell scripts that stand in for programs. Returns their directory, for PATH. */
 export function writeStandIns(home: string, scripts: Readonly<Record<string, string>>): string {
-  const folder = join(home, "bin");
-  mkdirSync(folder, { recursive: true });
+  const directory = join(home, "bin");
+  mkdirSync(directory, { recursive: true });
   for (const [name, script] of Object.entries(scripts))
-    writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  return folder;
+    writeFileSync(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return directory;
 }

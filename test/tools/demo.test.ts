@@ -15,12 +15,12 @@ const FORWARDS = "[ $1 != port-forward ] || { echo Forwarding from 127.0.0.1:1; 
 const TOOLS = { docker: "echo layers", helm: "", kubectl: FORWARDS };
 
 /** Runs the demo on a machine that has only these tools, and stops it once it is up. */
-const demo = (tools: Record<string, string>, ...args: string[]) => demoIn(scratch.folder(), tools, args);
+const demo = (tools: Record<string, string>, ...args: string[]) => demoIn(scratch.directory(), tools, args);
 
 async function demoIn(HOME: string, tools: Record<string, string>, args: string[]) {
   const record = 'echo "$KUBECONFIG$HELM_KUBECONTEXT" >> "$HOME/targets"';
   const scripts = Object.entries(tools).map(([name, script]) => [name, `${record}\n${script}`]);
-  const PATH = writeStandIns(scratch.folder(), Object.fromEntries(scripts));
+  const PATH = writeStandIns(scratch.directory(), Object.fromEntries(scripts));
   symlinkSync("/bin/sh", join(PATH, "sh"));
   const env = { HOME, PATH, KUBECONFIG: "production", HELM_KUBECONTEXT: "production" };
   const program = new Program([NODE, "tools/demo.mjs", ...args], env, ROOT);
@@ -71,7 +71,7 @@ const REMEMBERING = {
 
 it.each(["kind", "minikube"])("starts %s and loads the image once, although it runs twice", async (platform) => {
   const image = /image: (\S+)/.exec(readFileSync(join(ROOT, "examples/elect-a-leader/deployment.yaml"), "utf8"))?.[1];
-  const home = scratch.folder();
+  const home = scratch.directory();
   const runs = [await demoIn(home, REMEMBERING, [platform]), await demoIn(home, REMEMBERING, [])];
   expect(runs.map(({ output }) => output.match(/ (create|minikube start|load|docker tag) /g)?.length)).toEqual([
     3,

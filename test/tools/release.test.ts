@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { inTemporaryFolder, ROOT, run } from "../../tools/programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../../tools/programs.ts";
 import { build } from "../../tools/release/build.ts";
 import { imageReference, planRelease, releaseNotes } from "../../tools/release/plan.ts";
 import { publish } from "../../tools/release/publish.ts";
@@ -31,23 +31,23 @@ it("a release takes only a scope that npm accepts", () => {
   expect(() => planRelease("1.2.3", { NPM_SCOPE: "@team/synod" })).toThrow("NPM_SCOPE must be a name");
 });
 
-it("a release neither clears nor publishes a folder with other files", () =>
-  inTemporaryFolder(async (folder) => {
-    writeFileSync(join(folder, "diary"), "");
-    await expect(build(folder, ["amd64"])).rejects.toThrow("has diary, which is no artifact");
-    await expect(publish(folder)).rejects.toThrow("has no finished build");
-    expect(readdirSync(folder)).toEqual(["diary"]);
+it("a release neither clears nor publishes a directory with other files", () =>
+  inTemporaryDirectory(async (directory) => {
+    writeFileSync(join(directory, "diary"), "");
+    await expect(build(directory, ["amd64"])).rejects.toThrow("has diary, which is no artifact");
+    await expect(publish(directory)).rejects.toThrow("has no finished build");
+    expect(readdirSync(directory)).toEqual(["diary"]);
   }));
 
 /** Runs a step on a finished build, with shell scripts in place of the programs. */
 function runStep(step: string, programs: Record<string, string>): Promise<string> {
-  return inTemporaryFolder((cwd) => {
+  return inTemporaryDirectory((cwd) => {
     writeFileSync(join(cwd, "release.json"), JSON.stringify(planRelease("1.2.3", FORK)));
     writeFileSync(join(cwd, "SHA256SUMS"), "");
     for (const [name, script] of Object.entries({ sha256sum: "", ...programs }))
       writeFileSync(join(cwd, name), `#!/bin/sh\n${script}`, { mode: 0o755 });
     const env = { PATH: cwd, SYNOD_TOOLS: cwd };
-    return run(process.execPath, [join(ROOT, "tools/release/main.ts"), step, "--folder=."], { cwd, env });
+    return run(process.execPath, [join(ROOT, "tools/release/main.ts"), step, "--directory=."], { cwd, env });
   });
 }
 

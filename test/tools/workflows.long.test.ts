@@ -2,7 +2,7 @@ import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "no
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { expect, it } from "vitest";
-import { inTemporaryFolder, ROOT, run } from "../../tools/programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { TOOLS } from "../../tools/install/table.ts";
 
@@ -38,14 +38,14 @@ it("workflows give each cluster of kind the pinned image", () => {
 });
 
 it("a pinned tool hides another version on PATH, but the other programs of its package hide nothing", () =>
-  inTemporaryFolder(async (folder) => {
+  inTemporaryDirectory(async (directory) => {
     const script = join(ROOT, "tools/install/main.ts");
-    const runner = join(folder, "runner");
+    const runner = join(directory, "runner");
     mkdirSync(runner);
     const install = 'mkdir -p "$4/bin" && touch "$4/bin/jq" "$4/bin/helm"';
     for (const [name, text] of Object.entries({ jq: "", helm: "", micromamba: install }))
       writeFileSync(join(runner, name), `#!/bin/sh\n${text}`, { mode: 0o755 });
-    const env = { SYNOD_TOOLS: folder, PATH: `${runner}:/usr/bin:/bin` };
+    const env = { SYNOD_TOOLS: directory, PATH: `${runner}:/usr/bin:/bin` };
     await run(process.execPath, [script, "jq"], { env });
     const { PATH = "" } = parseEnv(await run(process.execPath, [script, "--env"], { env }));
     const first = (name: string) => PATH.split(":").find((each) => existsSync(join(each, name)));

@@ -19,7 +19,7 @@ export class ChartMember {
   static async start(): Promise<ChartMember> {
     const cluster = await SecureCluster.create(FILES);
     onTestFinished(() => cluster.members.remove());
-    await cluster.members.start(["a"], { flags: ["--key-folder", cluster.keyFolder, "--memory-mib", "512"] });
+    await cluster.members.start(["a"], { flags: ["--key-dir", cluster.keyDir, "--memory-mib", "512"] });
     await cluster.bootstrap();
     return new ChartMember(cluster.url.replace("http:", "https:"), await podToken(0));
   }

@@ -18,10 +18,10 @@ const LEFT_OUT = [
   "light-my-request",
 ];
 
-/** No library starts the programs in these folders. */
+/** No library starts the programs in these directories. */
 const ONLY_FOR_COMMANDS = ["backup/archiver"];
 
-/** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own folder. */
+/** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own directory. */
 function findPrograms(leftOut) {
   const files = readdirSync(SRC, { recursive: true }).filter(
     (file) => file.endsWith("-main.ts") && !leftOut.includes(dirname(file)),

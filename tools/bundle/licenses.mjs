@@ -1,13 +1,13 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
-const PACKAGE_FOLDER = /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/;
-/** Some packages contain other libraries without their notices. This folder has those, by the name of the package. */
+const PACKAGE_DIRECTORY = /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/;
+/** Some packages contain other libraries without their notices. This directory has those, by the name of the package. */
 const MISSING_NOTICES = join(import.meta.dirname, "notices");
 
-function filesIn(folder, pattern) {
-  const files = existsSync(folder) ? readdirSync(folder) : [];
-  return files.filter((file) => pattern.test(file)).map((file) => join(folder, file));
+function filesIn(directory, pattern) {
+  const files = existsSync(directory) ? readdirSync(directory) : [];
+  return files.filter((file) => pattern.test(file)).map((file) => join(directory, file));
 }
 
 /**
@@ -15,15 +15,17 @@ function filesIn(folder, pattern) {
  * Each library also gets a package.json, by which SBOM tools and scanners recognise it.
  */
 export function licenseFiles(moduleIds) {
-  const folders = new Set(moduleIds.flatMap((id) => PACKAGE_FOLDER.exec(id)?.[0] ?? []));
-  return [...folders].flatMap((folder) => {
-    const { name, version, license, author, homepage } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+  const directories = new Set(moduleIds.flatMap((id) => PACKAGE_DIRECTORY.exec(id)?.[0] ?? []));
+  return [...directories].flatMap((directory) => {
+    const { name, version, license, author, homepage } = JSON.parse(
+      readFileSync(join(directory, "package.json"), "utf8"),
+    );
     const target = `licenses/${name.replace("/", "+")}@${version}`;
-    const notices = [folder, join(MISSING_NOTICES, name)].flatMap((each) =>
+    const notices = [directory, join(MISSING_NOTICES, name)].flatMap((each) =>
       filesIn(each, /^(licen[cs]e|notice|copying)/i),
     );
     // A few libraries state their license only there.
-    if (notices.length === 0) notices.push(...filesIn(folder, /^readme/i));
+    if (notices.length === 0) notices.push(...filesIn(directory, /^readme/i));
     return [
       [`${target}/package.json`, `${JSON.stringify({ name, version, license, author, homepage }, null, 2)}\n`],
       ...notices.map((path) => [`${target}/${basename(path)}`, readFileSync(path, "utf8")]),

@@ -1,5 +1,5 @@
 // Writes the bundle to `dist`, unless it is fresh. Many processes may run this at once: one builds, and the others wait.
-// This folder is plain JavaScript, for whichever Node.js runs npm.
+// This directory is plain JavaScript, for whichever Node.js runs npm.
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describeSources, isFresh, ROOT, STAMP } from "./sources.cjs";

@@ -14,11 +14,11 @@ function describeSources() {
     return `${path} ${stats?.size} ${stats?.mtimeMs}\n`;
   };
   const files = ["package.json", "package-lock.json", "tsconfig.json"];
-  const folders = ["src", "tools/bundle"];
-  for (const folder of folders) {
-    for (const entry of readdirSync(`${ROOT}/${folder}`, { withFileTypes: true })) {
-      if (entry.isDirectory()) folders.push(`${folder}/${entry.name}`);
-      else if (/\.(ts|json|[cm]js)$/.test(entry.name)) files.push(`${folder}/${entry.name}`);
+  const directories = ["src", "tools/bundle"];
+  for (const directory of directories) {
+    for (const entry of readdirSync(`${ROOT}/${directory}`, { withFileTypes: true })) {
+      if (entry.isDirectory()) directories.push(`${directory}/${entry.name}`);
+      else if (/\.(ts|json|[cm]js)$/.test(entry.name)) files.push(`${directory}/${entry.name}`);
     }
   }
   return files.map(describe).join("");

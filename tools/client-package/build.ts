@@ -2,7 +2,7 @@ import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "vite";
 import synod from "../../package.json" with { type: "json" };
-import { inTemporaryFolder, ROOT, run } from "../programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 import { formatted } from "../reference/format.ts";
 import { exportsOf, mentionedBy } from "../reference/public-names.ts";
@@ -43,7 +43,7 @@ const MANIFEST = {
 
 /** Builds the package `synod-client`, and returns the path of its tarball in `destination`. */
 export function packClient(destination: string): Promise<string> {
-  return inTemporaryFolder(async (cwd) => {
+  return inTemporaryDirectory(async (cwd) => {
     await writeCode(cwd);
     await writeTypes(cwd);
     await writeFile(join(cwd, "package.json"), `${JSON.stringify(MANIFEST, null, 2)}\n`);
@@ -80,7 +80,7 @@ async function writeCode(outDir: string): Promise<void> {
 }
 
 /** One file has the public types. All declaration files together would be larger than the code. */
-async function writeTypes(folder: string): Promise<void> {
+async function writeTypes(directory: string): Promise<void> {
   const files = await declarationsOf(["index.ts"]);
   const exported = await exportsOf(files, "index.ts");
   const declarations = [...exported, ...(await mentionedBy(files, exported))].map(
@@ -88,8 +88,8 @@ async function writeTypes(folder: string): Promise<void> {
   );
   const exportLines = files.get("index.ts")?.replaceAll(/ from ".*"/g, "");
   await writeFile(
-    join(folder, "index.d.ts"),
+    join(directory, "index.d.ts"),
     await formatted("index.d.ts", [exportLines, ...declarations].join("\n\n")),
   );
-  await writeFile(join(folder, "index.d.mts"), 'export * from "./index.js";\n');
+  await writeFile(join(directory, "index.d.mts"), 'export * from "./index.js";\n');
 }

@@ -29,7 +29,7 @@ export const LEFT_OUT: readonly Entry[] = [
   },
   {
     suite: "e2e",
-    reason: "They start on a folder from etcdutl snapshot restore. synod refuses it, and needs synod import.",
+    reason: "They start on a directory from etcdutl snapshot restore. synod refuses it, and needs synod import.",
     tests: "TestIssue6361 TestRestoreCompactionRevBump",
   },
   {

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
-import { exitWith, inTemporaryFolder, ROOT } from "../../tools/programs.ts";
+import { exitWith, inTemporaryDirectory, ROOT } from "../../tools/programs.ts";
 import { addToolsToPath } from "../../tools/install/path.ts";
 import { CACHE } from "./cache.ts";
 import { LEFT_OUT, STRICT_ABOUT_TIME } from "./exceptions.ts";
@@ -88,12 +88,12 @@ async function main(): Promise<void> {
   addToolsToPath();
   await checkSandbox();
   const { tasks, results } = await plan(choice);
-  await inTemporaryFolder(async (folder) => {
+  await inTemporaryDirectory(async (directory) => {
     for (const server of choice.servers) {
-      await install(server, join(folder, server));
-      await checkServer(join(folder, server));
+      await install(server, join(directory, server));
+      await checkServer(join(directory, server));
     }
-    const work = (task: Task) => perform(task, join(folder, task.server), results);
+    const work = (task: Task) => perform(task, join(directory, task.server), results);
     const { shared = [], alone = [] } = Object.groupBy(tasks, (task) => (runsAlone(task) ? "alone" : "shared"));
     await inPool(shared, choice.jobs, work);
     await inPool(alone, 1, work);

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, open, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { inTemporaryFolder, run } from "../../tools/programs.ts";
+import { inTemporaryDirectory, run } from "../../tools/programs.ts";
 import type { Outcomes } from "./outcomes.ts";
 
 /** One process of a suite. */
@@ -12,7 +12,7 @@ export interface Job {
   readonly cwd: string;
   /** The size of the cluster that the tests expect on port 2379. Most tests start their own. */
   readonly members?: number;
-  /** `bin` is the folder with the programs `etcd`, `etcdctl` and `etcdutl`. */
+  /** `bin` is the directory with the programs `etcd`, `etcdctl` and `etcdutl`. */
   command(bin: string): string[];
   outcomes(output: string): Outcomes;
 }
@@ -34,17 +34,17 @@ export async function checkSandbox(): Promise<void> {
   });
 }
 
-const variables = (bin: string, folder: string) => ({
+const variables = (bin: string, directory: string) => ({
   PATH: `${bin}:${process.env["PATH"]}`,
-  HOME: folder,
-  TMPDIR: folder,
+  HOME: directory,
+  TMPDIR: directory,
   LANG: "C.UTF-8",
 });
 
 /** Starts and stops one member. In a clone, that also saves the stripping of types at all later starts. */
 export async function checkServer(bin: string): Promise<void> {
-  await inTemporaryFolder((folder) =>
-    run("setpriv", [...SANDBOX, "1", "true"], { env: variables(bin, folder), ...TIMEOUT }),
+  await inTemporaryDirectory((directory) =>
+    run("setpriv", [...SANDBOX, "1", "true"], { env: variables(bin, directory), ...TIMEOUT }),
   );
 }
 
@@ -52,9 +52,9 @@ export async function checkServer(bin: string): Promise<void> {
 export async function runInSandbox(job: Job, bin: string, log: string): Promise<Outcomes> {
   await mkdir(dirname(log), { recursive: true });
   await using file = await open(log, "w");
-  await inTemporaryFolder((folder) => {
+  await inTemporaryDirectory((directory) => {
     const args = [...SANDBOX, String(job.members ?? 0), ...job.command(bin)];
-    const options = { cwd: job.cwd, env: variables(bin, folder), ...TIMEOUT };
+    const options = { cwd: job.cwd, env: variables(bin, directory), ...TIMEOUT };
     return once(spawn("setpriv", args, { ...options, stdio: ["ignore", file.fd, file.fd] }), "exit");
   });
   return job.outcomes(await readFile(log, "utf8"));

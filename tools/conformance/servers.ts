@@ -17,7 +17,7 @@ async function referenceTool(program: string): Promise<string> {
 
 const quoted = (word: string): string => `'${word.replaceAll("'", String.raw`'\''`)}'`;
 
-/** Fills the folder `bin` with `etcdctl`, `etcdutl`, and the server under the name `etcd`. */
+/** Fills the directory `bin` with `etcdctl`, `etcdutl`, and the server under the name `etcd`. */
 export async function install(server: Server, bin: string): Promise<void> {
   await mkdir(bin);
   for (const program of ["etcdctl", "etcdutl"]) await symlink(await referenceTool(program), join(bin, program));

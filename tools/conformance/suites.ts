@@ -19,11 +19,11 @@ const go = async (module: Module, ...args: string[]): Promise<string> =>
 /** Returns the test binary of a package. With -trimpath, it shares compiled packages with `npm run tools`. */
 async function compile(module: Module, path: string): Promise<string> {
   const sources = path.startsWith(".") ? `${path.slice(2)}/*.go` : "embedded/**/*.go";
-  const folder = await cached(basename(path), `${module}/{go.mod,${sources}}`, async (output) => {
+  const directory = await cached(basename(path), `${module}/{go.mod,${sources}}`, async (output) => {
     const flags = ["-vet=off", "-trimpath", "-ldflags=-s -w", "-tags=e2e"];
     await go(module, "test", "-c", ...flags, "-o", join(output, "test"), path);
   });
-  return join(folder, "test");
+  return join(directory, "test");
 }
 
 async function testsOf(binary: string, cwd: string): Promise<string[]> {
@@ -53,16 +53,16 @@ const goJob = (test: string, cwd: string, command: Job["command"]): Job => ({
 /** etcd's tests find these files by relative paths. */
 async function etcdTree(): Promise<string> {
   const download = async (name: string) => JSON.parse(await go("etcd", "mod", "download", "-json", name));
-  return cached("tree", "etcd/go.mod", async (folder) => {
+  return cached("tree", "etcd/go.mod", async (directory) => {
     const tests = await download("go.etcd.io/etcd/tests/v3");
     const root = await download("go.etcd.io/etcd/v3@v3.7.3");
-    await mkdir(join(folder, "tests", "suite"), { recursive: true });
-    await symlink(join(tests.Dir, "fixtures"), join(folder, "tests", "fixtures"));
-    await symlink(join(root.Dir, "etcd.conf.yml.sample"), join(folder, "etcd.conf.yml.sample"));
+    await mkdir(join(directory, "tests", "suite"), { recursive: true });
+    await symlink(join(tests.Dir, "fixtures"), join(directory, "tests", "fixtures"));
+    await symlink(join(root.Dir, "etcd.conf.yml.sample"), join(directory, "etcd.conf.yml.sample"));
   });
 }
 
-/** A test can leave data and sockets in its folder, so each gets a copy of the tree. */
+/** A test can leave data and sockets in its directory, so each gets a copy of the tree. */
 const IN_A_COPY = ["sh", "-c", 'cp -R . "$TMPDIR/tree" && cd "$TMPDIR/tree/tests/suite" && exec "$@"', "sh"];
 
 function etcdSuite(path: string, names?: string[]): Suite {
@@ -91,12 +91,12 @@ function kubernetesSuite(members: number, ...paths: string[]): Suite {
 }
 
 /** Only the source archive of the package has the tests. */
-async function installPythonEtcd3(folder: string): Promise<void> {
-  const pip = (...args: string[]) => run(join(folder, "bin", "python"), ["-m", "pip", ...args]);
-  await run(await provide("python3.11"), ["-m", "venv", folder]);
+async function installPythonEtcd3(directory: string): Promise<void> {
+  const pip = (...args: string[]) => run(join(directory, "bin", "python"), ["-m", "pip", ...args]);
+  await run(await provide("python3.11"), ["-m", "venv", directory]);
   await pip("install", "-r", join(HERE, "python", "requirements.txt"));
-  await pip("download", "--no-deps", "--no-binary=:all:", "--no-build-isolation", "-d", folder, "etcd3==0.12.0");
-  await run("tar", ["-xzf", "etcd3-0.12.0.tar.gz", "--strip-components=1"], { cwd: folder });
+  await pip("download", "--no-deps", "--no-binary=:all:", "--no-build-isolation", "-d", directory, "etcd3==0.12.0");
+  await run("tar", ["-xzf", "etcd3-0.12.0.tar.gz", "--strip-components=1"], { cwd: directory });
 }
 
 /** These tests share a process and a cluster, because some need the revisions that earlier ones have made. */

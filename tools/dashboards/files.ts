@@ -2,9 +2,9 @@ import { CLUSTER_DASHBOARD } from "./cluster.ts";
 import { CONTROLLER_DASHBOARD } from "./controller.ts";
 import { ELECTIONS_DASHBOARD } from "./elections.ts";
 
-export const DASHBOARD_FOLDER: URL = new URL("../../helm/synod/files/dashboards/", import.meta.url);
+export const DASHBOARD_DIRECTORY: URL = new URL("../../helm/synod/files/dashboards/", import.meta.url);
 
-/** The dashboards in the chart, by file name. Grafana's sidecar puts the files of all charts into one folder. */
+/** The dashboards in the chart, by file name. Grafana's sidecar puts the files of all charts into one directory. */
 export const DASHBOARD_FILES: Readonly<Record<string, string>> = {
   "synod-elections.json": text(ELECTIONS_DASHBOARD),
   "synod-cluster.json": text(CLUSTER_DASHBOARD),

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { DASHBOARD_FOLDER } from "./files.ts";
+import { DASHBOARD_DIRECTORY } from "./files.ts";
 
 export interface Target {
   readonly expr: string;
@@ -47,7 +47,7 @@ export interface Dashboard {
 }
 
 export function readDashboard(name: string): Dashboard {
-  const file = JSON.parse(readFileSync(new URL(name, DASHBOARD_FOLDER), "utf8")) as Dashboard;
+  const file = JSON.parse(readFileSync(new URL(name, DASHBOARD_DIRECTORY), "utf8")) as Dashboard;
   const panels = file.panels.flatMap(({ panels: inner = [], ...outer }) => [
     outer,
     ...inner.map((panel) => ({ ...panel, row: outer.title })),

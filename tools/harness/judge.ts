@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Check, linearizability } from "../../src/chaos/checks.ts";
 import { isAcknowledgedWrite, type Operation } from "../../src/simulation/linearizability/operation.ts";
-import { HISTORY_FOLDER } from "./paths.ts";
+import { HISTORY_DIRECTORY } from "./paths.ts";
 
 export interface Summary {
   /** The number of acknowledged writes. */
@@ -35,8 +35,8 @@ export function judge(
 
 /** Writes one operation on each line, and returns the path of the file. */
 export function saveHistory(name: string, operations: readonly Operation[]): string {
-  const path = resolve(HISTORY_FOLDER, `${name.replaceAll(/\W+/g, "-")}-${Date.now()}-${process.pid}.jsonl`);
-  mkdirSync(HISTORY_FOLDER, { recursive: true });
+  const path = resolve(HISTORY_DIRECTORY, `${name.replaceAll(/\W+/g, "-")}-${Date.now()}-${process.pid}.jsonl`);
+  mkdirSync(HISTORY_DIRECTORY, { recursive: true });
   writeFileSync(path, operations.map((operation) => `${JSON.stringify(operation)}\n`).join(""));
   return path;
 }

@@ -7,20 +7,20 @@ import { statOf } from "../../src/cli/child-command/process-stat.ts";
 
 /** A Node.js on PATH that is too old for synod, or null. */
 export function findOldNode(): string | null {
-  const candidates = (process.env["PATH"] ?? "").split(delimiter).map((folder) => join(folder, "node"));
+  const candidates = (process.env["PATH"] ?? "").split(delimiter).map((directory) => join(directory, "node"));
   const isOld = (path: string): boolean =>
     Number(/^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout)?.[1]) < 22;
   return candidates.find((path) => existsSync(path) && isOld(path)) ?? null;
 }
 
-/** Temporary folders and cleanup tasks of a test. */
+/** Temporary directories and cleanup tasks of a test. */
 export class Scratch {
-  readonly #folders: string[] = [];
+  readonly #directories: string[] = [];
   readonly #closers: (() => Promise<unknown>)[] = [];
 
-  folder(): string {
+  directory(): string {
     const path = mkdtempSync(join(tmpdir(), "synod-local-"));
-    this.#folders.push(path);
+    this.#directories.push(path);
     return path;
   }
 
@@ -30,7 +30,7 @@ export class Scratch {
 
   async clean(): Promise<void> {
     await Promise.all(this.#closers.splice(0).map((close) => close()));
-    for (const folder of this.#folders.splice(0)) rmSync(folder, { recursive: true, force: true });
+    for (const directory of this.#directories.splice(0)) rmSync(directory, { recursive: true, force: true });
   }
 }
 
@@ -104,6 +104,6 @@ export interface ClusterFile {
   nodes: { name: string; pid: number | null; url: string; state: string }[];
 }
 
-export function clusterFile(folder: string): ClusterFile {
-  return JSON.parse(readFileSync(join(folder, "cluster.json"), "utf8")) as ClusterFile;
+export function clusterFile(directory: string): ClusterFile {
+  return JSON.parse(readFileSync(join(directory, "cluster.json"), "utf8")) as ClusterFile;
 }

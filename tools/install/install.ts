@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { mkdir, rm, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { inTemporaryFolder, run } from "../programs.ts";
-import { findTool, linkFolder, toolFolder } from "./path.ts";
+import { inTemporaryDirectory, run } from "../programs.ts";
+import { findTool, linkDirectory, toolDirectory } from "./path.ts";
 import { type Tool, TOOLS } from "./table.ts";
 
 /**
@@ -13,12 +13,12 @@ export async function provide(program: string): Promise<string> {
   const tool = TOOLS[program] as Tool;
   if (tool.from === "apt") return findTool(program) ?? installWithApt(program, tool.name);
   if ("linuxOnly" in tool && process.platform !== "linux") return "left out: it needs Linux";
-  const link = join(linkFolder(program, tool.version), program);
+  const link = join(linkDirectory(program, tool.version), program);
   if (existsSync(link)) return link;
-  const folder = toolFolder(program, tool.version);
-  // The link comes last, so a folder without it is what an interrupted installation left.
-  await rm(folder, { recursive: true, force: true });
-  const installed = await install(program, tool, folder);
+  const directory = toolDirectory(program, tool.version);
+  // The link comes last, so a directory without it is what an interrupted installation left.
+  await rm(directory, { recursive: true, force: true });
+  const installed = await install(program, tool, directory);
   if (!existsSync(installed)) throw new Error(`The package ${tool.name} has no program ${program}.`);
   await mkdir(dirname(link));
   await symlink(installed, link);
@@ -26,36 +26,36 @@ export async function provide(program: string): Promise<string> {
 }
 
 /** Returns the path of the program. */
-async function install(program: string, tool: Exclude<Tool, { from: "apt" }>, folder: string): Promise<string> {
+async function install(program: string, tool: Exclude<Tool, { from: "apt" }>, directory: string): Promise<string> {
   const { name, version } = tool;
-  const inBin = join(folder, "bin", program);
+  const inBin = join(directory, "bin", program);
   switch (tool.from) {
     case "go":
       await compile(`${name}@${version}`, tool.tags, inBin);
       return inBin;
     case "npm":
-      await run("npm", ["install", "--prefix", folder, `${name}@${version}`]);
-      return join(folder, "node_modules", name, tool.file);
+      await run("npm", ["install", "--prefix", directory, `${name}@${version}`]);
+      return join(directory, "node_modules", name, tool.file);
     case "pypi":
-      await run("python3", ["-m", "venv", folder]);
-      await run(join(folder, "bin", "pip"), ["install", `${name}==${version}`]);
+      await run("python3", ["-m", "venv", directory]);
+      await run(join(directory, "bin", "pip"), ["install", `${name}==${version}`]);
       return inBin;
     case "conda-forge":
-      await installWithConda(`${name}==${version}`, folder);
-      return join(folder, "bin", tool.renames ?? program);
+      await installWithConda(`${name}==${version}`, directory);
+      return join(directory, "bin", tool.renames ?? program);
   }
 }
 
-async function installWithConda(spec: string, folder: string): Promise<void> {
+async function installWithConda(spec: string, directory: string): Promise<void> {
   const conda = ["micromamba", "mamba", "conda"].find((name) => findTool(name) !== null);
   if (conda === undefined) throw new Error("It comes from conda-forge. Install micromamba, mamba or conda first.");
-  await run(conda, ["create", "--yes", "--prefix", folder, "--override-channels", "--channel=conda-forge", spec]);
+  await run(conda, ["create", "--yes", "--prefix", directory, "--override-channels", "--channel=conda-forge", spec]);
 }
 
 /** `go install` refuses modules with replace directives, so a temporary module depends on the package. */
 async function compile(spec: string, tags: string | undefined, output: string): Promise<void> {
   await provide("go");
-  await inTemporaryFolder(async (cwd) => {
+  await inTemporaryDirectory(async (cwd) => {
     await run("go", ["mod", "init", "tools"], { cwd });
     await run("go", ["get", spec], { cwd });
     const flags = ["-trimpath", "-ldflags=-s -w", `-tags=${tags ?? ""}`];

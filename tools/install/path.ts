@@ -3,20 +3,21 @@ import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { TOOLS } from "./table.ts";
 
-const FOLDER = process.env["SYNOD_TOOLS"] ?? join(homedir(), ".cache", "synod-tools");
+const DIRECTORY = process.env["SYNOD_TOOLS"] ?? join(homedir(), ".cache", "synod-tools");
 
 /** The name has the version, so a new version in the table counts as not installed. */
-export const toolFolder = (program: string, version: string): string => join(FOLDER, `${program}-${version}`);
+export const toolDirectory = (program: string, version: string): string => join(DIRECTORY, `${program}-${version}`);
 
 /** Holds only a link to the program. A package brings other programs too, which must not hide those of the user. */
-export const linkFolder = (program: string, version: string): string => join(toolFolder(program, version), "link");
+export const linkDirectory = (program: string, version: string): string =>
+  join(toolDirectory(program, version), "link");
 
 const searchPath = (): string[] => (process.env["PATH"] ?? "").split(delimiter);
 
 /** A PATH that finds what `npm run tools` installs, before any other version of it. */
 export function pathWithTools(): string {
   const pinned = Object.entries(TOOLS).flatMap(([program, tool]) =>
-    tool.from === "apt" ? [] : [linkFolder(program, tool.version)],
+    tool.from === "apt" ? [] : [linkDirectory(program, tool.version)],
   );
   // Debian has mkfs.ext4 in /usr/sbin, which is only on the PATH of root.
   return [...new Set([...pinned, ...searchPath(), "/usr/sbin"])].join(delimiter);
@@ -28,6 +29,6 @@ export function addToolsToPath(): void {
 
 /** Finds a program on PATH. Returns null if it is not installed. */
 export function findTool(program: string): string | null {
-  const paths = searchPath().map((folder) => join(folder, program));
+  const paths = searchPath().map((directory) => join(directory, program));
   return paths.find((path) => existsSync(path)) ?? null;
 }

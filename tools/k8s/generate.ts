@@ -8,9 +8,9 @@ import { renderKustomizations } from "./render.ts";
 const crd = await crdFiles();
 for (const [path, content] of crd) writeFileSync(join(ROOT, path), content);
 
-// Deletes both folders first, so that objects which the chart no longer has disappear.
+// Deletes both directories first, so that objects which the chart no longer has disappear.
 const files = renderKustomizations();
-for (const folder of ["operator", "cluster"]) rmSync(join(ROOT, "k8s", folder), { recursive: true, force: true });
+for (const directory of ["operator", "cluster"]) rmSync(join(ROOT, "k8s", directory), { recursive: true, force: true });
 for (const [path, content] of files) {
   const file = join(ROOT, "k8s", path);
   mkdirSync(dirname(file), { recursive: true });

@@ -10,7 +10,7 @@ import { instrumented, type Mutant, mutantsOf, mutated } from "./mutants.ts";
 // `npm run check mutants`. See docs/contributing/mutants.md.
 
 const ROOT = resolve(import.meta.dirname, "../..");
-/** The folders that get mutants, and the tests near each. CI runs all of these tests. */
+/** The directories that get mutants, and the tests near each. CI runs all of these tests. */
 const NEAR_TESTS: Readonly<Record<string, readonly string[]>> = {
   "src/paxos/": ["test/paxos/", "test/simulation/scenario/scenarios"],
   "src/engine/": [
@@ -41,7 +41,7 @@ const { values: flags, positionals: named } = parseArgs({
 });
 
 const all = globSync(
-  Object.keys(NEAR_TESTS).map((folder) => `${folder}**/*.ts`),
+  Object.keys(NEAR_TESTS).map((directory) => `${directory}**/*.ts`),
   { cwd: ROOT },
 ).flatMap((file) => mutantsOf(file, readFileSync(join(ROOT, file), "utf8")));
 const mutants = all
@@ -49,8 +49,8 @@ const mutants = all
   .map((mutant) => ({ mutant, rank: hash("sha1", `${flags.seed} ${mutant.name}`) }))
   .sort((a, b) => a.rank.localeCompare(b.rank))
   .map(({ mutant }) => mutant);
-const nearTests = Object.entries(NEAR_TESTS).flatMap(([folder, tests]) =>
-  mutants.some(({ file }) => file.startsWith(folder)) ? tests : [],
+const nearTests = Object.entries(NEAR_TESTS).flatMap(([directory, tests]) =>
+  mutants.some(({ file }) => file.startsWith(directory)) ? tests : [],
 );
 
 class InGivenOrder extends BaseSequencer {

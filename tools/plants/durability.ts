@@ -320,7 +320,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "The log is cut before the snapshot that replaces it is written.",
     patches: [
       {
-        file: "engine/storage/folder-storage.ts",
+        file: "engine/storage/directory-storage.ts",
         replace: "      await snapshots.write(handle, chunks);\n",
         by: "      await segments.truncate(handle.slot, log.syncedSegment);\n      await snapshots.write(handle, chunks);\n",
       },

@@ -91,9 +91,9 @@ export const LIFETIMES: readonly Plant[] = [
     ],
   },
   {
-    name: "forked-folder-is-reset",
+    name: "forked-directory-is-reset",
     rule: "6",
-    mistake: "The folder of a fork is deleted like that of any fenced member.",
+    mistake: "The directory of a fork is deleted like that of any fenced member.",
     patches: [
       {
         file: "engine/membership/reset.ts",

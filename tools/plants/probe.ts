@@ -35,13 +35,13 @@ async function search(tried: readonly number[]): Promise<{ seed: number; checker
 
 async function playAll(): Promise<string[]> {
   const { playScenario } = await import("../../src/simulation/scenario/player.ts");
-  const folder = new URL("../../docs/scenarios/", import.meta.url);
-  const scripts = readdirSync(folder)
+  const directory = new URL("../../docs/scenarios/", import.meta.url);
+  const scripts = readdirSync(directory)
     .filter((file) => file.endsWith(".txt"))
     .sort();
   return scripts.filter((script) => {
     try {
-      return playScenario(readFileSync(new URL(script, folder), "utf8")).failure !== null;
+      return playScenario(readFileSync(new URL(script, directory), "utf8")).failure !== null;
     } catch {
       return true;
     }

@@ -36,8 +36,8 @@ export async function failingScenarios(name: string): Promise<string[]> {
 
 /** The tests in a file below `test` that fail with the bug. */
 export async function failingTests(name: string, file: string): Promise<string[]> {
-  const folder = await mkdtemp(join(tmpdir(), "synod-plant-"));
-  const report = join(folder, "report.json");
+  const directory = await mkdtemp(join(tmpdir(), "synod-plant-"));
+  const report = join(directory, "report.json");
   await node(
     [
       VITEST,
@@ -53,7 +53,7 @@ export async function failingTests(name: string, file: string): Promise<string[]
   const { testResults } = JSON.parse(await readFile(report, "utf8")) as {
     testResults: { assertionResults: { title: string; status: string }[] }[];
   };
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
   return testResults.flatMap(({ assertionResults }) =>
     assertionResults.filter(({ status }) => status === "failed").map(({ title }) => title),
   );

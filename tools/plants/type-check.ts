@@ -15,36 +15,36 @@ const ROOT = join(import.meta.dirname, "../..");
  * originals.
  */
 export function typeErrors(plants: readonly Plant[]): string[] {
-  const folder = mkdtempSync(join(tmpdir(), "synod-plants-"));
+  const directory = mkdtempSync(join(tmpdir(), "synod-plants-"));
   try {
     for (const part of ["src", "tools/plants", "tsconfig.json", "package.json"])
-      cpSync(join(ROOT, part), join(folder, part), { recursive: true });
-    symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-    const files = plants.flatMap((plant) => writePatched(folder, plant));
+      cpSync(join(ROOT, part), join(directory, part), { recursive: true });
+    symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
+    const files = plants.flatMap((plant) => writePatched(directory, plant));
     const config = {
       extends: "./tsconfig.json",
       files,
       include: [],
       compilerOptions: { noUnusedLocals: false, noUnusedParameters: false },
     };
-    writeFileSync(join(folder, "tsconfig.plants.json"), JSON.stringify(config));
+    writeFileSync(join(directory, "tsconfig.plants.json"), JSON.stringify(config));
     const compiler = join(ROOT, "node_modules/typescript/bin/tsc");
     const { stdout } = spawnSync(process.execPath, [compiler, "-p", "tsconfig.plants.json", "--pretty", "false"], {
-      cwd: folder,
+      cwd: directory,
       encoding: "utf8",
     });
     return stdout.split("\n").filter((line) => line.includes(": error "));
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
-function writePatched(folder: string, { name, patches }: Plant): string[] {
+function writePatched(directory: string, { name, patches }: Plant): string[] {
   return [...new Set(patches.map(({ file }) => file))].map((file) => {
-    const source = readFileSync(join(folder, "src", file), "utf8");
+    const source = readFileSync(join(directory, "src", file), "utf8");
     const copy = join("src", file.replace(/\.ts$/, `.${name}.ts`));
     writeFileSync(
-      join(folder, copy),
+      join(directory, copy),
       patched(
         source,
         patches.filter((patch) => patch.file === file),

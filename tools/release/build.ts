@@ -33,15 +33,15 @@ async function clear(output: string): Promise<void> {
   await mkdir(output, { recursive: true });
   const names = await readdir(output);
   const other = names.find((name) => !/^(release\.json|NOTES\.md|SHA256SUMS)$|\.(npm|chart|image)\.t/.test(name));
-  if (other !== undefined) throw new Error(`${output} has ${other}, which is no artifact. Choose another folder.`);
+  if (other !== undefined) throw new Error(`${output} has ${other}, which is no artifact. Choose another directory.`);
   for (const name of names) await rm(join(output, name));
 }
 
 /** Returns the plan of a finished build. Throws if one of its files has changed. */
-export async function readBuild(folder: string): Promise<Plan> {
-  await readFile(join(folder, CHECKSUMS)).catch(() => {
-    throw new Error(`${folder} has no finished build. Run \`npm run release -- --dry-run\` first.`);
+export async function readBuild(directory: string): Promise<Plan> {
+  await readFile(join(directory, CHECKSUMS)).catch(() => {
+    throw new Error(`${directory} has no finished build. Run \`npm run release -- --dry-run\` first.`);
   });
-  await run("sha256sum", ["--check", CHECKSUMS], { cwd: folder });
-  return JSON.parse(await readFile(join(folder, PLAN_FILE), "utf8"));
+  await run("sha256sum", ["--check", CHECKSUMS], { cwd: directory });
+  return JSON.parse(await readFile(join(directory, PLAN_FILE), "utf8"));
 }

@@ -1,13 +1,13 @@
 import { cp, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { inTemporaryFolder, ROOT, run } from "../programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { chartFile, imageReference, type Plan } from "./plan.ts";
 import { writeSbom } from "./sbom.ts";
 
 /** Packs a copy of the chart whose defaults are the image and the runbooks of this release. */
 export function buildChart(plan: Plan, output: string): Promise<void> {
   const { version, source } = plan;
-  return inTemporaryFolder(async (copy) => {
+  return inTemporaryDirectory(async (copy) => {
     await cp(join(ROOT, "helm", "synod"), copy, { recursive: true });
     // A YAML parser would drop the comments, which `helm show values` prints.
     const replace = async (name: string, line: string, replacement: string): Promise<void> => {

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { inTemporaryFolder, ROOT, run } from "../programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { type Image, imageFile, imageReference, imageRepository, type Plan } from "./plan.ts";
 import { writeSbom } from "./sbom.ts";
 
@@ -19,11 +19,11 @@ export async function buildImage(
   await run("buildah", ["manifest", "create", index]);
   try {
     for (const architecture of architectures) {
-      await inTemporaryFolder(async (folder) => {
-        const id = await buildFor(plan, image, architecture, join(folder, "id"));
+      await inTemporaryDirectory(async (directory) => {
+        const id = await buildFor(plan, image, architecture, join(directory, "id"));
         await run("buildah", ["manifest", "add", index, `containers-storage:${id}`]);
         // syft reads one image at a time.
-        const single = `docker-archive:${join(folder, "image.tar")}`;
+        const single = `docker-archive:${join(directory, "image.tar")}`;
         await run("buildah", ["push", id, single]);
         await writeSbom(single, imageRepository(plan), plan.version, `${file}.${architecture}`);
       });

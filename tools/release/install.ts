@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { inTemporaryFolder, run } from "../programs.ts";
+import { inTemporaryDirectory, run } from "../programs.ts";
 import { imageReference, PACKAGES, type Plan } from "./plan.ts";
 
 const WRITE = `import { SynodClient } from "synod-client";
@@ -30,7 +30,7 @@ export async function waitForNpm(spec: string): Promise<string> {
 
 /** Installs the packages in a new project and starts a cluster. The client writes a key, and the command reads it. */
 export function tryPackages(plan: Plan, sourceOf: (name: string) => string | Promise<string>): Promise<void> {
-  return inTemporaryFolder(async (cwd) => {
+  return inTemporaryDirectory(async (cwd) => {
     await writeFile(join(cwd, "package.json"), "{}");
     await writeFile(join(cwd, "write.mjs"), WRITE);
     await writeFile(join(cwd, "start.mjs"), START);
@@ -66,7 +66,7 @@ function printedAddress(output: NodeJS.ReadableStream): Promise<string> {
 
 /** Installs the chart with its defaults on the cluster of kubectl's context. Its test writes and reads a key. */
 export function tryChart(plan: Plan, source: string, namespace: string): Promise<void> {
-  return inTemporaryFolder(async (cwd) => {
+  return inTemporaryDirectory(async (cwd) => {
     const call = (program: string, ...args: string[]): Promise<string> =>
       run(program, [...args, "-n", namespace], { cwd });
     await call("helm", "install", "synod", source, "--version", plan.version, "--create-namespace", "--wait");

@@ -15,11 +15,11 @@ npm run release -- --publish   uploads the artifacts of that build
 npm run release -- --verify    checks the provenance of what was published
 npm run release -- --install   installs what was published, on the cluster of kubectl's context
 
-  --folder PATH        where the artifacts are (default: .release)
+  --directory PATH        where the artifacts are (default: .release)
   --arch amd64,arm64   the architectures of the image (default: ${OWN_ARCHITECTURE})`;
 
-async function verify(folder: string): Promise<void> {
-  const plan = await readBuild(folder);
+async function verify(directory: string): Promise<void> {
+  const plan = await readBuild(directory);
   if (plan.source === null) throw new Error("This build names no repository, so it has no provenance.");
   const files = [chartFile(plan), ...PACKAGES.map((name) => packageFile(plan, name))];
   for (const subject of [
@@ -28,17 +28,17 @@ async function verify(folder: string): Promise<void> {
     `oci://${chartRegistry(plan)}/synod:${plan.version}`,
   ]) {
     await run("gh", ["attestation", "verify", subject, "--repo", new URL(plan.source).pathname.slice(1)], {
-      cwd: folder,
+      cwd: directory,
     });
     console.log(`${subject} comes from ${plan.source}.`);
   }
 }
 
-async function install(folder: string): Promise<void> {
-  const plan = await readBuild(folder);
+async function install(directory: string): Promise<void> {
+  const plan = await readBuild(directory);
   await tryPackages(plan, (name) =>
     plan.npmScope === null
-      ? join(folder, packageFile(plan, name))
+      ? join(directory, packageFile(plan, name))
       : waitForNpm(`${packageName(plan, name)}@${plan.version}`),
   );
   console.log("The npm packages work.");
@@ -48,20 +48,20 @@ async function install(folder: string): Promise<void> {
 
 async function main(): Promise<void> {
   const flag = { type: "boolean" } as const;
-  const { folder, arch, ...steps } = parseArgs({
+  const { directory, arch, ...steps } = parseArgs({
     options: {
       ...{ "dry-run": flag, publish: flag, verify: flag, install: flag, help: flag },
-      folder: { type: "string", default: join(ROOT, ".release") },
+      directory: { type: "string", default: join(ROOT, ".release") },
       arch: { type: "string", default: OWN_ARCHITECTURE },
     },
   }).values;
   if (steps.help) return console.log(USAGE);
   if (Object.keys(steps).length !== 1) throw new Error(USAGE);
   addToolsToPath();
-  if (steps["dry-run"]) await build(resolve(folder), arch.split(","));
-  if (steps.publish) await publish(resolve(folder));
-  if (steps.verify) await verify(resolve(folder));
-  if (steps.install) await install(resolve(folder));
+  if (steps["dry-run"]) await build(resolve(directory), arch.split(","));
+  if (steps.publish) await publish(resolve(directory));
+  if (steps.verify) await verify(resolve(directory));
+  if (steps.install) await install(resolve(directory));
 }
 
 await main().catch(exitWith);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import lock from "../../package-lock.json" with { type: "json" };
 import synod from "../../package.json" with { type: "json" };
 import { shippedManifest } from "../bundle/externals.mjs";
-import { inTemporaryFolder, ROOT, run } from "../programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { packageFile, packageName, type Plan } from "./plan.ts";
 import { writeSbom } from "./sbom.ts";
 
@@ -16,19 +16,19 @@ export async function buildPackages(plan: Plan, output: string): Promise<void> {
     await rewriteManifest(plan, tarball, file);
     await writeSbom(`file:${lockFile}`, packageName(plan, name), plan.version, file);
   };
-  await inTemporaryFolder(async (folder) => {
-    const whole = join(folder, "synod.tgz");
+  await inTemporaryDirectory(async (directory) => {
+    const whole = join(directory, "synod.tgz");
     await pack(ROOT, whole);
-    await release("synod", whole, await writeBundleLock(folder, whole, await installedBesideBundle()));
-    await release("synod-client", await packClient(folder), await writeClientLock(folder));
-    const replica = await packReplica(folder);
-    await release("synod-replica", replica, await writeBundleLock(folder, replica, []));
+    await release("synod", whole, await writeBundleLock(directory, whole, await installedBesideBundle()));
+    await release("synod-client", await packClient(directory), await writeClientLock(directory));
+    const replica = await packReplica(directory);
+    await release("synod-replica", replica, await writeBundleLock(directory, replica, []));
   });
 }
 
 /** The paths in the lock file of the externals, and of all that they need. */
 function installedBesideBundle(): Promise<string[]> {
-  return inTemporaryFolder(async (cwd) => {
+  return inTemporaryDirectory(async (cwd) => {
     await writeFile(join(cwd, "package.json"), JSON.stringify(shippedManifest(synod)));
     await writeFile(join(cwd, "package-lock.json"), JSON.stringify(lock));
     await run("npm", ["prune", "--package-lock-only", "--ignore-scripts", "--no-audit"], { cwd });
@@ -37,45 +37,45 @@ function installedBesideBundle(): Promise<string[]> {
 }
 
 /** Writes a lock file for a tarball. It names the bundled libraries and the `installed` ones. */
-async function writeBundleLock(folder: string, tarball: string, installed: readonly string[]): Promise<string> {
+async function writeBundleLock(directory: string, tarball: string, installed: readonly string[]): Promise<string> {
   const files = await run("tar", ["-tzf", tarball]);
   const packages = Object.entries(lock.packages).filter(([path, entry]) => {
     const name = path.replace(/.*node_modules\//, "").replace("/", "+");
     return installed.includes(path) || files.includes(`/dist/licenses/${name}@${entry.version}/`);
   });
-  return writeLock(folder, packages);
+  return writeLock(directory, packages);
 }
 
-function writeClientLock(folder: string): Promise<string> {
-  return writeLock(folder, [["node_modules/ws", lock.packages["node_modules/ws"]]]);
+function writeClientLock(directory: string): Promise<string> {
+  return writeLock(directory, [["node_modules/ws", lock.packages["node_modules/ws"]]]);
 }
 
 /** Writes this part of the lock file, and returns its path. */
-async function writeLock(folder: string, entries: readonly [string, object][]): Promise<string> {
-  const file = join(folder, "package-lock.json");
+async function writeLock(directory: string, entries: readonly [string, object][]): Promise<string> {
+  const file = join(directory, "package-lock.json");
   const packages = Object.fromEntries(entries.map(([path, entry]) => [path, { ...entry, dev: false }]));
   await writeFile(file, JSON.stringify({ lockfileVersion: lock.lockfileVersion, packages }));
   return file;
 }
 
 function pack(cwd: string, file: string): Promise<void> {
-  return inTemporaryFolder(async (folder) => {
-    await run("npm", ["pack", "--pack-destination", folder], { cwd });
-    const [packed = ""] = await readdir(folder);
-    await copyFile(join(folder, packed), file);
+  return inTemporaryDirectory(async (directory) => {
+    await run("npm", ["pack", "--pack-destination", directory], { cwd });
+    const [packed = ""] = await readdir(directory);
+    await copyFile(join(directory, packed), file);
   });
 }
 
 /** Gives the package its scope, and the repository that npm compares with the provenance. */
 function rewriteManifest(plan: Plan, tarball: string, file: string): Promise<void> {
-  return inTemporaryFolder(async (folder) => {
-    await run("tar", ["-xzf", tarball, "--strip-components=1", "-C", folder]);
-    const path = join(folder, "package.json");
+  return inTemporaryDirectory(async (directory) => {
+    await run("tar", ["-xzf", tarball, "--strip-components=1", "-C", directory]);
+    const path = join(directory, "package.json");
     const packed = JSON.parse(await readFile(path, "utf8"));
     const manifest = packed.name === synod.name ? shippedManifest(packed) : packed;
     manifest.name = packageName(plan, manifest.name);
     if (plan.source !== null) manifest.repository = { type: "git", url: `git+${plan.source}.git` };
     await writeFile(path, `${JSON.stringify(manifest, null, 2)}\n`);
-    await pack(folder, file);
+    await pack(directory, file);
   });
 }

@@ -47,7 +47,7 @@ export function planRelease(version: string, env: NodeJS.ProcessEnv): Plan {
   return { version, source, registry: `${env["SYNOD_REGISTRY"] ?? "ghcr.io"}/${owner}`, imageName, npmScope };
 }
 
-/** The section of the changelog for this version. Its links lead to the tag, because a release page has no folder. */
+/** The section of the changelog for this version. Its links lead to the tag, because a release page has no directory. */
 export function releaseNotes({ version, source }: Plan, changelog: string): string {
   const find = (name: string) => changelog.split(/^## /m).find((text) => text.split(/\s/, 1)[0] === name);
   // A pre-release can share the notes of the version that it leads to.

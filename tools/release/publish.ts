@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { inTemporaryFolder, run } from "../programs.ts";
+import { inTemporaryDirectory, run } from "../programs.ts";
 import { readBuild } from "./build.ts";
 import {
   chartFile,
@@ -18,14 +18,14 @@ import {
 } from "./plan.ts";
 
 /** Uploads a finished build. Prints the digests of the images and the chart, in the format of `sha256sum`. */
-export async function publish(folder: string): Promise<void> {
-  const plan = await readBuild(folder);
+export async function publish(directory: string): Promise<void> {
+  const plan = await readBuild(directory);
   if (plan.source === null) throw new Error("This build names no registry. Build it with GITHUB_REPOSITORY set.");
   // The image goes first, because the chart names it. npm goes last, because it takes each version only once.
-  for (const image of IMAGES) console.log(`${await pushImage(plan, image, folder)}  ${imageRepository(plan)}`);
-  console.log(`${await pushChart(plan, folder)}  ${chartRegistry(plan)}/synod`);
+  for (const image of IMAGES) console.log(`${await pushImage(plan, image, directory)}  ${imageRepository(plan)}`);
+  console.log(`${await pushChart(plan, directory)}  ${chartRegistry(plan)}/synod`);
   if (plan.npmScope === null) return console.error("Nothing goes to npm, because NPM_SCOPE was not set for the build.");
-  for (const name of PACKAGES) await pushPackage(plan, name, join(folder, packageFile(plan, name)));
+  for (const name of PACKAGES) await pushPackage(plan, name, join(directory, packageFile(plan, name)));
 }
 
 const manifestOf = (place: string): Promise<string> => run("skopeo", ["inspect", "--raw", place]);
@@ -36,11 +36,11 @@ function nullIfAbsent(error: Error): null {
   throw error;
 }
 
-function pushImage(plan: Plan, image: Image, folder: string): Promise<string> {
-  return inTemporaryFolder(async (scratch) => {
+function pushImage(plan: Plan, image: Image, directory: string): Promise<string> {
+  return inTemporaryDirectory(async (scratch) => {
     const digest = join(scratch, "digest");
     const [from, to] = [
-      `oci-archive:${join(folder, imageFile(plan, image))}`,
+      `oci-archive:${join(directory, imageFile(plan, image))}`,
       `docker://${imageReference(plan, image)}`,
     ];
     // Each build has other bytes, and the registry would let them replace those of the release.
@@ -55,8 +55,8 @@ function pushImage(plan: Plan, image: Image, folder: string): Promise<string> {
   });
 }
 
-async function pushChart(plan: Plan, folder: string): Promise<string> {
-  await run("helm", ["push", join(folder, chartFile(plan)), `oci://${chartRegistry(plan)}`]);
+async function pushChart(plan: Plan, directory: string): Promise<string> {
+  await run("helm", ["push", join(directory, chartFile(plan)), `oci://${chartRegistry(plan)}`]);
   return hash("sha256", await manifestOf(`docker://${chartRegistry(plan)}/synod:${plan.version}`));
 }
 

@@ -2,7 +2,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import synod from "../../package.json" with { type: "json" };
 import { bundle } from "../bundle/bundle.mjs";
-import { inTemporaryFolder, ROOT, run } from "../programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 
 /** All entries of `synod` but the client. `synod/replica` takes its place. */
@@ -33,7 +33,7 @@ export async function packReplica(destination: string): Promise<string> {
   if (imports.length > 0)
     throw new Error(`synod-replica has no dependencies, but its sources import ${imports.join(", ")}.`);
   const types = await declarationsOf(ENTRIES.map((entry) => entry["synod-source"].replace("./src/", "")));
-  return inTemporaryFolder(async (cwd) => {
+  return inTemporaryDirectory(async (cwd) => {
     const write = async (path: string, text: string): Promise<void> => {
       await mkdir(dirname(join(cwd, path)), { recursive: true });
       await writeFile(join(cwd, path), text);

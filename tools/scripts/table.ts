@@ -52,8 +52,12 @@ export const TASKS: Readonly<Record<string, Readonly<Record<string, Task>>>> = {
       takes: "VERSION",
     },
     fixtures: { does: "saves the data that later releases must read", steps: ["node tools/fixtures/main.ts"] },
-    "pack-client": { does: "packs synod-client", steps: ["node tools/client-package/main.ts"], takes: "[FOLDER]" },
-    "pack-replica": { does: "packs synod-replica", steps: ["node tools/replica-package/main.ts"], takes: "[FOLDER]" },
+    "pack-client": { does: "packs synod-client", steps: ["node tools/client-package/main.ts"], takes: "[DIRECTORY]" },
+    "pack-replica": {
+      does: "packs synod-replica",
+      steps: ["node tools/replica-package/main.ts"],
+      takes: "[DIRECTORY]",
+    },
   },
   check: {
     paxos: {

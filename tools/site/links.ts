@@ -19,7 +19,7 @@ export const isPage = (path: string): boolean => path.endsWith(".md") && path !=
 export const slugOf = (page: string): string =>
   SLUGS[page] ?? page.replaceAll(/^docs\/|(\/README)?\.md$/g, "").toLowerCase();
 
-/** The file that a link in `page` names. A folder stands for its README, as on GitHub. */
+/** The file that a link in `page` names. A directory stands for its README, as on GitHub. */
 export function linkedFile(page: string, link: string): string {
   const path = posix.join(posix.dirname(page), link).replace(/\/$/, "");
   if (!existsSync(join(ROOT, path))) throw new Error(`${page} links to ${link}, which does not exist.`);

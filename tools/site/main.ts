@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import synod from "../../package.json" with { type: "json" };
-import { exitWith, inTemporaryFolder, ROOT, run } from "../programs.ts";
+import { exitWith, inTemporaryDirectory, ROOT, run } from "../programs.ts";
 import { type Addresses, CONTENTS, copyOf, slugOf } from "./links.ts";
 import { collect, read } from "./pages.ts";
 import { sidebarOf } from "./sidebar.ts";
@@ -28,11 +28,11 @@ function stagePages(addresses: Addresses): void {
 }
 
 function stageLessons(site: string | undefined, base: string): Promise<void> {
-  return inTemporaryFolder(async (folder) => {
+  return inTemporaryDirectory(async (directory) => {
     const env = { ...process.env, SYNOD_PAGE_URL: site === undefined ? "" : `${site}/learn/`, SYNOD_DOCS_URL: base };
-    await run(process.execPath, [join(ROOT, "src/page/build.mjs"), folder], { env });
-    stage("public/learn/index.html", readFileSync(join(folder, "page.html")));
-    stage("public/slides/index.html", readFileSync(join(folder, "talk.html")));
+    await run(process.execPath, [join(ROOT, "src/page/build.mjs"), directory], { env });
+    stage("public/learn/index.html", readFileSync(join(directory, "page.html")));
+    stage("public/slides/index.html", readFileSync(join(directory, "talk.html")));
   });
 }
 

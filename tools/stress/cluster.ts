@@ -24,11 +24,11 @@ export interface Cluster {
 }
 
 /** Starts three members as `synod dev` does. */
-export async function startCluster(folder: string): Promise<Cluster> {
+export async function startCluster(directory: string): Promise<Cluster> {
   const nodeOptions = ["--memory-mib", String(MEMORY_MIB)];
   const cluster = new LocalCluster({
     nodes: 3,
-    folder,
+    directory,
     fresh: true,
     etcd: true,
     nodeOptions,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { splitEndpoints } from "../../src/client/endpoint.ts";
 import { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
-import { HISTORY_FOLDER } from "../harness/paths.ts";
+import { HISTORY_DIRECTORY } from "../harness/paths.ts";
 import type { Attack } from "./attack.ts";
 import { findCluster, startCluster } from "./cluster.ts";
 import { type StateName, STATES } from "./states.ts";
@@ -21,7 +21,7 @@ Exit code: 0 nothing was harmed, 1 something was, 2 the run could not start.`;
 
 const LONGEST_ROUND_MS = 60_000;
 const FLOOD_MS_PER_MINUTE = 1_000;
-const FOLDER = join(HISTORY_FOLDER, `stress-${process.pid}`);
+const DIRECTORY = join(HISTORY_DIRECTORY, `stress-${process.pid}`);
 
 const print = (...lines: string[]): void => void process.stdout.write(`${lines.join("\n")}\n`);
 
@@ -43,7 +43,7 @@ async function main(): Promise<number> {
     throw new Error("--minutes, --seed and --ttl-ms take numbers.");
   const replay = values.replay === undefined ? null : (JSON.parse(values.replay) as Attack);
   const cluster = await (values.endpoints === undefined
-    ? startCluster(FOLDER)
+    ? startCluster(DIRECTORY)
     : findCluster(splitEndpoints(values.endpoints), splitEndpoints(values.etcd ?? ""), values.restart));
   const run = new StressRun(cluster, ttlMs);
   const floods = replay === null && values.endpoints === undefined;
@@ -54,13 +54,13 @@ async function main(): Promise<number> {
   print("Answers:", ...[...run.outcomes].map(([name, count]) => `  ${name}: ${count}`).sort(), ...(await run.close()));
   await cluster.close();
   if (harm === undefined) {
-    rmSync(FOLDER, { recursive: true, force: true });
+    rmSync(DIRECTORY, { recursive: true, force: true });
     print("PASSED: no member crashed or hung, and the neighbour kept its lock and its writes.");
     return 0;
   }
   print(`FAILED: ${harm.message}`, "The last attacks, the newest first:");
   print(...run.recent.toReversed().map((attack) => `  npm run check stress -- --replay '${JSON.stringify(attack)}'`));
-  if (values.endpoints === undefined) print(`The logs of the members are in ${FOLDER}.`);
+  if (values.endpoints === undefined) print(`The logs of the members are in ${DIRECTORY}.`);
   return 1;
 }
 

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { JsonTestResults } from "vitest/node";
-import { inTemporaryFolder, ROOT } from "../programs.ts";
+import { inTemporaryDirectory, ROOT } from "../programs.ts";
 import type { Suite } from "./table.ts";
 
 export interface Result {
@@ -18,8 +18,8 @@ const messageOf = (text: string): string => text.replace(/\n {4}at [^]*/, "").sl
 
 /** Runs a suite on this terminal. A command that fails or leaves no report counts as a failure, whatever its tests did. */
 export function runSuite({ name, command, env }: Suite): Promise<Result> {
-  return inTemporaryFolder(async (folder) => {
-    const report = join(folder, "report.json");
+  return inTemporaryDirectory(async (directory) => {
+    const report = join(directory, "report.json");
     const begunMs = performance.now();
     const [program, ...args] = command;
     const options = { cwd: ROOT, env: { ...process.env, ...env, SYNOD_TEST_REPORT: report } };

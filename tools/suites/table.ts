@@ -77,7 +77,7 @@ export const CI_SUITES: readonly Suite[] = [
   },
 ];
 
-const FOLDERS = new Set(files("test/**/*.long.test.ts").map((file) => file.split("/")[1] as string));
+const DIRECTORIES = new Set(files("test/**/*.long.test.ts").map((file) => file.split("/")[1] as string));
 
 const ON_REAL_PROCESSES = files(
   "test/**/*.process{,.long}.test.ts",
@@ -94,10 +94,10 @@ const onNode = (name: string): Suite => ({
   env: { PATH: pathWithTools() },
 });
 
-/** The third tier. The long tests of each folder in `test` are a suite, so none can be forgotten. */
+/** The third tier. The long tests of each directory in `test` are a suite, so none can be forgotten. */
 export const ALL_SUITES: readonly Suite[] = [
   QUICK,
-  ...[...FOLDERS].map((folder) => long(folder, `${folder}/**/*`)),
+  ...[...DIRECTORIES].map((directory) => long(directory, `${directory}/**/*`)),
   onNode("node22"),
   onNode("node24"),
   { name: "conformance", command: [...CONFORMANCE, "--jobs=2"] },

@@ -203,7 +203,7 @@ rights, so it then gets the cluster key.
 endpoint: https://{{ $cluster }}.{{ .Release.Namespace }}.svc:7400
 volumeMounts: [{name: synod, mountPath: /var/run/synod, readOnly: true}]
 {{- if or (hasKey (.Values.cluster.security | default dict) "access") .Values.cluster.restoreFrom }}
-env: [{name: SYNOD_KEY_FOLDER, value: /var/run/synod}]
+env: [{name: SYNOD_KEY_DIR, value: /var/run/synod}]
 volumes: [{name: synod, secret: {secretName: {{ $cluster }}-key}}]
 {{- else }}
 env: [{name: SYNOD_CREDENTIALS, value: /var/run/synod}]

@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { countBytes, type Narrator, SILENT } from "../../base/text/progress.ts";
-import { BackupFolder } from "../files/backup-folder.ts";
+import { BackupDirectory } from "../files/backup-directory.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { problemsOf, readCatalog, relisting, unreadableIn } from "./catalog.ts";
@@ -22,17 +22,17 @@ export interface StoredBackup {
   readonly name: string;
 }
 
-/** The store for a folder. Loads the S3 SDK only for a bucket, because it is large. */
-export async function openStore(folder: string): Promise<BackupStore> {
-  if (!URL_LIKE.test(folder)) return new BackupFolder(folder);
-  const { bucket, parts } = parseUrl(folder);
+/** The store for a directory. Loads the S3 SDK only for a bucket, because it is large. */
+export async function openStore(directory: string): Promise<BackupStore> {
+  if (!URL_LIKE.test(directory)) return new BackupDirectory(directory);
+  const { bucket, parts } = parseUrl(directory);
   const { BackupBucket } = await import("../files/backup-bucket.ts");
   return new BackupBucket(bucket, parts.map((part) => `${part}/`).join(""));
 }
 
 /** Splits a backup's location into its store and its name. The backup need not exist. */
 export async function locateBackup(location: string): Promise<StoredBackup> {
-  if (URL_LIKE.test(location) && (await isFolder(location)))
+  if (URL_LIKE.test(location) && (await isDirectory(location)))
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The name of a backup in a bucket must end with .backup.");
   return { store: await openStore(dirname(location)), name: basename(location) };
 }
@@ -42,7 +42,8 @@ export async function locateBackup(location: string): Promise<StoredBackup> {
  * `SYNOD_ERR_NO_RESTORE_POINT`, `SYNOD_ERR_BAD_BACKUP`, and any error from the store.
  */
 export async function readBackup(location: string, point: Point = {}, narrator = SILENT): Promise<ReadBackup> {
-  if (location === "-" || !(await isFolder(location))) return requirePoint(await readFile(location, narrator), point);
+  if (location === "-" || !(await isDirectory(location)))
+    return requirePoint(await readFile(location, narrator), point);
   return readArchive(await openStore(location), point, narrator);
 }
 
@@ -65,8 +66,8 @@ export async function readArchive(store: BackupStore, point: Point, narrator = S
 }
 
 /**
- * Whether an archive can be listed, and has no entry of any kind. A folder may be absent if its parent exists. Throws
- * any error from the store.
+ * Whether an archive can be listed, and has no entry of any kind. A directory may be absent if its parent exists.
+ * Throws any error from the store.
  */
 export async function isEmptyArchive(location: string): Promise<boolean> {
   if (location === "-" || location.endsWith(".backup")) return false;
@@ -76,7 +77,7 @@ export async function isEmptyArchive(location: string): Promise<boolean> {
     if ((await reading(location, async () => lstatSync(location, { throwIfNoEntry: false }))) === undefined)
       return true;
   }
-  return (await isFolder(location)) && (await (await openStore(location)).list()).size === 0;
+  return (await isDirectory(location)) && (await (await openStore(location)).list()).size === 0;
 }
 
 async function readFile(location: string, narrator: Narrator): Promise<ReadBackup> {
@@ -98,8 +99,8 @@ function requirePoint(backup: ReadBackup, point: Point): ReadBackup {
   );
 }
 
-/** A bucket has no real folders, so for a bucket this is decided by the name alone. */
-async function isFolder(location: string): Promise<boolean> {
+/** A bucket has no real directories, so for a bucket this is decided by the name alone. */
+async function isDirectory(location: string): Promise<boolean> {
   if (URL_LIKE.test(location)) return parseUrl(location).parts.length === 0 || !location.endsWith(".backup");
   return (await reading(location, () => stat(location))).isDirectory();
 }

@@ -5,7 +5,7 @@ import { readFactsOnly } from "../files/backup-reader.ts";
 import { type BackupStore, isMissing, isUnreadable, type Listing } from "../files/backup-store.ts";
 import { type Chain, findContradiction, linkChains } from "./chain.ts";
 import { DAMAGED, orDamage } from "./damage.ts";
-import { type Branch, byEnd, idOf, isBackup, LOG_FOLDER, parsePiece, type Piece } from "./piece.ts";
+import { type Branch, byEnd, idOf, isBackup, LOG_DIRECTORY, parsePiece, type Piece } from "./piece.ts";
 
 /** How often a reader lists an archive that changes under its hands. */
 const MAX_LISTINGS = 10;
@@ -40,7 +40,7 @@ export interface Catalog {
  * Lists an archive, and reads one header of each history. Throws if the store cannot be listed. An unreadable header
  * fails only those who need it, through `requireFacts`.
  *
- * A listing is no snapshot: a merge may move slots to a place that it has passed. So it counts only if no folder has
+ * A listing is no snapshot: a merge may move slots to a place that it has passed. So it counts only if no directory has
  * appeared since, and a problem counts only if two listings show it.
  */
 export async function readCatalog(store: BackupStore): Promise<Catalog> {
@@ -68,7 +68,7 @@ export async function relisting<T>(first: Catalog, use: (catalog: Catalog) => Pr
 
 async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
   const names = [...top.keys()].sort();
-  const files = await listFolders(store, top, () => true, Infinity);
+  const files = await listDirectories(store, top, () => true, Infinity);
   const histories: History[] = [];
   for (const [cluster, ofCluster] of Map.groupBy(piecesIn(files), (piece) => piece.cluster)) {
     const branches = Map.groupBy(ofCluster, (piece) => piece.branch);
@@ -83,21 +83,21 @@ async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
   return { store, names, histories: histories.sort((a, b) => depth(a) - depth(b) || a.branch - b.branch) };
 }
 
-/** Adds the files in the `last` folders that are `wanted`. */
-async function listFolders(store: BackupStore, top: Listing, wanted: (name: string) => boolean, last: number) {
+/** Adds the files in the `last` directories that are `wanted`. */
+async function listDirectories(store: BackupStore, top: Listing, wanted: (name: string) => boolean, last: number) {
   const files = new Map([...top].filter(([name]) => wanted(name)));
-  const folders = [...files.keys()].filter((name) => LOG_FOLDER.test(name)).sort();
-  for (const folder of folders.slice(-last))
-    for (const [name, bytes] of await store.list(folder)) files.set(name, bytes);
+  const directories = [...files.keys()].filter((name) => LOG_DIRECTORY.test(name)).sort();
+  for (const directory of directories.slice(-last))
+    for (const [name, bytes] of await store.list(directory)) files.set(name, bytes);
   return files;
 }
 
 /**
- * The full backups of a history and its newest segments, by slot. That takes two listings at any age. The folder before
- * the last one counts, because a second archiver takes a while to see a new full backup.
+ * The full backups of a history and its newest segments, by slot. That takes two listings at any age. The directory
+ * before the last one counts, because a second archiver takes a while to see a new full backup.
  */
 export async function newestPieces(store: BackupStore, top: Listing, history: Branch): Promise<Piece[]> {
-  return piecesIn(await listFolders(store, top, (name) => name.startsWith(`${idOf(history)}-`), 2));
+  return piecesIn(await listDirectories(store, top, (name) => name.startsWith(`${idOf(history)}-`), 2));
 }
 
 function piecesIn(files: Listing): Piece[] {

@@ -1,6 +1,6 @@
 // Which history does a restore take? Only records answer that, and no clock. Decision 63 has the reasons.
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { type ArchivedEnd, MAX_ANCESTORS } from "../../engine/storage/folder/origin.ts";
+import { type ArchivedEnd, MAX_ANCESTORS } from "../../engine/storage/directory/origin.ts";
 import { type Catalog, type History, intactPieces, unreadableIn } from "./catalog.ts";
 import { idOf, isBackup, timeOf } from "./piece.ts";
 import { loggedAt, readSegment } from "./segment.ts";

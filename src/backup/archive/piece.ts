@@ -47,7 +47,7 @@ const DIGEST_DIGITS = 12;
 /** A bucket lists by name. With padded slots, a listing never shows a new segment without the one before it. */
 const SLOT_DIGITS = 12;
 const PREFIX = String.raw`([0-9a-f]{32})\.(\d{1,6})-(\d{1,16})`;
-export const LOG_FOLDER = new RegExp(`^${PREFIX}/$`);
+export const LOG_DIRECTORY = new RegExp(`^${PREFIX}/$`);
 const NAME = new RegExp(String.raw`(?:^|/)${PREFIX}-((?:\d{1,16}-){8})[0-9a-f]{12}\.(backup|segment)$`);
 const LAST_TIME_MS = Date.UTC(9999);
 
@@ -59,7 +59,7 @@ export function prefixOf(backup: Branch & Pick<Position, "slot">): string {
   return `${idOf(backup)}-${String(backup.slot).padStart(SLOT_DIGITS, "0")}`;
 }
 
-/** The name without a folder. `digest` is a SHA-256 in hex. */
+/** The name without a directory. `digest` is a SHA-256 in hex. */
 export function fileName(piece: Omit<Piece, "name">, digest: string): string {
   const numbers = NUMBERS.map((field) => piece[field]).join("-");
   return `${prefixOf(piece)}-${numbers}-${digest.slice(0, DIGEST_DIGITS)}.${piece.kind}`;

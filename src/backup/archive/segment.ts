@@ -27,7 +27,7 @@ const PREFETCH = { segments: 32, bytes: 8 * 1024 * 1024 };
 
 /** A part of a cluster's chosen log. */
 export interface Segment extends Pick<Piece, "cluster" | "branch" | "afterSlot"> {
-  /** The slot of the full backup whose folder gets the file. */
+  /** The slot of the full backup whose directory gets the file. */
   readonly backupSlot: number;
   /** In the order of their slots, and without the entries that have no commands. */
   readonly entries: readonly LogEntry[];

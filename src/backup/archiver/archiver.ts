@@ -18,7 +18,7 @@ import {
 import { standingOf } from "../archive/choose-history.ts";
 import { Scrubber } from "../archive/damage.ts";
 import { mergeSegments } from "../archive/merge.ts";
-import { isBackup, LOG_FOLDER, type Piece } from "../archive/piece.ts";
+import { isBackup, LOG_DIRECTORY, type Piece } from "../archive/piece.ts";
 import { oldBackups, prune } from "../archive/prune.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
 import { continues } from "./members.ts";
@@ -32,7 +32,7 @@ const LOOK_MS = 200;
 /** An unchanged report is repeated, because another archiver's may have replaced it. */
 const REPORT_MS = 10_000;
 /** The pause between two inspections. A bucket charges for each listing, so it grows with their number. */
-const INSPECT_MS = { least: 10_000, perFolder: 1_000 };
+const INSPECT_MS = { least: 10_000, perDirectory: 1_000 };
 /** Trouble that ends sooner, such as an election, is only logged. The own cluster has this long to answer again. */
 const LASTING_MS = 3_000;
 /** Kubernetes waits 30 s after SIGTERM. */
@@ -162,7 +162,7 @@ export class Archiver {
     return outcome;
   }
 
-  /** The first segment comes before the first inspection, which lists every folder. */
+  /** The first segment comes before the first inspection, which lists every directory. */
   async #open(): Promise<"behind"> {
     const { members, archive, store, say } = this.#options;
     const now = await members.read();
@@ -240,8 +240,8 @@ export class Archiver {
     if (verdict.choose && verdict.choose !== choose)
       say(`A restore without options would not give this cluster. If it should, run: ${verdict.choose}`);
     if (verdict.warning && verdict.warning !== warning) say(verdict.warning);
-    const folders = catalog.names.filter((name) => LOG_FOLDER.test(name)).length;
-    const pauseMs = Math.min(retentionMs / 4, Math.max(INSPECT_MS.least, folders * INSPECT_MS.perFolder));
+    const directories = catalog.names.filter((name) => LOG_DIRECTORY.test(name)).length;
+    const pauseMs = Math.min(retentionMs / 4, Math.max(INSPECT_MS.least, directories * INSPECT_MS.perDirectory));
     return (this.#untidy = this.#inspection = { chain, catalog, verdict, untilMs: clock.nowMs() + pauseMs });
   }
 

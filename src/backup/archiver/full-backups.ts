@@ -23,7 +23,7 @@ const RETRY = { firstMs: 1_000, mostMs: 30_000 };
 const RETRY_BYTES_PER_MS = 2_000;
 
 export interface ArchiveOptions {
-  /** A folder or an s3:// URL, and its store. */
+  /** A directory or an s3:// URL, and its store. */
   readonly archive: string;
   readonly store: BackupStore;
   /** The members know the archive by this name. */
@@ -95,7 +95,7 @@ export class FullBackups {
         parts: this.#download(about),
         store,
         scratch,
-        check: (file, folder) => this.#check(chain, file, folder),
+        check: (file, directory) => this.#check(chain, file, directory),
         nameFor: (checked) => backupName(checked, { ...about, savedMs: Math.max(0, Math.round(clock.wallMs())) }),
       },
       SILENT.progress,

@@ -29,7 +29,7 @@ interface Opening {
  */
 export async function openChain({ store, members, name, say }: Opening, now: LogPage): Promise<OpenChain> {
   const { cluster } = now;
-  // This creates a missing folder.
+  // This creates a missing directory.
   await store.stage("");
   const top = await store.list();
   const branches = [...top.keys()].flatMap((file) => Number(file.match(`^${cluster}\\.(\\d{1,6})-`)?.[1]) || []);

@@ -5,23 +5,23 @@ import { writing } from "../files/local-files.ts";
 
 const PREFIX = `synod-archiver-${hostname()}+`;
 
-/** Creates a private folder, whose name says which process owns it. */
+/** Creates a private directory, whose name says which process owns it. */
 export function makeScratch(parent = tmpdir()): Promise<string> {
   return writing(`temporary files to ${parent} (see --scratch)`, () =>
     mkdtemp(join(parent, `${PREFIX}${process.pid}-`)),
   );
 }
 
-/** Deletes the folders of killed archivers, so that a crash loop fills no disk. Call it before `makeScratch`. */
+/** Deletes the directories of killed archivers, so that a crash loop fills no disk. Call it before `makeScratch`. */
 export async function removeLeftovers(parent = tmpdir()): Promise<void> {
   for (const name of await readdir(parent).catch(() => []))
     if (name.startsWith(PREFIX) && hasEnded(Number.parseInt(name.slice(PREFIX.length))))
       await removeScratch(join(parent, name));
 }
 
-/** The folder may belong to another user, or a killed job may still write to it. The next start tries again. */
-export function removeScratch(folder: string): Promise<void> {
-  return rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch(() => {});
+/** The directory may belong to another user, or a killed job may still write to it. The next start tries again. */
+export function removeScratch(directory: string): Promise<void> {
+  return rm(directory, { recursive: true, force: true, maxRetries: 3 }).catch(() => {});
 }
 
 /** In a container, each start gets the same process id. */

@@ -16,7 +16,7 @@ const BATCH_BYTES = 512 * 1024;
 
 export async function openExport(path: string, progress: Progress): Promise<FileHandle> {
   const found = await stat(path);
-  if (found.isDirectory()) throw badRequest(`${path} is a folder. Give a file from \`synod kv export\`.`);
+  if (found.isDirectory()) throw badRequest(`${path} is a directory. Give a file from \`synod kv export\`.`);
   return found.isFile() ? open(path) : copyOf(createReadStream(path), progress);
 }
 

@@ -7,7 +7,7 @@ import { Readable } from "node:stream";
 import { createSecureContext, getCACertificates } from "node:tls";
 import { S3 } from "@aws-sdk/client-s3";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { nameTaken } from "./backup-folder.ts";
+import { nameTaken } from "./backup-directory.ts";
 import type { BackupStore, Listing } from "./backup-store.ts";
 import { type Attempt, BUCKET_LIMITS, type BucketLimits, statusOf, withRetries } from "./bucket-retries.ts";
 import { reading } from "./local-files.ts";
@@ -20,7 +20,7 @@ const MAX_PAGES = 200;
 const PART_BYTES = 64 * 1024;
 const PRECONDITION_FAILED = 412;
 
-/** Backups in a folder of an S3 bucket. Endpoint, region and credentials come from the usual AWS settings. */
+/** Backups in a directory of an S3 bucket. Endpoint, region and credentials come from the usual AWS settings. */
 export class BackupBucket implements BackupStore {
   readonly #bucket: string;
   readonly #prefix: string;
@@ -38,18 +38,18 @@ export class BackupBucket implements BackupStore {
     return `s3://${this.#bucket}/${this.#prefix}${name}`;
   }
 
-  async list(folder = ""): Promise<Listing> {
+  async list(directory = ""): Promise<Listing> {
     const listing = new Map<string, number>();
     let next: string | undefined;
     for (let pages = 0; pages < MAX_PAGES; pages++) {
-      const query = { Bucket: this.#bucket, Prefix: this.#prefix + folder, Delimiter: "/", ContinuationToken: next };
-      const page = await this.#request("list", folder, ({ abortSignal }) =>
+      const query = { Bucket: this.#bucket, Prefix: this.#prefix + directory, Delimiter: "/", ContinuationToken: next };
+      const page = await this.#request("list", directory, ({ abortSignal }) =>
         this.#s3.listObjectsV2(query, { abortSignal }),
       );
-      const { Contents: files = [], CommonPrefixes: folders = [] } = page;
+      const { Contents: files = [], CommonPrefixes: directories = [] } = page;
       for (const { Key: key, Size: bytes = 0 } of [
         ...files,
-        ...folders.map(({ Prefix }) => ({ Key: Prefix, Size: 0 })),
+        ...directories.map(({ Prefix }) => ({ Key: Prefix, Size: 0 })),
       ])
         // A slice of a string would keep the whole response in memory.
         if (key && key !== query.Prefix) listing.set(Buffer.from(key.slice(this.#prefix.length)).toString(), bytes);
@@ -59,7 +59,10 @@ export class BackupBucket implements BackupStore {
       if (!page.IsTruncated) return listing;
       next = page.NextContinuationToken;
     }
-    throw new SynodError("SYNOD_ERR_BUCKET", `${this.locate("")} has too many objects. Give backups their own folder.`);
+    throw new SynodError(
+      "SYNOD_ERR_BUCKET",
+      `${this.locate("")} has too many objects. Give backups their own directory.`,
+    );
   }
 
   read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
@@ -142,11 +145,11 @@ export class BackupBucket implements BackupStore {
   }
 }
 
-/** The files in the folder `SYNOD_BUCKET_CREDENTIALS`. A missing one is empty, and the usual settings apply. */
+/** The files in the directory `SYNOD_BUCKET_CREDENTIALS`. A missing one is empty, and the usual settings apply. */
 function readCredentials(): string[] {
-  const folder = process.env["SYNOD_BUCKET_CREDENTIALS"];
-  if (!folder) return [];
-  const paths = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "ca.crt"].map((name) => join(folder, name));
+  const directory = process.env["SYNOD_BUCKET_CREDENTIALS"];
+  if (!directory) return [];
+  const paths = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "ca.crt"].map((name) => join(directory, name));
   return paths.map((path) => (existsSync(path) ? readFileSync(path, "utf8").trim() : ""));
 }
 

@@ -6,7 +6,7 @@ import { StateRestorer } from "../../engine/state/restorer.ts";
 import { CounterReader } from "../../store/foreign-state.ts";
 import { STORE, type StoreState } from "../../store/store-state.ts";
 import { type BackupFacts, DIGEST_BYTES, FIRST_LINE, MAX_HEAD_BYTES } from "../../api/backup-format.ts";
-import { readId, readOrigin, readTime, type SeenArchive } from "../../engine/storage/folder/origin.ts";
+import { readId, readOrigin, readTime, type SeenArchive } from "../../engine/storage/directory/origin.ts";
 import { integer, object, textLike } from "../../base/input/checks.ts";
 import { NAME_PATTERN, NAME_RULE } from "../../paxos/ids.ts";
 import { readRules } from "../../security/access/access-file.ts";

@@ -34,12 +34,12 @@ export async function writing<T>(path: string, work: () => Promise<T>): Promise<
     if (!isSystemError(error)) throw error;
     const code = isNoSpace(error) ? "SYNOD_ERR_NO_SPACE" : "SYNOD_ERR_DISK";
     const denied = ["EROFS", "EACCES", "EPERM"].includes(error.code ?? "");
-    const cure = denied ? ". Choose a folder that this user can write to." : "";
+    const cure = denied ? ". Choose a directory that this user can write to." : "";
     throw new SynodError(code, `Cannot write ${path}: ${error.message}${cure}`, { denied });
   }
 }
 
-/** A container may have no folder to choose. This adds a way without one to an error of `writing`. */
+/** A container may have no directory to choose. This adds a way without one to an error of `writing`. */
 export function orAdvise(advice: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof SynodError && error.details?.["denied"] === true)) throw error;

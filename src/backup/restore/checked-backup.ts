@@ -11,7 +11,7 @@ import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { countBytes, type Narrator, type Progress, SILENT } from "../../base/text/progress.ts";
 
 export interface ScratchFlags {
-  /** The folder for temporary files. Default: the system's temp folder. */
+  /** The directory for temporary files. Default: the system's temp directory. */
   readonly scratch?: string | undefined;
 }
 
@@ -28,12 +28,12 @@ export function saveChecked(
   { parts, store, nameFor, scratch, check }: NewBackup,
   progress: Progress,
 ): Promise<CheckedBackup & { name: string }> {
-  return withScratch(scratch, async (folder) => {
-    const staged = await store.stage(folder);
+  return withScratch(scratch, async (directory) => {
+    const staged = await store.stage(directory);
     try {
       await progress("downloading the backup", (report) => writeParts(staged, countBytes(parts, report)));
-      const checked = await (check?.(staged, folder) ??
-        checkBackup(staged, { scratch: folder }, { ...SILENT, progress }));
+      const checked = await (check?.(staged, directory) ??
+        checkBackup(staged, { scratch: directory }, { ...SILENT, progress }));
       const name = nameFor(checked);
       await progress("storing the backup", () => store.add(name, staged));
       return { ...checked, name };
@@ -55,21 +55,21 @@ export async function checkBackup(
     // The steps of reading show their own progress.
     report(null);
     const read = (): Promise<ReadBackup> => readBackup(location, point, narrator).finally(() => report(""));
-    return withScratch(scratch, (folder) =>
-      writing(folder, () => verifyBackup({ fileSystem: new NodeFileSystem(), folder, read })),
+    return withScratch(scratch, (directory) =>
+      writing(directory, () => verifyBackup({ fileSystem: new NodeFileSystem(), directory, read })),
     );
   });
 }
 
-/** Runs `use` with a new folder that only this user can read, and deletes the folder afterward. */
-async function withScratch<T>(given: string | undefined, use: (folder: string) => Promise<T>): Promise<T> {
+/** Runs `use` with a new directory that only this user can read, and deletes the directory afterward. */
+async function withScratch<T>(given: string | undefined, use: (directory: string) => Promise<T>): Promise<T> {
   const parent = resolve(given ?? tmpdir());
-  const folder = await writing(`temporary files to ${parent} (see --scratch)`, () =>
+  const directory = await writing(`temporary files to ${parent} (see --scratch)`, () =>
     mkdtemp(join(parent, "synod-scratch-")),
   );
   try {
-    return await use(folder);
+    return await use(directory);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }

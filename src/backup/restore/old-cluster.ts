@@ -20,7 +20,7 @@ export async function refuseIfServing(plan: RecoveryPlan, timeoutMs: number): Pr
   if (reason === undefined) return;
   const advice =
     plan.fence?.kind === "forked"
-      ? "Keep this folder until you have exported its keys: see `synod fork --help`."
+      ? "Keep this directory until you have exported its keys: see `synod fork --help`."
       : "If that cluster works, start this member again, or replace it with a new one.";
   throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${reason} Nothing was changed. ${advice}`);
 }

@@ -2,18 +2,18 @@ import { createHash } from "node:crypto";
 import type { ReadBackup } from "../files/backup-reader.ts";
 import { ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { slot } from "../../paxos/ids.ts";
-import { join, RECOVERED_FOLDER, IDENTITY_FILE } from "../../engine/storage/folder/folder-layout.ts";
-import { commitNewContents, commitReset, finishSwap } from "../../engine/storage/folder/folder-swap.ts";
-import { requireEmptyFolder, locked } from "./empty-folder.ts";
+import { join, RECOVERED_DIRECTORY, IDENTITY_FILE } from "../../engine/storage/directory/directory-layout.ts";
+import { commitNewContents, commitReset, finishSwap } from "../../engine/storage/directory/directory-swap.ts";
+import { requireEmptyDirectory, locked } from "./empty-directory.ts";
 import { openIdle, writeSoleMember, type Making, type NewIds, type SoleMember } from "./sole-member.ts";
-import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
+import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
 import { formatPeers, type Peer } from "../../engine/founding/peer-list.ts";
 
 export interface RestoreOptions extends Making, Pick<SoleMember, "name" | "address"> {
   /** A state without facts comes from etcd, unless it is new. It keeps its revisions and leases. */
   readonly backup: Pick<ReadBackup, "state"> & Partial<ReadBackup> & { readonly isNew?: true };
-  /** The data folder. It must not have any data. */
-  readonly folder: string;
+  /** The data directory. It must not have any data. */
+  readonly directory: string;
   /** All members with this one, sorted by name. Default: only this one. */
   readonly peers?: readonly Peer[] | undefined;
 }
@@ -24,22 +24,22 @@ export interface RestoreOptions extends Making, Pick<SoleMember, "name" | "addre
  *
  * Only the first of `peers` gets the state. The others get a note of what to expect, and the result is null.
  *
- * No matter when the restore is interrupted, the folder has either no data or all of it. Throws
- * `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the folder has data, and any error from opening it.
+ * No matter when the restore is interrupted, the directory has either no data or all of it. Throws
+ * `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the directory has data, and any error from opening it.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<NewIds | null> {
-  const { fileSystem, folder, name } = options;
-  await fileSystem.makeFolder(folder);
-  const made = await locked(fileSystem, folder, async () => {
-    await requireEmptyFolder(fileSystem, folder);
+  const { fileSystem, directory, name } = options;
+  await fileSystem.makeDirectory(directory);
+  const made = await locked(fileSystem, directory, async () => {
+    await requireEmptyDirectory(fileSystem, directory);
     // A member that has waited gives up its id, which the record of an empty cluster may name.
-    if ((await fileSystem.list(folder)).includes(IDENTITY_FILE)) await commitReset(fileSystem, folder);
-    await finishSwap(fileSystem, folder);
+    if ((await fileSystem.list(directory)).includes(IDENTITY_FILE)) await commitReset(fileSystem, directory);
+    await finishSwap(fileSystem, directory);
     const note = noteOf(options);
-    await saveNote(fileSystem, folder, note);
+    await saveNote(fileSystem, directory, note);
     return note.peers[0]?.name === name ? write(options, note) : null;
   });
-  // Opening the folder moves the new contents into place and verifies them.
+  // Opening the directory moves the new contents into place and verifies them.
   if (made !== null) await (await openIdle(options, name)).close();
   return made;
 }
@@ -57,13 +57,13 @@ function noteOf({
 }
 
 async function write(options: RestoreOptions, note: RestoreNote): Promise<NewIds> {
-  const { fileSystem, backup, folder } = options;
+  const { fileSystem, backup, directory } = options;
   const { state, facts, highestRevision, archive } = backup;
   const { revision } = state;
   if (highestRevision !== undefined) state.skipRevisions(highestRevision);
   const made = await writeSoleMember({
     ...options,
-    folder: join(folder, RECOVERED_FOLDER),
+    directory: join(directory, RECOVERED_DIRECTORY),
     state,
     from: backup.isNew
       ? { how: "founded", revision: 0 }
@@ -77,8 +77,8 @@ async function write(options: RestoreOptions, note: RestoreNote): Promise<NewIds
     start: { slot: slot(state.slot), leaderBallot: ZERO_BALLOT },
     round: 0,
   });
-  await commitNewContents(fileSystem, folder);
+  await commitNewContents(fileSystem, directory);
   // The new contents have their own note, if they need one.
-  await removeNote(fileSystem, folder);
+  await removeNote(fileSystem, directory);
   return made;
 }

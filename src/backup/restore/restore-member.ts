@@ -8,15 +8,15 @@ import type { Narrator, Progress } from "../../base/text/progress.ts";
 import { isEmptyArchive, readBackup } from "../archive/backup-location.ts";
 import { hasOptions } from "../archive/choose-point.ts";
 import type { BackupFacts } from "../../api/backup-format.ts";
-import { requireDurableFolders } from "../../base/system/platform.ts";
+import { requireDurableDirectories } from "../../base/system/platform.ts";
 import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 import { ACCESS_FILE } from "../../security/access/access-file.ts";
 import { STORE } from "../../store/store-state.ts";
-import { requireFreeFolder } from "./empty-folder.ts";
+import { requireFreeDirectory } from "./empty-directory.ts";
 import { restoreBackup } from "./restore-backup.ts";
 import { type PointFlags, pointOf } from "./point-flags.ts";
 
-/** The member whose folder a restore or an import writes. */
+/** The member whose directory a restore or an import writes. */
 export interface NewMember {
   readonly data: string;
   readonly name: string;
@@ -31,30 +31,30 @@ export interface RestoreOptions extends NewMember {
   readonly keepRules: (rules: NonNullable<BackupFacts["rules"]>) => unknown;
 }
 
-/** Writes a member's data folder from the backup at `location`. Null if an empty archive gave an empty cluster. */
+/** Writes a member's data directory from the backup at `location`. Null if an empty archive gave an empty cluster. */
 export async function restoreMember(location: string, options: RestoreOptions, narrator: Narrator) {
   const { data, point, allowEmpty, keepRules } = options;
-  requireDurableFolders();
+  requireDurableDirectories();
   // A restore that will be refused must neither replay for minutes, nor change the rules of a running member.
-  if (existsSync(data)) await writing(data, () => requireFreeFolder(new NodeFileSystem(), resolve(data)));
+  if (existsSync(data)) await writing(data, () => requireFreeDirectory(new NodeFileSystem(), resolve(data)));
   if (allowEmpty === true && !hasOptions(pointOf(point)) && (await isEmptyArchive(location))) {
-    await writeDataFolder(options, { state: STORE.create(), isNew: true }, narrator.progress);
+    await writeDataDir(options, { state: STORE.create(), isNew: true }, narrator.progress);
     narrator.say(`${location} is empty, so the new cluster has no keys.`);
     return null;
   }
   const backup = await readBackup(location, pointOf(point), narrator);
   // The rules come first. Otherwise a failure in between would leave a member that is open to everybody.
   if (backup.facts.rules !== undefined) await keepRules(backup.facts.rules);
-  return { ...backup, made: await writeDataFolder(options, backup, narrator.progress) };
+  return { ...backup, made: await writeDataDir(options, backup, narrator.progress) };
 }
 
 /**
- * Installs a backup's access rules in a key folder, unless the folder already has rules. Returns a sentence that says
- * what happened. Backups have no tokens, so a restore never brings back a revoked one.
+ * Installs a backup's access rules in a key directory, unless the directory already has rules. Returns a sentence that
+ * says what happened. Backups have no tokens, so a restore never brings back a revoked one.
  */
-export async function installRules(keyFolder: string | undefined, rules: readonly unknown[]): Promise<string> {
-  if (keyFolder === undefined) return "The backup has access rules. They are not restored without --key-folder.";
-  const file = join(keyFolder, ACCESS_FILE);
+export async function installRules(keyDir: string | undefined, rules: readonly unknown[]): Promise<string> {
+  if (keyDir === undefined) return "The backup has access rules. They are not restored without --key-dir.";
+  const file = join(keyDir, ACCESS_FILE);
   if (existsSync(file)) return `The rules in ${file} replace those of the backup.`;
   const bytes = Buffer.from(`${JSON.stringify({ clients: "Require", rules }, null, 2)}\n`);
   await writing(file, () => replaceFile(new NodeFileSystem(), file, (handle) => handle.write(bytes, 0)));
@@ -62,13 +62,13 @@ export async function installRules(keyFolder: string | undefined, rules: readonl
 }
 
 /** `restoreBackup` on the real disk. */
-export function writeDataFolder(
+export function writeDataDir(
   { data, name, address, peers }: NewMember,
   backup: Parameters<typeof restoreBackup>[0]["backup"],
   progress: Progress,
 ): ReturnType<typeof restoreBackup> {
-  const place = { fileSystem: new NodeFileSystem(), folder: resolve(data), name, address, peers };
+  const place = { fileSystem: new NodeFileSystem(), directory: resolve(data), name, address, peers };
   return writing(data, () =>
-    progress("writing the data folder", () => restoreBackup({ ...place, backup, drawClusterId })),
+    progress("writing the data directory", () => restoreBackup({ ...place, backup, drawClusterId })),
   );
 }

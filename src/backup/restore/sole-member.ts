@@ -7,16 +7,16 @@ import {
   isMemberFile,
   join,
   LOCK_FILE,
-  LOG_FOLDER,
-  SNAPSHOT_FOLDER,
-} from "../../engine/storage/folder/folder-layout.ts";
-import { emptySubfolder } from "../../engine/storage/folder/folder-swap.ts";
+  LOG_DIRECTORY,
+  SNAPSHOT_DIRECTORY,
+} from "../../engine/storage/directory/directory-layout.ts";
+import { emptySubdirectory } from "../../engine/storage/directory/directory-swap.ts";
 import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
 import { beginCluster, type Inheritance } from "../../engine/cluster/begin-cluster.ts";
-import { type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
-import { locked } from "./empty-folder.ts";
+import { type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
+import { locked } from "./empty-directory.ts";
 
-/** Every maker of a new cluster's folder needs these options. */
+/** Every maker of a new cluster's directory needs these options. */
 export interface Making {
   readonly fileSystem: FileSystem;
   /** Milliseconds since 1970. Default: now. */
@@ -32,8 +32,8 @@ export interface NewIds {
 }
 
 export interface SoleMember extends Making {
-  /** The folder to write. Leftovers from an earlier attempt are deleted. */
-  readonly folder: string;
+  /** The directory to write. Leftovers from an earlier attempt are deleted. */
+  readonly directory: string;
   readonly name: string;
   /** The member's address as host:port. */
   readonly address: string;
@@ -50,22 +50,22 @@ export interface SoleMember extends Making {
 }
 
 /**
- * Opens the data folder of a member that is not running. That completes a switch to new contents, if one was committed,
- * and verifies the contents.
+ * Opens the data directory of a member that is not running. That completes a switch to new contents, if one was
+ * committed, and verifies the contents.
  */
 export function openIdle(
   {
     fileSystem,
-    folder,
+    directory,
     storage,
     state,
-  }: Pick<SoleMember, "fileSystem" | "folder" | "storage"> & Partial<Pick<SoleMember, "state">>,
+  }: Pick<SoleMember, "fileSystem" | "directory" | "storage"> & Partial<Pick<SoleMember, "state">>,
   memberName: string,
   listener: StorageListener = { onDurable() {}, onSyncFailed() {} },
 ): Promise<Storage> {
   return openStorage({
     fileSystem,
-    folder,
+    directory,
     memberName,
     listener,
     ...(state && { machine: state.machine }),
@@ -73,10 +73,10 @@ export function openIdle(
   });
 }
 
-/** Writes the complete data folder of a new cluster that has one member and continues from an earlier state. */
+/** Writes the complete data directory of a new cluster that has one member and continues from an earlier state. */
 export async function writeSoleMember(options: SoleMember): Promise<NewIds> {
-  const { fileSystem, folder, name, address, state, start, round, from, nowMs = Date.now() } = options;
-  await removeRemains(fileSystem, folder);
+  const { fileSystem, directory, name, address, state, start, round, from, nowMs = Date.now() } = options;
+  await removeRemains(fileSystem, directory);
   const firstRecord = Promise.withResolvers<Error | null>();
   const listener = { onDurable: () => firstRecord.resolve(null), onSyncFailed: firstRecord.resolve };
   const storage = await openIdle(options, name, listener);
@@ -89,7 +89,7 @@ export async function writeSoleMember(options: SoleMember): Promise<NewIds> {
       from,
     });
     const { cluster, configuration, configurationSlot } = record;
-    await saveNote(fileSystem, folder, options.note);
+    await saveNote(fileSystem, directory, options.note);
     await storage.allowVersion(state.version);
     await storage.saveBootstrap(record);
     const promised = { round, memberId };
@@ -111,13 +111,15 @@ export async function writeSoleMember(options: SoleMember): Promise<NewIds> {
   }
 }
 
-/** Throws `SYNOD_ERR_FOLDER_LOCKED` while another process writes the folder. */
-async function removeRemains(fileSystem: FileSystem, folder: string): Promise<void> {
-  await fileSystem.makeFolder(folder);
-  await locked(fileSystem, folder, async () => {
-    for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await emptySubfolder(fileSystem, folder, name);
-    const names = (await fileSystem.list(folder)).filter((name) => isMemberFile(name) && !name.startsWith(LOCK_FILE));
-    for (const name of names) await fileSystem.remove(join(folder, name));
+/** Throws `SYNOD_ERR_DIRECTORY_LOCKED` while another process writes the directory. */
+async function removeRemains(fileSystem: FileSystem, directory: string): Promise<void> {
+  await fileSystem.makeDirectory(directory);
+  await locked(fileSystem, directory, async () => {
+    for (const name of [LOG_DIRECTORY, SNAPSHOT_DIRECTORY]) await emptySubdirectory(fileSystem, directory, name);
+    const names = (await fileSystem.list(directory)).filter(
+      (name) => isMemberFile(name) && !name.startsWith(LOCK_FILE),
+    );
+    for (const name of names) await fileSystem.remove(join(directory, name));
   });
 }
 

@@ -38,8 +38,8 @@ const NO_OBSERVER: MemberObserver = {
 
 export interface VerifyOptions {
   readonly fileSystem: FileSystem;
-  /** An empty data folder for the scratch member. The caller deletes it. */
-  readonly folder: string;
+  /** An empty data directory for the scratch member. The caller deletes it. */
+  readonly directory: string;
   /** Reads the backup. The caller must not keep the state: two states may not fit in memory. */
   readonly read: () => Promise<ReadBackup>;
 }
@@ -47,8 +47,8 @@ export interface VerifyOptions {
 export type CheckedBackup = Omit<ReadBackup, "state">;
 
 /**
- * Proves that a backup can be restored. Restores it to a folder, starts a member on that folder, compares the state and
- * commits a write. The member has no port, so nobody else can read the data.
+ * Proves that a backup can be restored. Restores it to a directory, starts a member on that directory, compares the
+ * state and commits a write. The member has no port, so nobody else can read the data.
  *
  * Throws `SYNOD_ERR_BAD_BACKUP`, and any error from `read` or the disk.
  */
@@ -63,12 +63,12 @@ export async function verifyBackup(options: VerifyOptions): Promise<CheckedBacku
   return checked;
 }
 
-async function restore({ fileSystem, folder, read }: VerifyOptions): Promise<CheckedBackup & { expected: string }> {
+async function restore({ fileSystem, directory, read }: VerifyOptions): Promise<CheckedBackup & { expected: string }> {
   const backup = await read();
   await restoreBackup({
     fileSystem,
     backup,
-    folder,
+    directory,
     name: NAME,
     address: `${NAME}:1`,
     drawClusterId,
@@ -78,14 +78,14 @@ async function restore({ fileSystem, folder, read }: VerifyOptions): Promise<Che
 }
 
 async function withMember(
-  { fileSystem, folder }: VerifyOptions,
+  { fileSystem, directory }: VerifyOptions,
   use: (member: StoreMember) => Promise<void>,
 ): Promise<void> {
   const disk = new DiskRelay();
-  const storage = await openIdle({ fileSystem, folder, storage: STORAGE }, NAME, disk);
+  const storage = await openIdle({ fileSystem, directory, storage: STORAGE }, NAME, disk);
   try {
     const { bootstrap } = storage;
-    assert(bootstrap !== null, "a restored folder belongs to a cluster");
+    assert(bootstrap !== null, "a restored directory belongs to a cluster");
     const parts = {
       storage,
       bootstrap,

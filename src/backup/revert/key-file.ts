@@ -80,14 +80,14 @@ export function saveKeys(path: string, keys: Keys): Promise<void> {
 export function moveFile(from: string, to: string): Promise<void> {
   return writing(to, async () => {
     await rename(from, to);
-    await fileSystem.syncFolder(dirname(to));
+    await fileSystem.syncDirectory(dirname(to));
   });
 }
 
-/** Windows cannot sync a folder. */
+/** Windows cannot sync a directory. */
 class ClientFileSystem extends NodeFileSystem {
-  override async syncFolder(path: string): Promise<void> {
-    if (process.platform !== "win32") await super.syncFolder(path);
+  override async syncDirectory(path: string): Promise<void> {
+    if (process.platform !== "win32") await super.syncDirectory(path);
   }
 }
 

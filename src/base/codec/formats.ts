@@ -6,12 +6,12 @@
  */
 export const STATE_VERSIONS: { readonly first: number; readonly newest: number } = { first: 1, newest: 1 };
 
-/** Folders and peers know the store by this name. */
+/** Directories and peers know the store by this name. */
 export const STORE_IDENTITY = { name: "store", versions: STATE_VERSIONS };
 
 /**
- * The format of a data folder, and of a backup. All others are refused. Until a release is tagged, formats change in
+ * The format of a data directory, and of a backup. All others are refused. Until a release is tagged, formats change in
  * place: raise both numbers whenever the same bytes would get another meaning.
  */
-export const FOLDER_FORMAT = 15;
+export const DIRECTORY_FORMAT = 15;
 export const BACKUP_FORMAT = 13;

@@ -114,7 +114,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_OTHER_MACHINE: final(
     409,
-    "This member runs another state machine than the request, the folder or the cluster needs. Nothing was changed.",
+    "This member runs another state machine than the request, the directory or the cluster needs. Nothing was changed.",
   ),
   SYNOD_ERR_HOST_NAME: final(
     421,
@@ -122,11 +122,11 @@ export const ERRORS = {
   ),
   SYNOD_ERR_UNTRUSTED: final(
     401,
-    "This request needs the cluster's key. Nothing was changed. On the command line, pass the key with --key-folder FOLDER.",
+    "This request needs the cluster's key. Nothing was changed. On the command line, pass the key with --key-dir DIRECTORY.",
   ),
   SYNOD_ERR_TLS_REQUIRED: final(
     426,
-    "This cluster requires TLS. Use https:// with the cluster's CA and a token. For the CLI and the client library, set SYNOD_CREDENTIALS to a folder with ca.crt and token.",
+    "This cluster requires TLS. Use https:// with the cluster's CA and a token. For the CLI and the client library, set SYNOD_CREDENTIALS to a directory with ca.crt and token.",
   ),
   SYNOD_ERR_NO_UPGRADE: final(
     426,
@@ -134,7 +134,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_UNAUTHENTICATED: final(
     401,
-    "This request needs a valid token. Nothing was changed. For the CLI and the client library, set SYNOD_CREDENTIALS to a folder with ca.crt and token.",
+    "This request needs a valid token. Nothing was changed. For the CLI and the client library, set SYNOD_CREDENTIALS to a directory with ca.crt and token.",
   ),
   SYNOD_ERR_FORBIDDEN: final(403, "No access rule allows this request. Nothing was changed."),
   SYNOD_ERR_UNREACHABLE: temporary(502, "The address does not respond. The request was not executed."),
@@ -195,7 +195,7 @@ export const ERRORS = {
   SYNOD_ERR_NO_SUCH_MEMBER: final(404, "The cluster has no such member. GET /v1/members lists all members."),
   SYNOD_ERR_MEMBER_REMOVED: final(
     409,
-    "A member with this id was removed and cannot return. Delete its data folder, then add it as a new member.",
+    "A member with this id was removed and cannot return. Delete its data directory, then add it as a new member.",
   ),
   SYNOD_ERR_NAME_TAKEN: final(
     409,
@@ -254,11 +254,14 @@ export const ERRORS = {
   ),
 
   // Starting a member
-  SYNOD_ERR_FOLDER_LOCKED: final(409, "Another member or command is using this data folder. Stop it first."),
-  SYNOD_ERR_ETCD_DATA: final(409, "The data folder has etcd's data. Nothing was changed. Import a snapshot of etcd."),
+  SYNOD_ERR_DIRECTORY_LOCKED: final(409, "Another member or command is using this data directory. Stop it first."),
+  SYNOD_ERR_ETCD_DATA: final(
+    409,
+    "The data directory has etcd's data. Nothing was changed. Import a snapshot of etcd.",
+  ),
   SYNOD_ERR_VERSION: final(
     409,
-    "This release of synod does not know the format of the data folder, or the state version of the cluster. Nothing was changed. Use the release that wrote the data.",
+    "This release of synod does not know the format of the data directory, or the state version of the cluster. Nothing was changed. Use the release that wrote the data.",
   ),
   SYNOD_ERR_CORRUPT: final(500, "Data on disk is corrupt: its checksum does not match."),
   SYNOD_ERR_DISK: final(500, "The disk reported an error."),

@@ -1,4 +1,4 @@
 import { join } from "node:path";
 
-/** The folder of synod's package.json. All files of the bundle lie directly in `dist`. */
+/** The directory of synod's package.json. All files of the bundle lie directly in `dist`. */
 export const PACKAGE_ROOT: string = join(import.meta.dirname, import.meta.filename.endsWith(".ts") ? "../../.." : "..");

@@ -4,14 +4,14 @@ import { SynodError } from "../errors/synod-error.ts";
 import { PACKAGE_ROOT } from "./package-root.ts";
 
 /**
- * Throws `SYNOD_ERR_BAD_REQUEST` on Windows, where Node.js cannot sync a folder. Without that, a power failure could
+ * Throws `SYNOD_ERR_BAD_REQUEST` on Windows, where Node.js cannot sync a directory. Without that, a power failure could
  * undo writes that the member has acknowledged. Client commands do work on Windows.
  */
-export function requireDurableFolders(): void {
+export function requireDurableDirectories(): void {
   if (process.platform !== "win32") return;
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",
-    "Members do not run on Windows itself, because it cannot sync folders. " +
+    "Members do not run on Windows itself, because it cannot sync directories. " +
       "Run this command in WSL 2 (`wsl --install`) or in a Linux container. " +
       "All other commands work here, with --endpoint.",
   );
@@ -34,5 +34,5 @@ export function requireMemberPlatform(caller: string): void {
       "SYNOD_ERR_BAD_REQUEST",
       `${caller} needs Node.js ${range}, and this is ${other ?? process.version}. Only the client runs here.`,
     );
-  requireDurableFolders();
+  requireDurableDirectories();
 }

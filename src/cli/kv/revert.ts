@@ -10,7 +10,7 @@ import { orAdvise } from "../../backup/files/local-files.ts";
 import { keysToReplace } from "../../backup/revert/difference.ts";
 import { readKeys, saveKeys, type Source } from "../../backup/revert/key-file.ts";
 import { Preview } from "../../backup/revert/preview.ts";
-import { RevertFolder } from "../../backup/revert/revert-folder.ts";
+import { RevertDirectory } from "../../backup/revert/revert-directory.ts";
 import { keysInCluster, savePast } from "../../backup/revert/sources.ts";
 import { type RevertFiles, writeBack } from "../../backup/revert/write-back.ts";
 import type { PointFlags } from "../../backup/restore/point-flags.ts";
@@ -33,7 +33,7 @@ interface RevertFlags extends GuardFlags, PointFlags, Partial<KubernetesFlags> {
   readonly onlyDeleted?: true;
   readonly allKeys?: true;
   readonly limit: number;
-  readonly folder: string;
+  readonly directory: string;
   readonly yes?: true;
 }
 
@@ -49,7 +49,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   if ((flags.ifCluster ?? cluster) !== cluster)
     throw otherCluster(flags.ifCluster, cluster, "Check --endpoint, SYNOD_ENDPOINT and your Kubernetes context.");
   const request = [cluster, prefix, revision, time, archive, flags.cluster, undo];
-  await using folder = await RevertFolder.open(flags.folder, request).catch(orAdvise(OUTSIDE_THE_POD));
+  await using directory = await RevertDirectory.open(flags.directory, request).catch(orAdvise(OUTSIDE_THE_POD));
   if (undo === undefined) {
     if (archive !== undefined) collectUnderPressure(availableBytes());
     const inJob =
@@ -61,13 +61,13 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
             prefix,
             say,
           });
-    await savePast(folder.past, { client, cluster, range: rangeOf(prefix), archive, inJob }, flags, narrator);
+    await savePast(directory.past, { client, cluster, range: rangeOf(prefix), archive, inJob }, flags, narrator);
   }
-  const past = undo ?? folder.past;
-  const preview = await compare(client, { cluster, prefix }, { past, replaced: folder.preview }, flags);
+  const past = undo ?? directory.past;
+  const preview = await compare(client, { cluster, prefix }, { past, replaced: directory.preview }, flags);
   if (undo !== undefined) requireUndoFile(undo, preview.sources.past, cluster, flags);
   // A repeated revert may find nothing because its first run has deleted all keys. Otherwise the prefix is wrong.
-  if (preview.compared === 0 && (await folder.replaced()).length === 0)
+  if (preview.compared === 0 && (await directory.replaced()).length === 0)
     throw badRequest(
       `No key has the prefix ${printableJson(prefix)} in cluster ${cluster}, and none had at revision ${preview.sources.past.revision}.`,
     );
@@ -80,18 +80,18 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   if (preview.writes === 0) say("There is nothing to revert.");
   else {
     say(
-      `Clients see the keys change in several steps. The folder ${flags.folder} keeps the values that this replaces.`,
+      `Clients see the keys change in several steps. The directory ${flags.directory} keeps the values that this replaces.`,
     );
     await confirm(`Revert ${count(preview.writes, "key")}?`, flags);
-    const replaced = await folder.keepPreview(preview.sources.now.revision);
-    const folderFlag = command.getOptionValueSource("folder") === "cli" ? ["--folder", flags.folder] : [];
-    for (const file of await folder.replaced())
+    const replaced = await directory.keepPreview(preview.sources.now.revision);
+    const directoryFlag = command.getOptionValueSource("directory") === "cli" ? ["--directory", flags.directory] : [];
+    for (const file of await directory.replaced())
       say(
-        `To undo ${file === replaced ? "this" : "an earlier run"}: ${undoLine(command, prefix, "--undo", file, ...folderFlag)}`,
+        `To undo ${file === replaced ? "this" : "an earlier run"}: ${undoLine(command, prefix, "--undo", file, ...directoryFlag)}`,
       );
     if (!(await write(client, { past, replaced }, { total: preview.writes, guards, clusterLeft }))) return;
   }
-  await rm(folder.past, { force: true });
+  await rm(directory.past, { force: true });
 }
 
 function checkUsage(prefix: string, { revision, time, undo, allKeys }: RevertFlags, command: Command): void {

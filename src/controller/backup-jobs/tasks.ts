@@ -4,15 +4,15 @@ import { MAX_MESSAGE_BYTES, packMessage } from "../../base/system/termination-me
 import { printable } from "../../base/text/printable.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Narrator } from "../../base/text/progress.ts";
-import { readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
+import { readDirectory, requireMemberData } from "../../engine/member/disk/read-directory.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import type { SeenArchive } from "../../engine/storage/folder/origin.ts";
+import type { SeenArchive } from "../../engine/storage/directory/origin.ts";
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { readBackup } from "../../backup/archive/backup-location.ts";
 import { writing } from "../../backup/files/local-files.ts";
 import { STORE } from "../../store/store-state.ts";
 import { comparedIn, writeSuccessor } from "../../backup/restore/recover.ts";
-import { type Replacement, replaceFolder } from "../../backup/restore/replace-folder.ts";
+import { type Replacement, replaceDirectory } from "../../backup/restore/replace-directory.ts";
 import { restoreBackup } from "../../backup/restore/restore-backup.ts";
 import { risksOf } from "../../backup/restore/risks.ts";
 import { type PointFlags, pointOf } from "../../backup/restore/point-flags.ts";
@@ -30,7 +30,7 @@ export interface ArchivePoint {
 }
 
 interface Write extends Replacement {
-  /** Only for the member that gets the state. Without `archive`, that is the state in its old folder. */
+  /** Only for the member that gets the state. Without `archive`, that is the state in its old directory. */
   readonly first?: {
     readonly name: string;
     readonly address: string;
@@ -48,7 +48,7 @@ export type Task =
   | KeysTask
   | Write;
 
-export interface FolderReport extends Pick<BackupFacts, "cluster" | "revision" | "keys"> {
+export interface DirectoryReport extends Pick<BackupFacts, "cluster" | "revision" | "keys"> {
   /** The log has no hole up to here. */
   readonly intactSlot: number;
   readonly knownChosen: number;
@@ -63,7 +63,7 @@ export interface ArchiveReport extends Pick<BackupFacts, "cluster" | "revision" 
   readonly compared?: SeenArchive;
 }
 
-export type VolumeReport = FolderReport | { readonly unusable: string };
+export type VolumeReport = DirectoryReport | { readonly unusable: string };
 export type RestoreReport = Pick<BackupFacts, "rules">;
 
 /** Leaves the report or the error in `file`, which becomes the pod's termination message. So a job needs no rights. */
@@ -89,7 +89,7 @@ export function runTask(task: Task, narrator: Narrator): Promise<object | void> 
 async function restore(task: Task & { readonly step: "restore" }, narrator: Narrator): Promise<RestoreReport> {
   if (task.location.endsWith(".db")) return restoreSnapshot(task.location, task, narrator).then(() => ({}));
   const reportOf = (rules: BackupFacts["rules"]): RestoreReport => (task.withRules && rules ? { rules } : {});
-  // Rules that do not fit must stop the restore while the folder is still empty.
+  // Rules that do not fit must stop the restore while the directory is still empty.
   const keepRules = (rules: BackupFacts["rules"]): string => packMessage(reportOf(rules));
   return reportOf((await restoreMember(task.location, { ...task, keepRules }, narrator))?.facts.rules);
 }
@@ -99,10 +99,10 @@ async function read(data: string): Promise<VolumeReport> {
   const fileSystem = new NodeFileSystem();
   try {
     await requireMemberData(fileSystem, data);
-    const folder = await readFolder(fileSystem, data, STORE);
-    const { bootstrap, state, handle, missing, knownChosen, fence, damage } = folder;
-    const risks = risksOf({ ...folder, slot: handle.slot, damage: damage.slice(0, MAX_NOTES) });
-    if (handle.configuration.removed.includes(folder.identity.id))
+    const directory = await readDirectory(fileSystem, data, STORE);
+    const { bootstrap, state, handle, missing, knownChosen, fence, damage } = directory;
+    const risks = risksOf({ ...directory, slot: handle.slot, damage: damage.slice(0, MAX_NOTES) });
+    if (handle.configuration.removed.includes(directory.identity.id))
       risks.push("This member was removed from its cluster, so its data may be very old.");
     return {
       cluster: bootstrap.cluster,
@@ -146,15 +146,15 @@ async function check(
 async function write({ first, ...replacement }: Write, narrator: Narrator): Promise<void> {
   const { data, cluster } = replacement;
   const fileSystem = new NodeFileSystem();
-  const build = async (folder: string): Promise<unknown> => {
+  const build = async (directory: string): Promise<unknown> => {
     if (first === undefined) return null;
     const { archive, replaces, compared, ...self } = first;
-    const member = { ...self, fileSystem, folder, drawClusterId: () => cluster };
+    const member = { ...self, fileSystem, directory, drawClusterId: () => cluster };
     const replacing = (seen: SeenArchive | undefined) => seen && { ...seen, ...(replaces && { replaces }) };
     if (archive === undefined)
-      return writeSuccessor(await readFolder(fileSystem, data, STORE), member, replacing(compared));
+      return writeSuccessor(await readDirectory(fileSystem, data, STORE), member, replacing(compared));
     const backup = await readBackup(archive.location, pointOf(archive.point), narrator);
     return restoreBackup({ ...member, backup: { ...backup, archive: replacing(backup.archive) } });
   };
-  await writing(data, () => replaceFolder(replacement, build));
+  await writing(data, () => replaceDirectory(replacement, build));
 }

@@ -30,7 +30,7 @@ class AnchoredKubeConfig extends KubeConfig {
 
 /**
  * Locates the API server, using the service account inside a pod, and otherwise `KUBECONFIG` or the kubeconfig file in
- * the home folder. Throws `SYNOD_ERR_BAD_REQUEST` if none of these can be read, or if it lacks `context`.
+ * the home directory. Throws `SYNOD_ERR_BAD_REQUEST` if none of these can be read, or if it lacks `context`.
  */
 export async function connectionFromEnvironment(context?: string): Promise<Connection> {
   const config = new AnchoredKubeConfig();

@@ -12,9 +12,9 @@ export interface PodAccess {
 }
 
 /**
- * The argument to `synod backup` for a path on the volume or in the bucket. The default is the cluster's own folder. In
- * a bucket, the folder's path includes the namespace: otherwise two clusters of the same name would prune each other's
- * backups.
+ * The argument to `synod backup` for a path on the volume or in the bucket. The default is the cluster's own directory.
+ * In a bucket, the directory's path includes the namespace: otherwise two clusters of the same name would prune each
+ * other's backups.
  */
 export function locationIn({ s3 }: BackupPlace, { metadata }: PaxosCluster, path?: string): string {
   if (s3 === undefined) return `${BACKUPS_PATH}/${path ?? metadata.name}`;

@@ -7,12 +7,12 @@ import { KEY_VOLUME } from "./pod-template.ts";
 export const CONTAINER = "synod";
 export const DATA_MOUNT = { name: DATA_CLAIM, mountPath: "/var/lib/synod" } as const;
 export const KEY_MOUNT = { name: KEY_VOLUME, mountPath: "/etc/synod/key", readOnly: true } as const;
-/** A file in the key folder. */
+/** A file in the key directory. */
 export const ROOT_PASSWORD_FILE = "etcd-root-password";
-/** A subfolder, because the root of a new file system contains lost+found. */
-export const DATA_FOLDER = `${DATA_MOUNT.mountPath}/data`;
-/** How long a member waits for the lock on its data folder. After a forced deletion, the old process may hold it. */
-const FOLDER_WAIT_SECONDS = 120;
+/** A subdirectory, because the root of a new file system contains lost+found. */
+export const DATA_DIR = `${DATA_MOUNT.mountPath}/data`;
+/** How long a member waits for the lock on its data directory. After a forced deletion, the old process may hold it. */
+const DIRECTORY_WAIT_SECONDS = 120;
 /** Time for a member to start, including the wait for the lock and reading a large log. */
 const STARTUP_SECONDS = 600;
 
@@ -30,7 +30,7 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
     ],
     env: [
       // For commands that run with `kubectl exec`.
-      { name: "SYNOD_KEY_FOLDER", value: KEY_MOUNT.mountPath },
+      { name: "SYNOD_KEY_DIR", value: KEY_MOUNT.mountPath },
       ...(spec.holdStateVersion === undefined
         ? []
         : [{ name: "SYNOD_HOLD_STATE_VERSION", value: String(spec.holdStateVersion) }]),
@@ -50,7 +50,7 @@ function etcdArguments({ metadata: { name, namespace }, spec }: PaxosCluster): s
   const scheme = spec.etcd.tls === false ? "http" : "https";
   const url = `${scheme}://$(POD_NAME).${namesOf(name).members}.${namespace}.svc:${ETCD_PORT}`;
   const address = `[::]:${ETCD_PORT}`;
-  // Without a scheme, the port requires a client certificate from the CA in the key folder.
+  // Without a scheme, the port requires a client certificate from the CA in the key directory.
   if (spec.etcd.rootPasswordSecret === undefined) return ["--etcd-listen", address, "--etcd-advertise", url];
   const file = `${KEY_MOUNT.mountPath}/${ROOT_PASSWORD_FILE}`;
   return ["--etcd-listen", `${scheme}://${address}`, "--etcd-advertise", url, "--etcd-root-password-file", file];
@@ -59,10 +59,10 @@ function etcdArguments({ metadata: { name, namespace }, spec }: PaxosCluster): s
 function memberArguments({ timings, memory, logLevel }: PaxosCluster["spec"]): string[] {
   const flags: readonly (readonly [string, string | number | undefined])[] = [
     ["--name", "$(POD_NAME)"],
-    ["--data", DATA_FOLDER],
+    ["--data", DATA_DIR],
     ["--listen", `[::]:${MEMBER_PORT}`],
-    ["--key-folder", KEY_MOUNT.mountPath],
-    ["--wait-for-folder", FOLDER_WAIT_SECONDS],
+    ["--key-dir", KEY_MOUNT.mountPath],
+    ["--wait-for-directory", DIRECTORY_WAIT_SECONDS],
     ["--heartbeat-ms", timings?.heartbeatMs],
     ["--election-timeout-ms", timings?.electionTimeoutMs],
     ["--memory-mib", memory?.processMib],

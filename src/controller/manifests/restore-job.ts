@@ -3,7 +3,7 @@ import { claimName, memberAddress, namesOf, podName } from "../resource/names.ts
 import type { PaxosCluster, RestoreSpec } from "../resource/paxos-cluster.ts";
 import { accessTo, locationIn } from "./backup-place.ts";
 import { withFingerprint } from "./fingerprint.ts";
-import { DATA_FOLDER } from "./member-container.ts";
+import { DATA_DIR } from "./member-container.ts";
 import { dataClaim } from "./stateful-set.ts";
 import { argsOf, pointIn, taskJob } from "./task-job.ts";
 
@@ -36,7 +36,7 @@ export function firstClaim(cluster: PaxosCluster, ordinal = 0): V1PersistentVolu
 /** The job that restores a backup to the first member's volume. */
 export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUsers: boolean): V1Job {
   const { name } = cluster.metadata;
-  const member = { data: DATA_FOLDER, name: podName(name, 0), address: memberAddress(cluster, 0) };
+  const member = { data: DATA_DIR, name: podName(name, 0), address: memberAddress(cluster, 0) };
   const options = { withRules: cluster.spec.security?.access === undefined, allowEmpty: source.allowEmpty };
   const task = { step: "restore", ...pointIn(cluster, source), ...member, ...options } as const;
   const limits = { backoffLimit: ATTEMPTS, ttlSecondsAfterFinished: KEEP_SECONDS };

@@ -1,6 +1,6 @@
 import { MAX_ADDRESS_LENGTH } from "../../net/host-port.ts";
 import { integer, nonEmptyText, shape, textLike } from "../../base/input/checks.ts";
-import { readId, readMemberName } from "../../engine/storage/folder/origin.ts";
+import { readId, readMemberName } from "../../engine/storage/directory/origin.ts";
 import { tryJson } from "../../base/input/json.ts";
 
 /** The leader of a Paxos cluster, as reported by one of its members. */

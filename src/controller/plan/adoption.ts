@@ -6,8 +6,8 @@ import type { ClaimContents, Observed } from "./observed.ts";
 import type { Situation } from "./situation.ts";
 import { startAfresh } from "./volume-advice.ts";
 
-const KEPT_FOLDERS =
-  "Some provisioners keep the folder of a deleted claim, and give it to the next claim of that name.";
+const KEPT_DIRECTORIES =
+  "Some provisioners keep the directory of a deleted claim, and give it to the next claim of that name.";
 
 /** Says that a new PaxosCluster continues an older cluster, in the pass that first puts its id into the status. */
 export function adoptedCluster({ observed, clusterId, name }: Situation): readonly Notice[] {
@@ -28,7 +28,7 @@ export function adoptedCluster({ observed, clusterId, name }: Situation): readon
     ...(cluster.spec.restoreFrom === undefined
       ? []
       : ["So spec.restoreFrom has no effect. See the condition Restored."]),
-    ...(bootstrap === null ? [KEPT_FOLDERS, startAfresh(cluster)] : []),
+    ...(bootstrap === null ? [KEPT_DIRECTORIES, startAfresh(cluster)] : []),
   ].join(" ");
   const surprising = bootstrap === null || cluster.spec.restoreFrom !== undefined;
   return [{ type: surprising ? "Warning" : "Normal", reason: "AdoptedData", message }];
@@ -50,6 +50,6 @@ export function adoptedVolumes(observed: Observed): readonly Notice[] {
     .map(([name, { memberId }]) => ({
       type: "Warning",
       reason: "AdoptedData",
-      message: `The claim ${name} is new, but its volume holds the old data of the member ${memberId}. ${KEPT_FOLDERS}`,
+      message: `The claim ${name} is new, but its volume holds the old data of the member ${memberId}. ${KEPT_DIRECTORIES}`,
     }));
 }

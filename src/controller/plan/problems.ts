@@ -1,6 +1,6 @@
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
-import { DATA_FOLDER } from "../manifests/member-container.ts";
+import { DATA_DIR } from "../manifests/member-container.ts";
 import { faultOf } from "../resource/access.ts";
 import { claimName, namesOf, podName } from "../resource/names.ts";
 import { repeatedWrites } from "./back-off.ts";
@@ -184,7 +184,7 @@ function foreignVolumes(situation: Situation): readonly Problem[] {
   const { members, clusterId } = situation;
   const kubectl = `kubectl -n ${situation.observed.cluster.metadata.namespace}`;
   const empty = (pod: string): string =>
-    `"${kubectl} exec ${pod} -- ${removeCommand(DATA_FOLDER)} && ${kubectl} delete pod ${pod}"`;
+    `"${kubectl} exec ${pod} -- ${removeCommand(DATA_DIR)} && ${kubectl} delete pod ${pod}"`;
   const clusters = new Set([...members.values()].map(({ cluster }) => cluster).filter((id) => id !== null));
   if (clusterId === null) {
     return clusters.size < 2

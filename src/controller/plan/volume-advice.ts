@@ -1,4 +1,4 @@
-// A provisioner may keep the folder of a deleted claim, or make one that only root can write. minikube does both.
+// A provisioner may keep the directory of a deleted claim, or make one that only root can write. minikube does both.
 import { asSentence } from "../../base/errors/synod-error.ts";
 import { BACKUPS_PATH } from "../manifests/backup-place.ts";
 import { selectorText } from "../manifests/labels.ts";
@@ -45,7 +45,7 @@ export function withVolumeCure(
   const user = spec.securityContext?.runAsUser ?? spec.podSecurityContext?.runAsUser ?? IMAGE_USER;
   return (
     `${asSentence(error)} The volume belongs to another user, and its storage ignores fsGroup. Change the owner of ` +
-    `the folder that "kubectl describe pv" names. On minikube, run "minikube ssh 'sudo chown -R ${user} ` +
+    `the directory that "kubectl describe pv" names. On minikube, run "minikube ssh 'sudo chown -R ${user} ` +
     `/tmp/hostpath-provisioner/${metadata.namespace}/${claim}'".`
   );
 }

@@ -8,7 +8,7 @@ import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { beginCluster } from "../../engine/cluster/begin-cluster.ts";
 import { listOf } from "../../base/input/checks.ts";
-import { readMember } from "../../engine/storage/folder/origin.ts";
+import { readMember } from "../../engine/storage/directory/origin.ts";
 import { tryJson } from "../../base/input/json.ts";
 
 type Voter = ObservedBootstrap["voters"][number];

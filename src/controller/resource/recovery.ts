@@ -1,5 +1,5 @@
 import { anyObject, boolean, type Check, integer, listOf, object, text, textLike } from "../../base/input/checks.ts";
-import { readId, readSeenArchive, type SeenArchive } from "../../engine/storage/folder/origin.ts";
+import { readId, readSeenArchive, type SeenArchive } from "../../engine/storage/directory/origin.ts";
 import type { AccessRuleSpec, PaxosCluster, RestoreSpec } from "./paxos-cluster.ts";
 
 /** On a PaxosCluster: its unfinished `Recovery`, as JSON. Helm and Argo CD would undo a change of the spec. */
@@ -31,7 +31,7 @@ export interface Recovery {
   readonly nodesOff: readonly string[];
   /** The uids of the claims that new ones replace. */
   readonly lostClaims: readonly string[];
-  /** Names the folders and claims that keep the old data. Later names sort later. */
+  /** Names the directories and claims that keep the old data. Later names sort later. */
   readonly kept: string;
   /** Whether all volumes are ready for the new cluster. Until then, no member may run. */
   readonly written: boolean;
@@ -50,7 +50,7 @@ const checkRecovery = object<Recovery>(
     rules: listOf(anyObject as Check<AccessRuleSpec>),
     nodesOff: listOf(text),
     lostClaims: listOf(text),
-    kept: textLike(/^replaced-\d{14}$/, "the name of a folder"),
+    kept: textLike(/^replaced-\d{14}$/, "the name of a directory"),
     written: boolean,
   },
   ["uid", "command", "cluster", "first", "nodesOff", "lostClaims", "kept", "written"],

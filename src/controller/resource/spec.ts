@@ -286,9 +286,9 @@ const security = object("The rights of clients, and the cluster's certificates a
   ),
 });
 
-const s3 = object("An S3 bucket for backups. Create it first. Each cluster uses the folder PREFIX/NAMESPACE/NAME.", {
+const s3 = object("An S3 bucket for backups. Create it first. Each cluster uses the directory PREFIX/NAMESPACE/NAME.", {
   bucket: required(string("The name of the bucket.", { maxLength: 63, pattern: "^[a-z0-9][a-z0-9._-]+$" })),
-  prefix: string("A folder in the bucket. Give each Kubernetes cluster that shares the bucket its own.", {
+  prefix: string("A directory in the bucket. Give each Kubernetes cluster that shares the bucket its own.", {
     maxLength: 512,
     rules: [{ rule: "!self.split('/').exists(part, part == '..')", message: "s3.prefix must not have .. in it" }],
   }),
@@ -330,7 +330,7 @@ const restoreFrom = object(
     claimName: string("The PersistentVolumeClaim with the archive or backup.", OBJECT_NAME),
     path: string(
       `An archive, a backup, or an etcd snapshot whose name ends with .db. The path starts at the root of the volume, or
-      at s3.prefix. By default, the folder in which spec.backup keeps this cluster's archive.`,
+      at s3.prefix. By default, the directory in which spec.backup keeps this cluster's archive.`,
       {
         minLength: 1,
         maxLength: 1024,
@@ -457,9 +457,9 @@ export const spec = object(
         key: "name",
         rules: [
           {
-            rule: `self.all(one, !(one.name in ['POD_NAME', 'SYNOD_KEY_FOLDER', 'SYNOD_HOLD_STATE_VERSION',
+            rule: `self.all(one, !(one.name in ['POD_NAME', 'SYNOD_KEY_DIR', 'SYNOD_HOLD_STATE_VERSION',
             'SYNOD_ALLOW_HOST']))`,
-            message: `extraEnv must not contain POD_NAME, SYNOD_KEY_FOLDER, SYNOD_HOLD_STATE_VERSION or
+            message: `extraEnv must not contain POD_NAME, SYNOD_KEY_DIR, SYNOD_HOLD_STATE_VERSION or
             SYNOD_ALLOW_HOST: the controller sets them from other fields`,
           },
         ],

@@ -81,7 +81,7 @@ export function noAnswer(
   if (/CERT|^UNABLE_TO_VERIFY/.test(cause?.code ?? ""))
     return new SynodError(
       "SYNOD_ERR_UNREACHABLE",
-      `Cannot verify the certificate of ${url.host} (${cause?.code}). Set SYNOD_CREDENTIALS to a folder with the cluster's ca.crt and a token.`,
+      `Cannot verify the certificate of ${url.host} (${cause?.code}). Set SYNOD_CREDENTIALS to a directory with the cluster's ca.crt and a token.`,
     );
   if (error instanceof SynodError) return error;
   const why = isTimeout(error)

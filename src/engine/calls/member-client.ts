@@ -15,7 +15,7 @@ import type {
   UnreachablePeer,
   ResetOptions,
 } from "../cluster/types.ts";
-import type { Origin } from "../storage/folder/origin.ts";
+import type { Origin } from "../storage/directory/origin.ts";
 
 /** How long a member waits for the status of a peer. That takes a few round trips and no sync. */
 export const QUESTION_MS = 5_000;

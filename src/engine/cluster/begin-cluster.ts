@@ -1,5 +1,5 @@
 import { memberId, slot } from "../../paxos/ids.ts";
-import { foundedAt, MAX_ANCESTORS, type Origin } from "../storage/folder/origin.ts";
+import { foundedAt, MAX_ANCESTORS, type Origin } from "../storage/directory/origin.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import type { ConfiguredMember } from "./types.ts";
 

@@ -1,7 +1,7 @@
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Role } from "../../paxos/interface.ts";
 import type { SecurityStatus } from "../../security/access/security-status.ts";
-import type { Origin } from "../storage/folder/origin.ts";
+import type { Origin } from "../storage/directory/origin.ts";
 
 /** A `local` read returns the state of the member that responds, which can be stale. A `linearizable` read never is. */
 export type Consistency = "linearizable" | "local";
@@ -178,10 +178,10 @@ export interface Status {
   readonly fence: {
     readonly kind: "corrupt" | "copied" | "forked" | "usurper" | "disk";
     readonly reason: string;
-    /** For a folder that went back in time: the highest slot that it knows to be chosen. */
+    /** For a directory that went back in time: the highest slot that it knows to be chosen. */
     readonly chosen?: number;
   } | null;
-  /** The alarm about a fork, if it is raised: the members whose folders hold another history. */
+  /** The alarm about a fork, if it is raised: the members whose directories hold another history. */
   readonly forks?: readonly { readonly id: string; readonly name: string }[];
   /**
    * Fingerprints of the keys that the member accepts, starting with the one that it uses. Empty if the cluster has no
@@ -208,7 +208,7 @@ export interface Status {
   readonly restoring?: string;
   /** Why a member with a list of peers is not a voter yet, or why its restore is not complete. */
   readonly waiting?: string;
-  /** How its list of peers differs from the cluster in its folder. */
+  /** How its list of peers differs from the cluster in its directory. */
   readonly mismatch?: string;
   /** The URL at which the member serves etcd's API, if it does. */
   readonly etcd?: string;

@@ -1,7 +1,7 @@
 import { allMembers, type Configuration, type MemberInfo } from "../../paxos/configuration.ts";
 import { isClusterId, isMemberName, type MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import { ageMs } from "../storage/folder/origin.ts";
+import { ageMs } from "../storage/directory/origin.ts";
 
 /** After this time, a lone founder has too much to lose. No disk or link changes that. */
 export const PROBATION_MS = 10 * 60_000;
@@ -48,7 +48,7 @@ export function reasonToStop(
   if (!isStillAlone(configuration) || !isYoung || call.cluster === cluster || isAncestor) return null;
   return (
     `This member began a second cluster: ${describeCaller(call)} still lists its address. ` +
-    "To return to that cluster, empty this folder, which discards its writes. " +
+    "To return to that cluster, empty this directory, which discards its writes. " +
     "To keep the new cluster, stop the former peers, and restart this member."
   );
 }

@@ -5,7 +5,7 @@ import { isMemberId, type MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { formatPeers, type Peer } from "./peer-list.ts";
 import { firstRecord } from "../cluster/begin-cluster.ts";
-import { readOrigin } from "../storage/folder/origin.ts";
+import { readOrigin } from "../storage/directory/origin.ts";
 
 export type Report = Pick<Status, "name" | "id" | "cluster" | "origin" | "fence" | "founding" | "restoring"> &
   Partial<Pick<Status, "security" | "configuration" | "leader">>;

@@ -25,7 +25,8 @@ const NO_LEADER =
   "The cluster exists, but no leader answers. Start its other members. If most of them have lost their data, use synod recover.";
 const NEEDS_RESERVATION =
   "To join a cluster, it needs `etcdctl member add` with its peer URL, and --initial-cluster-state=existing. If it has lost its data, run `etcdctl member remove` first.";
-const LOST_DATA = "This member has lost its data, and replaces its old self. Check that its folder survives restarts.";
+const LOST_DATA =
+  "This member has lost its data, and replaces its old self. Check that its directory survives restarts.";
 
 /** The calls to a listed member. Each has a timeout, and proves the cluster key if there is one. */
 export interface PeerCalls extends JoinCalls {

@@ -1,7 +1,7 @@
 import type { Status } from "../cluster/types.ts";
 import type { Member } from "../member/member.ts";
-import type { Fence } from "../storage/folder/fence-file.ts";
-import type { RestoreNote } from "../storage/folder/restore-note.ts";
+import type { Fence } from "../storage/directory/fence-file.ts";
+import type { RestoreNote } from "../storage/directory/restore-note.ts";
 import type { Identity } from "../storage/interface.ts";
 import type { Call } from "./former-peers.ts";
 import { Joiner, type JoinerParts } from "./joiner.ts";
@@ -25,14 +25,14 @@ export interface StartParts
   /** Aborts when the process begins to stop. */
   readonly signal?: AbortSignal;
   wasStopped(): boolean;
-  /** Replays the log and creates the member, if the folder has a bootstrap record. */
+  /** Replays the log and creates the member, if the directory has a bootstrap record. */
   beginIfBootstrapped(): Promise<void>;
   /** Records a fence that comes before the member exists. */
   reportFence(fence: Fence): void;
 }
 
 /**
- * Takes a process from its open folder to a vote: it decides when the member begins, and whether it founds, joins or
+ * Takes a process from its open directory to a vote: it decides when the member begins, and whether it founds, joins or
  * gathers a cluster. Real and simulated processes both call `begin`, and then `run`.
  */
 export class MemberStart {

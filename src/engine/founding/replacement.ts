@@ -26,7 +26,7 @@ export function planReplacement(situation: Situation): Step {
   const voter = namesakes.find(({ role }) => role === "voter");
   if (bootstrapped && (own === undefined || voter === undefined)) return { type: "done" };
   if (own?.role === "voter")
-    return wait("It is a founder, but no peer with the founding record answers. If none is left, empty its folder.");
+    return wait("It is a founder, but no peer with the founding record answers. If none is left, empty its directory.");
   if (voter === undefined)
     return wait(`The cluster has no voter named ${self.name}. To add it, run: synod member add ${self.address}`);
   const reason = objection(situation, namesakes);

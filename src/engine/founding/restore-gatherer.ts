@@ -1,5 +1,5 @@
 import type { Members, Status } from "../cluster/types.ts";
-import type { RestoreNote } from "../storage/folder/restore-note.ts";
+import type { RestoreNote } from "../storage/directory/restore-note.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { isOnProbation } from "./former-peers.ts";
 import { type Answer, includesQuorum, type Report, survey } from "./founding.ts";
@@ -9,7 +9,7 @@ import { type JoinCalls, nextJoinStep, takeJoinStep } from "../membership/learne
 import { assert } from "../../base/codec/assert.ts";
 
 const ONE_STATE =
-  "Only one member may bring the state. Empty the other folders, and add their members. Or empty all folders, and restore or import with --peers.";
+  "Only one member may bring the state. Empty the other directories, and add their members. Or empty all directories, and restore or import with --peers.";
 
 export interface GathererParts extends Pace {
   readonly note: RestoreNote;
@@ -173,11 +173,11 @@ export class Gatherer {
     if (report.fence !== null) return `${name} is fenced, and may hold data.`;
     if (report.cluster === record.cluster) return null;
     if (report.cluster !== null)
-      return `${name} belongs to another cluster, ${report.cluster}. Empty the folders of the cluster that you give up.`;
+      return `${name} belongs to another cluster, ${report.cluster}. Empty the directories of the cluster that you give up.`;
     if ((report.restoring ?? note.source) !== note.source)
       return `${name} expects another backup, revision or list of peers. Restore the same one everywhere, from an archive with --revision.`;
     if (isOpen(report) && !isOpen(this.#parts.own()))
-      return `${name} has no access rules. Copy access.json to its key folder.`;
+      return `${name} has no access rules. Copy access.json to its key directory.`;
     return null;
   }
 
@@ -185,7 +185,7 @@ export class Gatherer {
   async #advance({ name, address, report }: Answer, { members, configuration }: Members): Promise<string | null> {
     assert(!this.holds, "a member that is held gives its state to nobody");
     const step = nextJoinStep({ id: report.id, name, address, bootstrapped: report.cluster !== null }, members);
-    if (step.type === "wasRemoved") return `${name} was removed. Empty its folder.`;
+    if (step.type === "wasRemoved") return `${name} was removed. Empty its directory.`;
     if (step.type === "catchUp") return `${name} is catching up.`;
     await takeJoinStep(this.#parts.membership, step, { plannedFrom: configuration });
     return null;

@@ -3,7 +3,7 @@ import type { MemberId } from "../../paxos/ids.ts";
 import type { Limits, PaxosEvent, ProposalFailure, Timings } from "../../paxos/interface.ts";
 import type { Result } from "../state-machine.ts";
 import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
-import type { Fence } from "../storage/folder/fence-file.ts";
+import type { Fence } from "../storage/directory/fence-file.ts";
 import type { BootstrapRecord, Storage } from "../storage/interface.ts";
 import type { Applier } from "./apply/applier.ts";
 import type { MemoryPlan } from "./memory-plan.ts";
@@ -38,9 +38,9 @@ export interface MemberObserver<R extends Result = Result> {
   diskStalled?(stalled: boolean): void;
   /** The state has reached some member's memory quota, or all members have room again. Only the leader reports it. */
   memorySpace?(full: boolean): void;
-  /** The member has reread its whole data folder, and found no damage. */
+  /** The member has reread its whole data directory, and found no damage. */
   scrubbed?(): void;
-  /** The data folder is damaged. `repaired` follows once the member has rewritten it. */
+  /** The data directory is damaged. `repaired` follows once the member has rewritten it. */
   damaged?(error: Error): void;
   repaired?(): void;
   /** A peer answered a ping. */

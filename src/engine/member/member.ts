@@ -12,7 +12,7 @@ import type { SnapshotHandle } from "../../paxos/records.ts";
 import type { Result } from "../state-machine.ts";
 import type { Fork } from "../state/commands.ts";
 import type { ReplicatedState, ResultOf } from "../state/replicated-state.ts";
-import { type Fence, fenceOf } from "../storage/folder/fence-file.ts";
+import { type Fence, fenceOf } from "../storage/directory/fence-file.ts";
 import type { Applier } from "./apply/applier.ts";
 import { restoreState } from "./apply/restore-state.ts";
 import { HeldMessages } from "./peers/held-messages.ts";

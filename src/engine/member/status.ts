@@ -2,7 +2,7 @@ import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
 import type { Health } from "../cluster/types.ts";
-import { type Fence, fenceError, isDisposable } from "../storage/folder/fence-file.ts";
+import { type Fence, fenceError, isDisposable } from "../storage/directory/fence-file.ts";
 
 interface Consequences {
   /** Whether the core may vote and lead. It has its own rules besides: a leader with a stalled disk steps down. */

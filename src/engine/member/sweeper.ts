@@ -12,7 +12,7 @@ const REPORT_MS = 1_000;
  * until the save. The last one allows for late ticks and for the syncs.
  */
 export const PROGRESS_SAVED_MS = (1 + TICKS_PER_SAVE.value + 1) * REPORT_MS;
-/** Even in an idle cluster, the peers' disks prove that a copy of a folder is out of date once it is this old. */
+/** Even in an idle cluster, the peers' disks prove that a copy of a directory is out of date once it is this old. */
 export const IDLE_PROGRESS_SAVED_MS = PROBE_MS + (1 + TICKS_PER_IDLE_SAVE + 1) * REPORT_MS;
 
 /** Runs the periodic work of a member's components. */

@@ -4,7 +4,7 @@ import { MemberClient } from "../calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Configuration, MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
-import { type Fence, keptForkError } from "../storage/folder/fence-file.ts";
+import { type Fence, keptForkError } from "../storage/directory/fence-file.ts";
 import { includesQuorum } from "../founding/founding.ts";
 
 /** Longer than the member's own timeout for asking its leader. */
@@ -71,7 +71,7 @@ async function requireOtherCopies({ self, knownMembers, askMembers }: ResetDeps)
   throw new SynodError(
     "SYNOD_ERR_MEMBER_NEEDED",
     "This member finds no quorum that serves without it, so it may hold the last copy of acknowledged writes. Nothing was deleted. " +
-      "Start the other members, or salvage this folder with `synod recover`. To delete the data anyway, use --force.",
+      "Start the other members, or salvage this directory with `synod recover`. To delete the data anyway, use --force.",
   );
 }
 

@@ -3,7 +3,7 @@ import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { type CommandRules, FIRST_ENGINE_CODE } from "../state-machine.ts";
 
-/** A member whose history differs. Its folder may hold the last copy of acknowledged writes. */
+/** A member whose history differs. Its directory may hold the last copy of acknowledged writes. */
 export interface Fork {
   readonly id: string;
   readonly name: string;

@@ -1,9 +1,9 @@
 import type { Configuration } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
-import type { Origin } from "./folder/origin.ts";
+import type { Origin } from "./directory/origin.ts";
 
-/** The member that owns a data folder. Written once, when the folder is created (rule 13, lost disk, new member). */
+/** The member that owns a data directory. Written once, when the directory is created (rule 13, lost disk, new member). */
 export interface Identity {
   readonly name: string;
   readonly id: MemberId;
@@ -22,8 +22,8 @@ export interface BootstrapRecord {
   readonly configurationSlot: Slot;
 }
 
-/** A data folder that this process has locked. If its member is fenced, the log and the state are not used. */
-export interface MemberFolder {
+/** A data directory that this process has locked. If its member is fenced, the log and the state are not used. */
+export interface MemberDirectory {
   readonly identity: Identity;
   /** Null until the member belongs to a cluster. */
   readonly bootstrap: BootstrapRecord | null;
@@ -35,27 +35,27 @@ export interface MemberFolder {
   saveBootstrap(bootstrap: BootstrapRecord): Promise<void>;
 
   /**
-   * The folder may hold a state of this version or an older one. Releases that do not know the version refuse the
-   * folder with `SYNOD_ERR_VERSION`.
+   * The directory may hold a state of this version or an older one. Releases that do not know the version refuse the
+   * directory with `SYNOD_ERR_VERSION`.
    */
   readonly stateVersion: number;
 
   /**
-   * Raises `stateVersion`; resolves when that is durable. Must be called before the folder holds any data in that
+   * Raises `stateVersion`; resolves when that is durable. Must be called before the directory holds any data in that
    * version: an older release would misread it, and lose acknowledged writes (rule 25a, rolling updates). Does nothing
-   * if the folder has this version or a later one.
+   * if the directory has this version or a later one.
    */
   allowVersion(version: number): Promise<void>;
 
   stats(): StorageStats;
 
-  /** Writes all queued records, closes every file and unlocks the folder. */
+  /** Writes all queued records, closes every file and unlocks the directory. */
   close(): Promise<void>;
 }
 
 /** The durable state of one member: its log and its newest snapshot. */
-export interface Storage extends MemberFolder {
-  /** The state that the folder had when it was opened. Its chosen entries stay on disk, for `readValues`. */
+export interface Storage extends MemberDirectory {
+  /** The state that the directory had when it was opened. Its chosen entries stay on disk, for `readValues`. */
   readonly recovered: RecoveredState;
 
   /** Removes the entries from `recovered`. They would otherwise stay in memory. */
@@ -139,7 +139,7 @@ export interface StorageStats {
   readonly logBytes: number;
   readonly segments: number;
   /**
-   * Number of records made durable since the folder was created. It never decreases. Peers compare it with the last
+   * Number of records made durable since the directory was created. It never decreases. Peers compare it with the last
    * value they saw, to detect a copied or restored volume (rule 13, lost disk, new member).
    */
   readonly records: number;
@@ -178,28 +178,28 @@ export interface StorageListener {
 
 /** The disk as the storage sees it. `disk/file-system.ts` is the real one; tests and the simulator use their own. */
 export interface FileSystem {
-  /** Creates a folder and its missing parents, durably. */
-  makeFolder(path: string): Promise<void>;
-  /** The names in a folder, in any order. */
+  /** Creates a directory and its missing parents, durably. */
+  makeDirectory(path: string): Promise<void>;
+  /** The names in a directory, in any order. */
   list(path: string): Promise<string[]>;
   /** Null when the file does not exist. */
   readFile(path: string): Promise<Uint8Array | null>;
   /** `create` fails when the file exists; the others fail when it does not. */
   open(path: string, mode: OpenMode): Promise<FileHandle>;
   /**
-   * Renames a file or a folder. A file replaces one that exists at `to`. The rename is durable once both parent folders
-   * are synced.
+   * Renames a file or a directory. A file replaces one that exists at `to`. The rename is durable once both parent
+   * directories are synced.
    */
   rename(from: string, to: string): Promise<void>;
   /** Does nothing when the file does not exist. A file that is open stays readable. */
   remove(path: string): Promise<void>;
-  /** Runs fsync on a folder, which makes the creation, renaming and removal of files in it durable. */
-  syncFolder(path: string): Promise<void>;
+  /** Runs fsync on a directory, which makes the creation, renaming and removal of files in it durable. */
+  syncDirectory(path: string): Promise<void>;
   /** A writer for one log. The log closes it. */
   durableWriter(): DurableWriter;
   /**
-   * Takes a lock that is released when the process exits. Throws `SYNOD_ERR_FOLDER_LOCKED` when another process holds
-   * it.
+   * Takes a lock that is released when the process exits. Throws `SYNOD_ERR_DIRECTORY_LOCKED` when another process
+   * holds it.
    */
   lock(path: string): Promise<() => Promise<void>>;
 }

@@ -1,8 +1,8 @@
 import { bound } from "../../base/codec/bound.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import { corrupt } from "./errors.ts";
-import { join, LOG_FOLDER, segmentName, SNAPSHOT_FOLDER, snapshotName } from "./folder/folder-layout.ts";
-import { unseal } from "./folder/sealed-document.ts";
+import { join, LOG_DIRECTORY, segmentName, SNAPSHOT_DIRECTORY, snapshotName } from "./directory/directory-layout.ts";
+import { unseal } from "./directory/sealed-document.ts";
 import type { FileHandle, FileSystem } from "./interface.ts";
 import { readBatch } from "./log/batch-codec.ts";
 import type { LogWriter } from "./log/log-writer.ts";
@@ -15,11 +15,11 @@ import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
 /** Checking this much takes a few milliseconds at most (rule 26, bounded work). */
 const STEP_BYTES = bound("scrubStepBytes", 512 * 1024, 4096);
 
-export interface ScrubbedFolder {
+export interface ScrubbedDirectory {
   readonly fileSystem: FileSystem;
-  readonly folder: string;
+  readonly directory: string;
   readonly memberId: MemberId;
-  /** The names of the small documents that the folder must have. */
+  /** The names of the small documents that the directory must have. */
   readonly documents: readonly string[];
   readonly log: LogWriter;
   readonly segments: SegmentList;
@@ -27,14 +27,14 @@ export interface ScrubbedFolder {
 }
 
 /** All steps of a scrub read into the same memory. */
-type Scrub = ScrubbedFolder & { readonly memory: Uint8Array };
+type Scrub = ScrubbedDirectory & { readonly memory: Uint8Array };
 type Steps = AsyncGenerator<number, void>;
 
 /** See `Storage.scrub`. Each step opens its file by name, so it notices a deletion and keeps nothing open. */
-export async function* scrubFolder(scrubbed: ScrubbedFolder): Steps {
+export async function* scrubDirectory(scrubbed: ScrubbedDirectory): Steps {
   const scrub = { ...scrubbed, memory: new Uint8Array(STEP_BYTES.value + 2 * CHUNK_BYTES) };
-  const { folder, log, segments } = scrub;
-  for (const path of scrub.documents.map((name) => join(folder, name)))
+  const { directory, log, segments } = scrub;
+  for (const path of scrub.documents.map((name) => join(directory, name)))
     await readDirect(scrub, path, async (file) => unseal(path, await file.read(0, await file.size())));
   for (const entry of segments.all.toReversed()) yield* asLongAs(() => segments.keeps(entry), batches(scrub, entry));
   const { newest } = scrub.snapshots;
@@ -56,7 +56,7 @@ async function* asLongAs(isUnchanged: () => boolean, steps: Steps): Steps {
 }
 
 async function* batches(scrub: Scrub, { segment, index: { end } }: SegmentEntry): Steps {
-  const path = join(join(scrub.folder, LOG_FOLDER), segmentName(segment));
+  const path = join(join(scrub.directory, LOG_DIRECTORY), segmentName(segment));
   for (let offset = 0, most = STEP_BYTES.value; offset < end;) {
     const start = offset;
     const length = Math.min(most, end - start);
@@ -74,7 +74,7 @@ async function* batches(scrub: Scrub, { segment, index: { end } }: SegmentEntry)
 }
 
 async function* chunks(scrub: Scrub, slot: number): Steps {
-  const path = join(join(scrub.folder, SNAPSHOT_FOLDER), snapshotName(slot));
+  const path = join(join(scrub.directory, SNAPSHOT_DIRECTORY), snapshotName(slot));
   const shape = await readDirect(scrub, path, (file) => readSnapshotHeader(path, file));
   if (shape.header.handle.slot !== slot) throw corrupt(path, 0, "this is the snapshot of another slot");
   const count = Math.ceil(shape.header.size / CHUNK_BYTES);
@@ -87,7 +87,7 @@ async function* chunks(scrub: Scrub, slot: number): Steps {
 }
 
 async function* zeros(scrub: Scrub, range: BlankRange): Steps {
-  const path = join(join(scrub.folder, LOG_FOLDER), range.name);
+  const path = join(join(scrub.directory, LOG_DIRECTORY), range.name);
   for (let at = range.from; at < range.to; at += STEP_BYTES.value) {
     const bytes = await readPart(scrub, path, at, Math.min(STEP_BYTES.value, range.to - at));
     // The log may have grown during the read.

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { badRequest } from "../../base/input/checks.ts";
 import type { Given } from "./given.ts";
 
-/** Our image for etcd has this folder, and Compose files for Bitnami's image mount their volume on it. */
+/** Our image for etcd has this directory, and Compose files for Bitnami's image mount their volume on it. */
 const VOLUME = "/bitnami/etcd";
 const CONFIG_FILE = "/opt/bitnami/etcd/conf/etcd.yaml";
 const YES = /^(1|yes|true)$/i;

@@ -6,7 +6,7 @@ import { MAX_MEMBERS } from "../../base/limits.ts";
 import type { NodeOptions } from "../process/start-node.ts";
 import { DEFAULT_PEER_URL } from "../defaults.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
-import { BOOTSTRAP_FILE, join } from "../../engine/storage/folder/folder-layout.ts";
+import { BOOTSTRAP_FILE, join } from "../../engine/storage/directory/directory-layout.ts";
 import type { Given } from "./given.ts";
 import { dialAddress } from "./urls.ts";
 

@@ -5,21 +5,21 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { RecoveryParts } from "../process/recover-once.ts";
-import { recoverFolder, type RecoveryPlan } from "../../backup/restore/recover.ts";
+import { recoverDirectory, type RecoveryPlan } from "../../backup/restore/recover.ts";
 import { risksOf } from "../../backup/restore/risks.ts";
 
-/** Recovers the folder as `synod recover` does, while its member starts. */
-export async function forceNewCluster({ fileSystem, folder, self, fetch, log }: RecoveryParts): Promise<void> {
+/** Recovers the directory as `synod recover` does, while its member starts. */
+export async function forceNewCluster({ fileSystem, directory, self, fetch, log }: RecoveryParts): Promise<void> {
   const confirm = async (plan: RecoveryPlan): Promise<boolean> => {
     await requireOthersStopped(plan, fetch);
     log.warn(
       { ...plan, missing: plan.missing.length, risks: risksOf(plan) },
-      "--force-new-cluster: writes that this folder lacks are lost. Each lease begins its TTL again.",
+      "--force-new-cluster: writes that this directory lacks are lost. Each lease begins its TTL again.",
     );
     return true;
   };
   try {
-    const recovered = await recoverFolder({ fileSystem, folder, address: self.address, drawClusterId, confirm });
+    const recovered = await recoverDirectory({ fileSystem, directory, address: self.address, drawClusterId, confirm });
     log.warn(recovered, "This member is now a new cluster of one. Remove --force-new-cluster.");
   } catch (error) {
     if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_NOT_BOOTSTRAPPED") throw error;

@@ -1,7 +1,7 @@
 import type { NodeOptions } from "../process/start-node.ts";
 import { clientOptions } from "./client-options.ts";
 import { clusterOptions } from "./cluster-options.ts";
-import { dataFolder, keptName } from "./data-folder.ts";
+import { dataDir, keptName } from "./data-directory.ts";
 import { defined, type Given } from "./given.ts";
 import { peerOptions } from "./peer-options.ts";
 import { timeOptions } from "./time-options.ts";
@@ -14,7 +14,7 @@ import { openSync } from "node:fs";
 /** Turns etcd's options into those of a member. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export function nodeOptions(given: Given): NodeOptions {
   const givenName = given.text("name") ?? "default";
-  const data = dataFolder(given, givenName);
+  const data = dataDir(given, givenName);
   const name = keptName(given, givenName, data);
   return {
     asEtcd: true,

@@ -45,7 +45,7 @@ async function claimReservation(roster: Roster, listed: Listed, newcomer: Newcom
       throw new Error(`The process at ${newcomer.address} is a member already.`);
     if (roster.wasRemoved(newcomer.id))
       throw new Error(
-        `The process at ${newcomer.address} was removed from this cluster. Restart it with an empty folder.`,
+        `The process at ${newcomer.address} was removed from this cluster. Restart it with an empty directory.`,
       );
     return withEntry(entries, { ...entry, memberId: newcomer.id });
   });
@@ -62,7 +62,7 @@ async function findNewcomer(parts: AdmissionParts, { peerUrls, memberId }: Liste
   // Any other process may be about to found a cluster of its own.
   const onlyJoins = founding !== undefined && (founding.existing || founding.calledBy !== undefined);
   if (typeof id !== "string" || !isMemberId(id) || cluster !== null || fence !== null || !onlyJoins)
-    throw new Error(`The process at ${address} needs an empty folder and --initial-cluster-state=existing.`);
+    throw new Error(`The process at ${address} needs an empty directory and --initial-cluster-state=existing.`);
   // An old reservation may name an address that another cluster uses now.
   const others = parsePeers(founding.peers).filter((peer) => peer.name !== name);
   if (memberId === null && others.length > 0 && !(await includesMember(parts, others)))

@@ -15,7 +15,7 @@ export interface ListenerOptions {
 
 export interface Listener {
   readonly address: ListenAddress;
-  /** `optional` serves plain clients too. With `ifConfigured`, the member's certificates and its key folder decide. */
+  /** `optional` serves plain clients too. With `ifConfigured`, the member's certificates and its key directory decide. */
   readonly tls: "never" | "always" | "optional" | "ifConfigured";
   readonly serves: "all" | "grpc" | "http" | "metrics";
 }

@@ -4,19 +4,19 @@ import type { Logger } from "pino";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { shellWord } from "../../base/text/printable.ts";
-import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/folder/folder-layout.ts";
+import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/directory/directory-layout.ts";
 
-/** Where the import goes. A folder beside etcd's could be outside of the container's volume. */
+/** Where the import goes. A directory beside etcd's could be outside of the container's volume. */
 const IMPORTED = "synod";
 const LOG_OR_SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)/;
 
-/** Whether this is etcd's data folder, its subfolder `member`, the folder of its log, or the remains of one. */
-export function hasEtcdData(folder: string): boolean {
-  const member = list(join(folder, "member"));
+/** Whether this is etcd's data directory, its subdirectory `member`, the directory of its log, or the remains of one. */
+export function hasEtcdData(directory: string): boolean {
+  const member = list(join(directory, "member"));
   // etcd lets only its own user look inside.
-  if (member === null) return list(folder)?.includes("member") === true;
-  const has = (subfolder: string, pattern: RegExp): boolean =>
-    list(join(folder, subfolder))?.some((name) => pattern.test(name)) === true;
+  if (member === null) return list(directory)?.includes("member") === true;
+  const has = (subdirectory: string, pattern: RegExp): boolean =>
+    list(join(directory, subdirectory))?.some((name) => pattern.test(name)) === true;
   return (
     has("member", /^(wal|wal\.tmp|snap)$/) ||
     has("snap", /^db$/) ||
@@ -25,10 +25,10 @@ export function hasEtcdData(folder: string): boolean {
   );
 }
 
-/** Null if the folder may exist, but cannot be read. */
-function list(folder: string): string[] | null {
+/** Null if the directory may exist, but cannot be read. */
+function list(directory: string): string[] | null {
   try {
-    return readdirSync(folder);
+    return readdirSync(directory);
   } catch (error) {
     return ["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "") ? [] : null;
   }
@@ -43,7 +43,7 @@ export interface Successor {
   readonly endpoint?: string | undefined;
 }
 
-/** Throws `SYNOD_ERR_ETCD_DATA`. A new, empty cluster in that folder would look like the loss of all keys. */
+/** Throws `SYNOD_ERR_ETCD_DATA`. A new, empty cluster in that directory would look like the loss of all keys. */
 export function refuseEtcdData({ data, name = "default", address }: Successor): void {
   if (hasEtcdData(data)) throw etcdDataError(data, { data, name, address });
 }
@@ -54,7 +54,7 @@ export function etcdDataError(found: string, successor: Successor): SynodError {
     return new SynodError(
       "SYNOD_ERR_ETCD_DATA",
       `${found} has data of both synod and etcd. Nothing was changed. etcd cannot read synod's data, so it has other keys. ` +
-        `To go on with synod's keys, move etcd's files (usually ${join(found, "member")}) out of this folder.`,
+        `To go on with synod's keys, move etcd's files (usually ${join(found, "member")}) out of this directory.`,
     );
   const target = shellWord(join(data, IMPORTED));
   return new SynodError(
@@ -64,33 +64,36 @@ Unless you have one, start etcd again, stop its clients, and run this with your 
   etcdctl --endpoints ${shellWord(endpoint)} snapshot save etcd.db
 Stop all members of etcd. On one machine, run:
   synod import --from-etcd etcd.db --data ${target} --name ${shellWord(name)} --address ${shellWord(address)}
-Start synod etcd there with etcd's options, but with this data folder:
+Start synod etcd there with etcd's options, but with this data directory:
   --data-dir ${target}
-Add each other member with etcdctl member add. Replace its options with the printed ones, and give it an empty folder.
+Add each other member with etcdctl member add. Replace its options with the printed ones, and give it an empty directory.
 Or import on each machine, with --peers and the value of --initial-cluster in place of --address. Then they join by themselves.`,
   );
 }
 
-export function hasSynodData(folder: string): boolean {
-  return existsSync(join(folder, IDENTITY_FILE));
+export function hasSynodData(directory: string): boolean {
+  return existsSync(join(directory, IDENTITY_FILE));
 }
 
-/** Throws `SYNOD_ERR_BAD_REQUEST`. The guides put data into subfolders. A start above one would found an empty cluster. */
-export function refuseFolderAboveData(data: string, flag: string): void {
+/**
+ * Throws `SYNOD_ERR_BAD_REQUEST`. The guides put data into subdirectories. A start above one would found an empty
+ * cluster.
+ */
+export function refuseDirectoryAboveData(data: string, flag: string): void {
   const name = [IMPORTED, "member"].find((one) => hasSynodData(join(data, one)));
   if (name === undefined || hasSynodData(data)) return;
   const lines = [
-    `synod's data is in ${join(data, name)}, not in ${data}. Nothing was changed. Start with this data folder:`,
+    `synod's data is in ${join(data, name)}, not in ${data}. Nothing was changed. Start with this data directory:`,
     `  ${flag} ${shellWord(join(data, name))}`,
   ];
   if (name === IMPORTED)
-    lines.push("If etcd has served clients since the import, move that folder away, and import a new snapshot.");
+    lines.push("If etcd has served clients since the import, move that directory away, and import a new snapshot.");
   throw new SynodError("SYNOD_ERR_BAD_REQUEST", lines.join("\n"));
 }
 
 /**
  * After a rollback of the image, etcd would skip synod's files, and serve an empty store without passwords. It stops
- * instead if a file has the name of its subfolder.
+ * instead if a file has the name of its subdirectory.
  */
 export async function keepEtcdOut(fileSystem: FileSystem, data: string, log: Logger): Promise<void> {
   const text = "etcd cannot read synod's data, so this file stops it. To go back to etcd, restore a snapshot.\n";
@@ -99,6 +102,7 @@ export async function keepEtcdOut(fileSystem: FileSystem, data: string, log: Log
     .then((file) => file.write(Buffer.from(text), 0).finally(() => file.close()))
     .catch((error: NodeJS.ErrnoException) => {
       // A member must start on a full disk too.
-      if (error.code !== "EEXIST") log.warn({ err: error }, "cannot write the file that keeps etcd out of this folder");
+      if (error.code !== "EEXIST")
+        log.warn({ err: error }, "cannot write the file that keeps etcd out of this directory");
     });
 }

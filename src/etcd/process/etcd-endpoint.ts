@@ -61,7 +61,7 @@ export class EtcdEndpoint {
     });
   }
 
-  /** `data` is the member's folder. Throws `SYNOD_ERR_BAD_REQUEST` if a file or an address cannot be used. */
+  /** `data` is the member's directory. Throws `SYNOD_ERR_BAD_REQUEST` if a file or an address cannot be used. */
   async listen(data: string): Promise<void> {
     const { fileSystem, log } = this.#parts;
     await this.#tls.load({ ...this.#options, data, fileSystem }, ({ message }) => log.warn(message));

@@ -3,7 +3,7 @@ import { Roster } from "../members/roster.ts";
 import { RosterKeeper } from "./roster-keeper.ts";
 import { followPeerPort, peerPortOptions } from "./peer-port.ts";
 import type { EtcdEndpoint } from "./etcd-endpoint.ts";
-import { keepEtcdOut, refuseEtcdData, refuseFolderAboveData } from "./etcd-data.ts";
+import { keepEtcdOut, refuseEtcdData, refuseDirectoryAboveData } from "./etcd-data.ts";
 import { ownEntry } from "../../engine/founding/peer-list.ts";
 import { recoverOnce, rememberFlag } from "./recover-once.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
@@ -11,7 +11,7 @@ import type { MemberOptions } from "../../server/process/options.ts";
 import type { AttachedPlugin, Plugin, PluginHost } from "../../server/process/plugin.ts";
 import { listenersOf } from "../port/listeners.ts";
 import { type EtcdPluginOptions, type EtcdSettings, readEtcdSettings } from "./settings.ts";
-import { saveSocketFolder } from "./socket-folder.ts";
+import { saveSocketDirectory } from "./socket-directory.ts";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
 
@@ -29,7 +29,7 @@ export interface EtcdPlugin extends Plugin<StoreService> {
 export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
   const { asEtcd = false, unixPeers = false, name, data, forceNewCluster, clusterToken, ignoredPeers } = options;
   refuseEtcdData(options);
-  refuseFolderAboveData(data, "--data");
+  refuseDirectoryAboveData(data, "--data");
   const etcdSettings = await readEtcdSettings(options);
   const { peerTls, warnings } = etcdSettings;
   const removed = Promise.withResolvers<void>();
@@ -39,12 +39,12 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
     addresses: listenersOf(options).map(({ address }) => address),
     founding: { onlyFounds: asEtcd, clusterToken, ignoredPeers },
     peerTls,
-    async beforeFolderOpens({ settings, ...parts }) {
+    async beforeDirectoryOpens({ settings, ...parts }) {
       if (forceNewCluster === undefined) return;
-      await recoverOnce(forceNewCluster, { ...parts, folder: data, self: ownEntry(settings.peers ?? [], name) });
+      await recoverOnce(forceNewCluster, { ...parts, directory: data, self: ownEntry(settings.peers ?? [], name) });
     },
-    async afterFolderOpens({ fileSystem, log }) {
-      if (unixPeers) await saveSocketFolder(fileSystem, data);
+    async afterDirectoryOpens({ fileSystem, log }) {
+      if (unixPeers) await saveSocketDirectory(fileSystem, data);
       if (!asEtcd) return;
       await keepEtcdOut(fileSystem, data, log);
       await rememberFlag(fileSystem, data, forceNewCluster !== undefined);

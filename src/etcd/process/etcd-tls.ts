@@ -34,13 +34,13 @@ export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
   readonly etcdAllowedHostnames?: string;
 }
 
-interface DataFolder {
+interface DataDir {
   readonly data: string;
   readonly fileSystem: FileSystem;
 }
 
 /** Returns warnings. Throws `SYNOD_ERR_BAD_REQUEST`. */
-export async function checkEtcdTls(options: EtcdTlsOptions & { readonly keyFolder?: string }): Promise<string[]> {
+export async function checkEtcdTls(options: EtcdTlsOptions & { readonly keyDir?: string }): Promise<string[]> {
   const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdAutoTls: isAuto = false } = options;
   const listeners = listenersOf(options);
   const files = givenFiles(options);
@@ -51,7 +51,7 @@ export async function checkEtcdTls(options: EtcdTlsOptions & { readonly keyFolde
   tlsPolicy(options);
   if (files !== null) await readTlsFiles(files, null);
   else if ((cert ?? key ?? (isAuto ? undefined : ca)) !== undefined) throw badRequest(`TLS needs both ${pair}.`);
-  else if (needsTls !== undefined && !isAuto && options.keyFolder === undefined) throw lacksCertificate(needsTls, pair);
+  else if (needsTls !== undefined && !isAuto && options.keyDir === undefined) throw lacksCertificate(needsTls, pair);
   if (checksClients && ca === undefined && listeners.some(({ tls }) => tls !== "never"))
     throw badRequest(`Client certificates can be checked only with a trusted CA: give ${prefix}trusted-ca-file.`);
   if (files === null && !isAuto && !checksClients) return [];
@@ -60,19 +60,19 @@ export async function checkEtcdTls(options: EtcdTlsOptions & { readonly keyFolde
     .map(({ address }) => `Clients of ${nameOf(address)} need neither TLS nor a certificate, as its URL says.`);
 }
 
-/** The certificates of the etcd port: its own, or those of the key folder. */
+/** The certificates of the etcd port: its own, or those of the key directory. */
 export class EtcdTls {
-  readonly #keyFolder: SecurityFiles;
+  readonly #keyDir: SecurityFiles;
   /** The last valid contents of the port's own files. */
   #own: TlsMaterial | null = null;
   #stopReloading = (): void => {};
 
-  constructor(keyFolder: SecurityFiles) {
-    this.#keyFolder = keyFolder;
+  constructor(keyDir: SecurityFiles) {
+    this.#keyDir = keyDir;
   }
 
   /** Reads the port's own files, now and whenever they change. Throws `SYNOD_ERR_BAD_REQUEST`. */
-  async load(options: EtcdTlsOptions & DataFolder, onProblem: (error: Error) => void): Promise<void> {
+  async load(options: EtcdTlsOptions & DataDir, onProblem: (error: Error) => void): Promise<void> {
     const files = givenFiles(options) ?? (options.etcdAutoTls === true ? await automaticFiles(options) : null);
     if (files === null) return;
     const read = async (): Promise<TlsMaterial> => (this.#own = await readTlsFiles(files, this.#own));
@@ -82,11 +82,11 @@ export class EtcdTls {
 
   /** Null means no TLS. `closed` means that a certificate is needed, but missing. */
   of({ tls: mode }: Listener): TlsMaterial | "closed" | null {
-    const { tls: shared, ca, lacksTls } = this.#keyFolder;
+    const { tls: shared, ca, lacksTls } = this.#keyDir;
     const tls = this.#own ?? shared;
     if (mode === "never") return null;
     if (mode !== "ifConfigured" || this.#own?.ca !== undefined) return tls ?? "closed";
-    // A certificate of the port's own must not turn off the client certificates that the key folder asks for.
+    // A certificate of the port's own must not turn off the client certificates that the key directory asks for.
     if (lacksTls) return "closed";
     return tls === null ? null : { ...tls, ca: ca ?? undefined };
   }
@@ -112,11 +112,11 @@ function givenFiles(options: EtcdTlsOptions): TlsFiles | null {
   return cert === undefined || key === undefined ? null : { cert, key, ca, crl };
 }
 
-async function automaticFiles(options: EtcdTlsOptions & DataFolder): Promise<TlsFiles> {
+async function automaticFiles(options: EtcdTlsOptions & DataDir): Promise<TlsFiles> {
   const hosts = listenersOf(options).flatMap(({ address }) => ("host" in address ? address.host : []));
   const names = [...new Set(["localhost", "127.0.0.1", ...hosts])];
   const save = async (path: string, text: string): Promise<void> => {
-    await options.fileSystem.makeFolder(dirname(path));
+    await options.fileSystem.makeDirectory(dirname(path));
     await replaceFile(options.fileSystem, path, (file) => file.write(Buffer.from(text), 0));
   };
   const pair = await autoTls(join(options.data, "fixtures", "client"), names, save, options.selfSignedCertValidity);

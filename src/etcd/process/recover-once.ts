@@ -1,18 +1,18 @@
 import type { Logger } from "pino";
 import type { Fetch } from "../../engine/calls/http-call.ts";
-import { join } from "../../engine/storage/folder/folder-layout.ts";
-import { writeSealed } from "../../engine/storage/folder/sealed-document.ts";
+import { join } from "../../engine/storage/directory/directory-layout.ts";
+import { writeSealed } from "../../engine/storage/directory/sealed-document.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { Peer } from "../../engine/founding/peer-list.ts";
 
-/** This file exists if the last start in its folder had --force-new-cluster. */
+/** This file exists if the last start in its directory had --force-new-cluster. */
 const FLAG_FILE = "force-new-cluster.json";
 const FORGOTTEN =
   "--force-new-cluster has no effect, because the last start had it too. Remove it. To use it again, first start the member once without it.";
 
 export interface RecoveryParts {
   readonly fileSystem: FileSystem;
-  readonly folder: string;
+  readonly directory: string;
   readonly self: Peer;
   readonly fetch: Fetch;
   readonly log: Logger;
@@ -22,21 +22,21 @@ export type Recovery = (parts: RecoveryParts) => Promise<void>;
 
 /** Skips the recovery if the flag is left over from the last start. The cluster may have regrown since. */
 export async function recoverOnce(recovery: Recovery, parts: RecoveryParts): Promise<void> {
-  if (await hadFlag(parts.fileSystem, parts.folder)) parts.log.warn(FORGOTTEN);
+  if (await hadFlag(parts.fileSystem, parts.directory)) parts.log.warn(FORGOTTEN);
   else await recovery(parts);
 }
 
 /**
- * Call it under the folder's lock, before the member listens. An earlier crash then only repeats the recovery of a
+ * Call it under the directory's lock, before the member listens. An earlier crash then only repeats the recovery of a
  * cluster that nobody has seen.
  */
-export async function rememberFlag(fileSystem: FileSystem, folder: string, isSet: boolean): Promise<void> {
+export async function rememberFlag(fileSystem: FileSystem, directory: string, isSet: boolean): Promise<void> {
   // A member must also start on a full disk.
-  if (isSet === (await hadFlag(fileSystem, folder))) return;
-  const path = join(folder, FLAG_FILE);
+  if (isSet === (await hadFlag(fileSystem, directory))) return;
+  const path = join(directory, FLAG_FILE);
   await (isSet ? writeSealed(fileSystem, path, {}) : fileSystem.remove(path));
 }
 
-async function hadFlag(fileSystem: FileSystem, folder: string): Promise<boolean> {
-  return (await fileSystem.readFile(join(folder, FLAG_FILE))) !== null;
+async function hadFlag(fileSystem: FileSystem, directory: string): Promise<boolean> {
+  return (await fileSystem.readFile(join(directory, FLAG_FILE))) !== null;
 }

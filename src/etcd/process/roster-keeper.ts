@@ -128,7 +128,7 @@ export class RosterKeeper {
     const { service, log } = this.#parts;
     await service.checkUnneeded();
     // Scripts look for etcd's words.
-    log.warn("the member has been permanently removed from the cluster. Empty its folder before you add it again.");
+    log.warn("the member has been permanently removed from the cluster. Empty its directory before you add it again.");
     this.#parts.onRemoved();
   }
 

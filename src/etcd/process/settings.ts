@@ -1,4 +1,4 @@
-import { warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
+import { warningsAboutKeys } from "../../security/cluster-key/key-directory.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { checkEtcdTls } from "./etcd-tls.ts";
@@ -16,7 +16,7 @@ export interface EtcdPluginOptions extends LoginOptions, EtcdOptions, MemberRule
   readonly peerTls?: PeerTlsOptions;
   /** With `asEtcd`: the other addresses in the list of a member that has data. A second cluster may run there. */
   readonly ignoredPeers?: readonly string[];
-  /** With `asEtcd`: turns the folder into a new cluster of one, unless the last start had this option too. */
+  /** With `asEtcd`: turns the directory into a new cluster of one, unless the last start had this option too. */
   readonly forceNewCluster?: Recovery | undefined;
   /** With `asEtcd`: the URLs that this member publishes for its peers at its first start. */
   readonly peerUrls?: readonly string[];
@@ -33,7 +33,7 @@ export interface EtcdSettings {
 
 /** Throws `SYNOD_ERR_BAD_REQUEST`. */
 export async function readEtcdSettings(
-  options: EtcdPluginOptions & { readonly keyFolder?: string },
+  options: EtcdPluginOptions & { readonly keyDir?: string },
 ): Promise<EtcdSettings> {
   checkEtcdOptions(options);
   const peerTls = options.peerTls === undefined ? null : await PeerTls.read(options.peerTls, tlsPolicy(options));

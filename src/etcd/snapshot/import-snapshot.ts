@@ -2,13 +2,13 @@ import { basename, dirname, resolve } from "node:path";
 import { rm } from "node:fs/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type EtcdSnapshot, readSnapshotFile } from "./read-snapshot.ts";
-import { requireFreeFolder } from "../../backup/restore/empty-folder.ts";
+import { requireFreeDirectory } from "../../backup/restore/empty-directory.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import { requireDurableFolders } from "../../base/system/platform.ts";
+import { requireDurableDirectories } from "../../base/system/platform.ts";
 import { writeParts, writing } from "../../backup/files/local-files.ts";
 import { count } from "../../base/text/printable.ts";
 import { byteCounter, type Narrator } from "../../base/text/progress.ts";
-import { type NewMember, writeDataFolder } from "../../backup/restore/restore-member.ts";
+import { type NewMember, writeDataDir } from "../../backup/restore/restore-member.ts";
 import { openStore } from "../../backup/archive/backup-location.ts";
 
 export interface ImportFlags extends NewMember {
@@ -18,14 +18,14 @@ export interface ImportFlags extends NewMember {
 }
 
 /**
- * Writes the data folder last, so it has either all of the import or nothing. Resolves with whether the folder now
- * holds keys that etcd's users protect.
+ * Writes the data directory last, so it has either all of the import or nothing. Resolves with whether the directory
+ * now holds keys that etcd's users protect.
  */
 export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Promise<{ hasLogins: boolean }> {
   const { progress, say } = narrator;
-  requireDurableFolders();
+  requireDurableDirectories();
   const { data } = flags;
-  const [fileSystem, folder] = [new NodeFileSystem(), resolve(data)];
+  const [fileSystem, directory] = [new NodeFileSystem(), resolve(data)];
   const snapshot = await progress("checking and reading the snapshot", (report) =>
     readSnapshotFile(flags.fromEtcd, byteCounter(report)),
   );
@@ -37,10 +37,12 @@ export async function importSnapshot(flags: ImportFlags, narrator: Narrator): Pr
     );
   describe(snapshot, narrator);
 
-  // Make the folder only once the input has proved good.
-  await writing(data, () => fileSystem.makeFolder(folder).then(() => requireFreeFolder(fileSystem, folder)));
+  // Make the directory only once the input has proved good.
+  await writing(data, () =>
+    fileSystem.makeDirectory(directory).then(() => requireFreeDirectory(fileSystem, directory)),
+  );
   const state = snapshot.keys.finish(snapshot.leases);
-  const made = await writeDataFolder(flags, { state }, progress);
+  const made = await writeDataDir(flags, { state }, progress);
   if (made === null) return { hasLogins: false };
   const { keys, leases } = state.counts;
   say(

@@ -20,7 +20,7 @@ export interface DevSessionOptions extends Omit<LocalClusterOptions, "report"> {
   readonly terminal: Terminal;
   /**
    * Options that commands such as `synod dev kill` need to find this cluster: ` --data DIR`, or empty for the default
-   * folder.
+   * directory.
    */
   readonly flags?: string;
   /** Whether to print the URL of the talk's slides instead of the live page's URL. */
@@ -52,7 +52,7 @@ export async function runDevSession(options: DevSessionOptions): Promise<void> {
     await cluster.open();
     setDefaultCredentials(cluster.credentials);
     closeManager = await serveManager(cluster);
-    screen.print([`${paint("bold", "synod")} ${cluster.list().length} nodes in ${cluster.folder}`]);
+    screen.print([`${paint("bold", "synod")} ${cluster.list().length} nodes in ${cluster.directory}`]);
     view.follow();
     await cluster.startAll();
     await stopped;

@@ -229,7 +229,7 @@ export function usageLines(
           `${paint("bold", "Use etcd's tools")} on the same keys:`,
           `  ${etcdctl} --endpoints ${at(leader.etcd)} get greeting`,
         ]),
-    `${paint("bold", "Kill the leader")}, from another terminal in this folder:`,
+    `${paint("bold", "Kill the leader")}, from another terminal in this directory:`,
     `  ${synod} dev kill leader${flags}`,
     `  ${synod} dev start${flags}`,
     `${paint("bold", "Add and remove nodes")}, while the cluster serves:`,

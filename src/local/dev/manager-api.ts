@@ -33,7 +33,7 @@ export async function serveManager(cluster: LocalCluster): Promise<() => Promise
   return () => server.close();
 }
 
-/** It names a node, because the user's shell may be in another folder, or have the endpoint of another cluster. */
+/** It names a node, because the user's shell may be in another directory, or have the endpoint of another cluster. */
 function commandFor(cluster: LocalCluster): string {
   const [node] = [...cluster.reachable(), ...cluster.list()];
   const credentials = cluster.credentials === undefined ? "" : `SYNOD_CREDENTIALS=${shellLine([cluster.credentials])} `;

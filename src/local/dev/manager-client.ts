@@ -28,17 +28,17 @@ const ACTION_MS = 45_000;
 
 /** Sends a request to the process of `synod dev`, and resolves with the body of its answer. */
 export async function callManager(
-  folder: string,
+  directory: string,
   method: Call["method"],
   path: string,
   timeoutMs = ACTION_MS,
 ): Promise<string> {
-  const { url, headers } = requestTo(readClusterFile(folder).manager, path);
+  const { url, headers } = requestTo(readClusterFile(directory).manager, path);
   const answer = await exchange({ method, url, headers, timeoutMs, fetch: fetchWith() }).catch((error: unknown) => {
     if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNREACHABLE") throw error;
     throw new SynodError(
       "SYNOD_ERR_UNREACHABLE",
-      `The local cluster in ${folder} is no longer running. Start it with \`synod dev\`.`,
+      `The local cluster in ${directory} is no longer running. Start it with \`synod dev\`.`,
     );
   });
   return requireOk(url, answer).body.toString("utf8");

@@ -16,7 +16,7 @@ const DRAIN_MS = 2_000;
 
 const checkOptions = object<ClusterOptions>({ members: optional(integerFrom(1, MAX_MEMBERS)) });
 
-/** A cluster of real member processes for one test. It has its own ports and its own temporary folder. */
+/** A cluster of real member processes for one test. It has its own ports and its own temporary directory. */
 export class Cluster implements AsyncDisposable {
   /** The names of the members: `n1`, `n2` and so on. */
   readonly members: readonly string[];

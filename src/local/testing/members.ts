@@ -14,14 +14,14 @@ const MEMBER_MAIN = join(import.meta.dirname, `member-main${extname(import.meta.
 /** A start or an election that takes this long hangs, even on a busy machine. */
 const HANGS_MS = 60_000;
 
-/** The processes of a test cluster, their folder, and the network between them. */
+/** The processes of a test cluster, their directory, and the network between them. */
 export class Members extends NodeProcesses implements Actions {
   readonly #network: Network;
 
   constructor() {
     const network = new Network();
     super({
-      folder: mkdtempSync(join(tmpdir(), "synod-test-")),
+      directory: mkdtempSync(join(tmpdir(), "synod-test-")),
       entry: [process.execPath, ...NODE_FLAGS, MEMBER_MAIN],
       proxy: (target, from, to) => network.link(target, from, to),
       readyTimeoutMs: HANGS_MS,
@@ -61,7 +61,7 @@ export class Members extends NodeProcesses implements Actions {
 
   async destroy(): Promise<void> {
     await this.shutdown(0);
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+    rmSync(this.directory, { recursive: true, force: true, maxRetries: 3 });
   }
 
   /** The running members on the side of the partition that can elect a leader. */

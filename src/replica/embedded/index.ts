@@ -14,7 +14,7 @@ export type { Member, MemberOptions };
  *   await member.client.put("greeting", "hello");
  *
  * @throws `SYNOD_ERR_BAD_REQUEST` if an option is wrong, the port is taken, or this platform cannot run a member.
- * @throws `SYNOD_ERR_FOLDER_LOCKED` if another member uses the data directory.
+ * @throws `SYNOD_ERR_DIRECTORY_LOCKED` if another member uses the data directory.
  */
 export function startMember(options: MemberOptions): Promise<Member> {
   return Member.start(join(import.meta.dirname, `thread-main${extname(import.meta.filename)}`), options);

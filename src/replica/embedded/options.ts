@@ -9,7 +9,7 @@ import { parseKeys } from "../../security/cluster-key/key.ts";
 export interface MemberOptions {
   /** This member's name in `peers`. It must stay the same across restarts. */
   readonly name: string;
-  /** A folder that survives restarts, for this member alone. It is created if missing. */
+  /** A directory that survives restarts, for this member alone. It is created if missing. */
   readonly data: string;
   /** All members with this one, as in `a=host1:7400,b=host2:7400,c=host3:7400`. Each member needs the same list. */
   readonly peers: string;

@@ -2,7 +2,7 @@
 // only that worker.
 import { parentPort, workerData } from "node:worker_threads";
 import { toErrorBody } from "../../base/errors/error-body.ts";
-import { refuseEtcdData, refuseFolderAboveData } from "../../etcd/process/etcd-data.ts";
+import { refuseEtcdData, refuseDirectoryAboveData } from "../../etcd/process/etcd-data.ts";
 import { type Host, keepRunning } from "../../server/process/keep-running.ts";
 import { startStore, type StoreOptions } from "../../server/process/start-store.ts";
 import type { Report } from "./member-thread.ts";
@@ -19,7 +19,7 @@ void run()
 async function run(): Promise<void> {
   const options = workerData as StoreOptions;
   refuseEtcdData(options);
-  refuseFolderAboveData(options.data, "data:");
+  refuseDirectoryAboveData(options.data, "data:");
   const host: Host = {
     closing: closing.signal,
     start: (again) => startStore({ ...options, ...again, logOutput: { fd: STANDARD_ERROR }, onVoteLost: fail }),

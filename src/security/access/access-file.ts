@@ -14,7 +14,7 @@ import {
 } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 
-/** The files in a key folder that secure client access. docs/how-to/security.md describes them. */
+/** The files in a key directory that secure client access. docs/how-to/security.md describes them. */
 export const ACCESS_FILE = "access.json";
 export const TLS_FILE = "tls.pem";
 export const CA_FILE = "ca.crt";

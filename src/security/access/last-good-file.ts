@@ -30,8 +30,8 @@ export class LastGoodFile<T> {
   }
 
   /** Resolves with true if `value` or `isUnusable` changed. Never rejects. */
-  async refresh(folder: string): Promise<boolean> {
-    const path = join(folder, this.#name);
+  async refresh(directory: string): Promise<boolean> {
+    const path = join(directory, this.#name);
     try {
       const text = await this.#read(path);
       const isNew = text !== this.#text;

@@ -1,4 +1,4 @@
-/** The security files that a member has loaded from its key folder. */
+/** The security files that a member has loaded from its key directory. */
 export interface SecurityStatus {
   /** `Open`: the member has no `access.json`, so it does not require clients to authenticate. */
   readonly clients: "Open" | "Accept" | "Require";

@@ -21,9 +21,9 @@ const MAX_BYTES = 1024 * 1024;
 const MAX_TLS_BYTES = 64 * 1024;
 const CURVES: readonly unknown[] = ["prime256v1", "secp384r1", "secp521r1"];
 
-/** The files in a key folder that secure client access: `access.json`, `tls.pem` and `ca.crt`. */
+/** The files in a key directory that secure client access: `access.json`, `tls.pem` and `ca.crt`. */
 export class SecurityFiles {
-  readonly #folder: string | undefined;
+  readonly #directory: string | undefined;
   readonly #secure: boolean;
   readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, (text) => {
     const file = parseAccessFile(text);
@@ -33,16 +33,16 @@ export class SecurityFiles {
   readonly #ca = new LastGoodFile(CA_FILE, MAX_BYTES, parseCa);
   readonly #listeners = new Set<() => void>();
 
-  private constructor(folder: string | undefined, secure: boolean) {
-    this.#folder = folder;
+  private constructor(directory: string | undefined, secure: boolean) {
+    this.#directory = directory;
     this.#secure = secure;
   }
 
   /**
    * If `access.json` is broken, or is missing although `secure` is set, only callers with the cluster key are admitted.
    */
-  static async read(folder: string | undefined, secure = false): Promise<SecurityFiles> {
-    const files = new SecurityFiles(folder, secure);
+  static async read(directory: string | undefined, secure = false): Promise<SecurityFiles> {
+    const files = new SecurityFiles(directory, secure);
     await files.refresh();
     return files;
   }
@@ -64,7 +64,7 @@ export class SecurityFiles {
     return this.#ca.value;
   }
 
-  /** Whether the folder asks for TLS or for client certificates, but has no good file to provide that. */
+  /** Whether the directory asks for TLS or for client certificates, but has no good file to provide that. */
   get lacksTls(): boolean {
     return this.#tls.isUnusable || this.#ca.isUnusable || (this.#ca.existed && this.tls === null);
   }
@@ -77,10 +77,10 @@ export class SecurityFiles {
 
   /** Reads the files again. */
   async refresh(): Promise<void> {
-    if (this.#folder === undefined) return;
+    if (this.#directory === undefined) return;
     // Load the rules last, because new rules may require clients to use TLS.
     for (const file of [this.#ca, this.#tls, this.#access]) {
-      if (await file.refresh(this.#folder)) for (const listener of this.#listeners) listener();
+      if (await file.refresh(this.#directory)) for (const listener of this.#listeners) listener();
     }
   }
 
@@ -93,8 +93,8 @@ export class SecurityFiles {
       tls: this.#tls.fingerprint,
       ca: this.#ca.fingerprint,
       certificateExpiresMs: this.validity?.expiresMs ?? null,
-      // Without a folder, no file is expected.
-      problems: this.#folder === undefined ? [] : problems.filter((problem) => problem !== null),
+      // Without a directory, no file is expected.
+      problems: this.#directory === undefined ? [] : problems.filter((problem) => problem !== null),
     };
   }
 

@@ -8,16 +8,16 @@ const YEAR_MS = 365 * 24 * 3_600_000;
 const DEFAULT_YEARS = 100;
 
 /**
- * A self-signed certificate for `hosts`. It stays in `folder`, because clients may trust that file. A start replaces it
- * if it has expired, or if a crash has left it incomplete.
+ * A self-signed certificate for `hosts`. It stays in `directory`, because clients may trust that file. A start replaces
+ * it if it has expired, or if a crash has left it incomplete.
  */
 export async function autoTls(
-  folder: string,
+  directory: string,
   hosts: readonly string[],
   save: (path: string, text: string) => Promise<void>,
   years = DEFAULT_YEARS,
 ): Promise<TlsFiles> {
-  const paths = { cert: join(folder, "cert.pem"), key: join(folder, "key.pem") };
+  const paths = { cert: join(directory, "cert.pem"), key: join(directory, "key.pem") };
   const stored = await readTlsFiles(paths, null).catch(() => null);
   if (certificatesIn(stored?.cert ?? "").some(({ validToDate }) => validToDate > new Date())) return paths;
   const { issueSelfSigned } = await import("./issue.ts");

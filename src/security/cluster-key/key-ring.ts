@@ -5,7 +5,7 @@ interface RingKey {
   readonly fingerprint: string;
 }
 
-/** Room for the last two reads of the key folder, each of which yields up to two keys. */
+/** Room for the last two reads of the key directory, each of which yields up to two keys. */
 const MAX_KEYS = 4;
 
 /**

@@ -21,8 +21,8 @@ export interface KeyCredentials {
 }
 
 /**
- * How a client verifies members and identifies itself. A string is a folder with the files `ca.crt` and `token`, which
- * are read again for each connection. With credentials, all endpoints use TLS, whatever their scheme.
+ * How a client verifies members and identifies itself. A string is a directory with the files `ca.crt` and `token`,
+ * which are read again for each connection. With credentials, all endpoints use TLS, whatever their scheme.
  */
 export type Credentials = string | TokenCredentials | KeyCredentials;
 
@@ -36,7 +36,7 @@ export function setDefaultCredentials(credentials: AnyCredentials | undefined): 
   processDefault = credentials;
 }
 
-/** Returns the cluster keys if given, otherwise the process-wide default, or else the folder in SYNOD_CREDENTIALS. */
+/** Returns the cluster keys if given, otherwise the process-wide default, or else the directory in SYNOD_CREDENTIALS. */
 export function defaultCredentials(keys?: KeyRing | null): AnyCredentials | undefined {
   if (keys !== undefined && keys !== null) return { keys };
   return processDefault ?? (process.env["SYNOD_CREDENTIALS"] || undefined);
@@ -47,7 +47,7 @@ export function chooseCredentials(option: Credentials | false | undefined): AnyC
   return option === false ? undefined : (option ?? defaultCredentials());
 }
 
-/** The endpoints in the `url` file of a credentials folder, if it has one. */
+/** The endpoints in the `url` file of a credentials directory, if it has one. */
 export function endpointsIn(credentials: AnyCredentials | undefined): string | undefined {
   if (typeof credentials !== "string") return undefined;
   const path = join(credentials, "url");
@@ -59,7 +59,7 @@ export async function loadCredentials(
   credentials: string | TokenCredentials,
 ): Promise<TokenCredentials & { readonly token: string | undefined }> {
   try {
-    const given = typeof credentials === "string" ? await readFolder(credentials) : credentials;
+    const given = typeof credentials === "string" ? await readDirectory(credentials) : credentials;
     // Node takes an empty `ca` as a request to trust all public CAs.
     if (given.ca === "") throw new Error("the CA is empty");
     const token = (typeof given.token === "function" ? await given.token() : given.token)?.trim();
@@ -72,7 +72,7 @@ export async function loadCredentials(
   }
 }
 
-async function readFolder(folder: string): Promise<TokenCredentials> {
-  const [ca, token] = await Promise.all(["ca.crt", "token"].map((name) => readFile(join(folder, name), "utf8")));
+async function readDirectory(directory: string): Promise<TokenCredentials> {
+  const [ca, token] = await Promise.all(["ca.crt", "token"].map((name) => readFile(join(directory, name), "utf8")));
   return { ca, token };
 }

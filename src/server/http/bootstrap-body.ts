@@ -6,7 +6,13 @@ import { MAX_REMOVED, type MemberInfo } from "../../paxos/configuration.ts";
 import type { PeerAddress } from "../../api/service.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { readAddress } from "./request-fields.ts";
-import { type Origin, readId, readOrigin, readMemberId, readMemberName } from "../../engine/storage/folder/origin.ts";
+import {
+  type Origin,
+  readId,
+  readOrigin,
+  readMemberId,
+  readMemberName,
+} from "../../engine/storage/directory/origin.ts";
 
 const member = object<MemberInfo>(
   {

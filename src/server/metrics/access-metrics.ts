@@ -27,7 +27,10 @@ export class AccessMetrics {
     for (const reason of REASONS) this.#refusals.inc({ reason }, 0);
     this.#start = gauge("synod_certificate_start_timestamp_seconds", "When the certificate became valid, or 0.");
     this.#expiry = gauge("synod_certificate_expiry_timestamp_seconds", "When the certificate expires, or 0.");
-    this.#problems = gauge("synod_security_problems", "Files in the key folder that are missing, broken or expired.");
+    this.#problems = gauge(
+      "synod_security_problems",
+      "Files in the key directory that are missing, broken or expired.",
+    );
   }
 
   servedPlain(): void {

@@ -2,7 +2,7 @@ import type { Role } from "../../paxos/interface.ts";
 import type { MemberSample, PeerSample } from "./sample.ts";
 import { PLAIN_GAUGES } from "./plain-gauges.ts";
 import { fieldRows, labelled, type Labelled, type Sampled } from "./sampled.ts";
-import { FENCE_KINDS } from "../../engine/storage/folder/fence-file.ts";
+import { FENCE_KINDS } from "../../engine/storage/directory/fence-file.ts";
 
 const ROLES: readonly Role[] = ["leader", "follower", "candidate", "learner", "removed", "fenced"];
 

@@ -36,7 +36,7 @@ export class LimitReports {
     this.#nowMs = nowMs;
   }
 
-  /** Starts reporting the counts to `metrics`. The member's folder is opened before it has metrics. */
+  /** Starts reporting the counts to `metrics`. The member's directory is opened before it has metrics. */
   attach(metrics: MemberMetrics): void {
     this.#metrics = metrics;
   }

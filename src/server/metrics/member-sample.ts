@@ -3,15 +3,15 @@ import type { MemberSample, PeerSample } from "./sample.ts";
 import { allMembers, type Configuration, quorumSize } from "../../paxos/configuration.ts";
 import type { Latency } from "../../paxos/interface.ts";
 import type { MemberProgress } from "../../paxos/followers.ts";
-import type { Fence } from "../../engine/storage/folder/fence-file.ts";
-import type { MemberFolder } from "../../engine/storage/interface.ts";
+import type { Fence } from "../../engine/storage/directory/fence-file.ts";
+import type { MemberDirectory } from "../../engine/storage/interface.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import type { Member } from "../../engine/member/member.ts";
 import { type Problem, works } from "../../engine/member/status.ts";
 
-/** `member` is null before the bootstrap, and when the folder is fenced. */
+/** `member` is null before the bootstrap, and when the directory is fenced. */
 export interface SampleSources {
-  readonly storage: MemberFolder;
+  readonly storage: MemberDirectory;
   readonly member: Member | null;
   readonly links: readonly LinkStatus[];
   readonly configuration: Configuration;

@@ -8,7 +8,7 @@ import { MEMBER_ROWS } from "./gauges.ts";
 import type { MemberSample } from "./sample.ts";
 import { sampled } from "./sampled.ts";
 
-type FolderEvent = "scrubbed" | "damaged" | "repaired";
+type DirectoryEvent = "scrubbed" | "damaged" | "repaired";
 
 export type { MemberSample } from "./sample.ts";
 
@@ -78,7 +78,7 @@ export class MemberMetrics {
   readonly #electionMessages: Counter<"type">;
   readonly #stepDowns: Counter<"reason">;
   readonly #syncFailures: Counter;
-  readonly #folderEvents: Record<FolderEvent, Counter>;
+  readonly #directoryEvents: Record<DirectoryEvent, Counter>;
   readonly #writtenRecords: Counter;
   readonly #writtenBytes: Counter;
   readonly #readBytes: Counter;
@@ -126,13 +126,13 @@ export class MemberMetrics {
       "reason",
     );
     for (const reason of STEP_DOWN_REASONS) this.#stepDowns.inc({ reason }, 0);
-    this.#folderEvents = {
+    this.#directoryEvents = {
       scrubbed: this.#counter(
         "synod_disk_scrubs_total",
         "Times that the member reread all its files and found no damage.",
       ),
-      damaged: this.#counter("synod_disk_damage_total", "Times that the running member found its data folder damaged."),
-      repaired: this.#counter("synod_disk_repairs_total", "Times that the member rewrote its data folder from memory."),
+      damaged: this.#counter("synod_disk_damage_total", "Times that the running member found a damaged file."),
+      repaired: this.#counter("synod_disk_repairs_total", "Times that the member rewrote its files from memory."),
     };
     this.#syncFailures = this.#counter(
       "synod_sync_failures_total",
@@ -212,8 +212,8 @@ export class MemberMetrics {
     this.#readBytes.inc(bytes);
   }
 
-  folderWas(event: FolderEvent): void {
-    this.#folderEvents[event].inc();
+  directoryWas(event: DirectoryEvent): void {
+    this.#directoryEvents[event].inc();
   }
 
   syncFailed(): void {

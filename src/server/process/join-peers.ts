@@ -5,15 +5,15 @@ import type { Fetch } from "../../engine/calls/http-call.ts";
 import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
-import type { FileSystem, MemberFolder } from "../../engine/storage/interface.ts";
+import type { FileSystem, MemberDirectory } from "../../engine/storage/interface.ts";
 import type { PeerCalls } from "../../engine/founding/joiner.ts";
 import type { MemberService } from "../service/member-service.ts";
-import type { Fence } from "../../engine/storage/folder/fence-file.ts";
+import type { Fence } from "../../engine/storage/directory/fence-file.ts";
 import type { Probation } from "./probation.ts";
 import type { Settings } from "./settings.ts";
 import { waitReporter } from "./wait-reporter.ts";
 import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
-import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
+import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
 import { requireMachine } from "../../engine/calls/attempt.ts";
 import { MemberStart, type StartParts } from "../../engine/founding/member-start.ts";
 
@@ -33,7 +33,7 @@ export interface JoinParts {
   readonly options: FoundingRules & { readonly data: string };
   readonly settings: Settings;
   readonly fileSystem: FileSystem;
-  readonly folder: MemberFolder;
+  readonly directory: MemberDirectory;
   readonly note: RestoreNote | null;
   readonly service: MemberService;
   readonly fetch: Fetch;
@@ -45,11 +45,11 @@ export interface JoinParts {
 
 /** Gives a `MemberStart` the real disk, network and clock. */
 export function createStart(parts: JoinParts): MemberStart {
-  const { settings, fileSystem, folder, note, service, log, signal, reportFence } = parts;
+  const { settings, fileSystem, directory, note, service, log, signal, reportFence } = parts;
   const { peers, existing } = settings;
   const { data, onlyFounds = false, clusterToken, ignoredPeers } = parts.options;
   return new MemberStart({
-    identity: folder.identity,
+    identity: directory.identity,
     peers,
     ignoredPeers,
     existing,
@@ -62,8 +62,8 @@ export function createStart(parts: JoinParts): MemberStart {
     note,
     save: (next) => saveNote(fileSystem, data, next),
     forget: () => removeNote(fileSystem, data),
-    record: () => folder.bootstrap,
-    accept: (record) => service.bootstrap(record, folder.identity.id),
+    record: () => directory.bootstrap,
+    accept: (record) => service.bootstrap(record, directory.identity.id),
     beginIfBootstrapped: () => service.beginIfBootstrapped(),
     member: () => service.member,
     membership: service.membership,

@@ -1,30 +1,30 @@
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { Cancel } from "../../base/time/clock.ts";
-import type { PinnedFolder } from "../../engine/storage/disk/pinned-folder.ts";
+import type { PinnedDirectory } from "../../engine/storage/disk/pinned-directory.ts";
 import type { Logger } from "pino";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberService } from "../service/member-service.ts";
 import { repeatFilter } from "./repeat-filter.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
-import { readKeyFolder } from "../../security/cluster-key/key-folder.ts";
+import { readKeyDir } from "../../security/cluster-key/key-directory.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import type { Gate } from "../gate/gate.ts";
 
-/** How often a member checks that its data folder is in place. */
-const FOLDER_CHECK_MS = 1_000;
+/** How often a member checks that its data directory is in place. */
+const DIRECTORY_CHECK_MS = 1_000;
 
-/** The log's file stays open when its folder goes. So writes succeed, but the next process would not find them. */
-export function monitorFolder(folder: PinnedFolder): Cancel {
+/** The log's file stays open when its directory goes. So writes succeed, but the next process would not find them. */
+export function monitorDirectory(directory: PinnedDirectory): Cancel {
   // A disk that hangs must not collect a check for each second.
   let looking = false;
   const look = async (): Promise<void> => {
     if (looking) return;
     looking = true;
     // The log itself notices a disk that fails.
-    await folder.check().catch(() => {});
+    await directory.check().catch(() => {});
     looking = false;
   };
-  return systemClock.every(FOLDER_CHECK_MS, () => void look());
+  return systemClock.every(DIRECTORY_CHECK_MS, () => void look());
 }
 
 /** A check reads only this member's own state, so a slow link or disk cannot mislead it. */
@@ -41,15 +41,15 @@ export function monitorList(service: MemberService, log: Logger, onVoteLost?: (w
   });
 }
 
-/** Picks up new keys from the key folder. */
-export function followKeys(keys: KeyRing | null, keyFolder: string | undefined, log: Logger): Cancel {
-  if (keys === null || keyFolder === undefined) return () => {};
+/** Picks up new keys from the key directory. */
+export function followKeys(keys: KeyRing | null, keyDir: string | undefined, log: Logger): Cancel {
+  if (keys === null || keyDir === undefined) return () => {};
   log.info({ keys: keys.fingerprints }, "cluster keys loaded");
   return reloadFiles(
     async () => {
-      if (keys.update(await readKeyFolder(keyFolder))) log.info({ keys: keys.fingerprints }, "cluster keys changed");
+      if (keys.update(await readKeyDir(keyDir))) log.info({ keys: keys.fingerprints }, "cluster keys changed");
     },
-    (error) => log.warn({ err: error }, "cannot read the key folder; the keys already loaded stay valid"),
+    (error) => log.warn({ err: error }, "cannot read the key directory; the keys already loaded stay valid"),
   );
 }
 
@@ -64,7 +64,7 @@ export function followAccess(gate: Gate, log: Logger, service: MemberService): (
     const files = [access, tls, ca].join("");
     if (files !== logged.files) log.info({ clients, access, tls, ca }, "security files loaded");
     for (const problem of problems) {
-      if (!logged.problems.includes(problem)) log.warn({ problem }, "a file in the key folder has a problem");
+      if (!logged.problems.includes(problem)) log.warn({ problem }, "a file in the key directory has a problem");
     }
     logged = { files, problems };
     service.memberMetrics.access.filesRead(gate.files.validity, problems.length);

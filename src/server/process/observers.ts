@@ -35,14 +35,14 @@ export function memberObserver(service: MemberService, log: Logger): Omit<Member
       else log.info("the disk has free space again");
       service.noteDiskSpace(full);
     },
-    scrubbed: () => metrics.folderWas("scrubbed"),
+    scrubbed: () => metrics.directoryWas("scrubbed"),
     damaged: ({ message }) => {
-      metrics.folderWas("damaged");
-      log.error({ reason: message }, "the data folder is damaged; this member rewrites it from memory");
+      metrics.directoryWas("damaged");
+      log.error({ reason: message }, "the data directory is damaged; this member rewrites it from memory");
     },
     repaired: () => {
-      metrics.folderWas("repaired");
-      log.warn("the data folder is repaired; replace the disk if this happens again");
+      metrics.directoryWas("repaired");
+      log.warn("the data directory is repaired; replace the disk if this happens again");
     },
     diskStalled: (stalled) => {
       if (stalled)

@@ -8,9 +8,9 @@ import type { LogOutputOptions } from "./log-output.ts";
 export interface MemberOptions {
   /** The member's name, unique in its cluster. */
   readonly name: string;
-  /** The data folder, created if missing. */
+  /** The data directory, created if missing. */
   readonly data: string;
-  /** The data folder must exist already, and belong to this member. */
+  /** The data directory must exist already, and belong to this member. */
   readonly reopens?: { readonly id: string } | "anyMember";
   /** host:port to listen on; port 0 picks a free one. The default follows from this member's entry in `peers`. */
   readonly listen?: string;
@@ -24,11 +24,11 @@ export interface MemberOptions {
   readonly existing?: boolean;
   /** A JSON file that maps member names to host:port, read again on every dial. */
   readonly peersFile?: string;
-  /** A folder with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
-  readonly keyFolder?: string;
-  /** The cluster's keys for a member without a key folder, the newest first. */
+  /** A directory with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
+  readonly keyDir?: string;
+  /** The cluster's keys for a member without a key directory, the newest first. */
   readonly keys?: readonly Key[];
-  /** While the key folder has no valid `access.json`, admit only callers with the cluster key. */
+  /** While the key directory has no valid `access.json`, admit only callers with the cluster key. */
   readonly secure?: boolean;
   /** Host names that clients may use for this member, besides the built-in ones. `*` allows every name. */
   readonly allowHost?: readonly string[];
@@ -43,9 +43,9 @@ export interface MemberOptions {
   readonly onVoteLost?: (why: SynodError) => void;
   /** See `MemberObserver.diverged`. */
   readonly onDiverged?: (error: SynodError, staysOut: boolean) => void;
-  /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
-  readonly waitForFolder?: number;
-  /** Cancels a start that waits for the data folder, or that replays the log. */
+  /** How long to wait for the data directory while another process holds it, in seconds. Default 0. */
+  readonly waitForDirectory?: number;
+  /** Cancels a start that waits for the data directory, or that replays the log. */
   readonly signal?: AbortSignal;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;

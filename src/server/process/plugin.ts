@@ -21,9 +21,9 @@ export interface Plugin<S> {
   readonly founding: FoundingRules;
   /** Protects the links in place of the cluster key. */
   readonly peerTls: LinkTls | null;
-  beforeFolderOpens(parts: FolderParts): Promise<void>;
-  /** Runs under the folder's lock, before the member listens. */
-  afterFolderOpens(parts: FolderParts): Promise<void>;
+  beforeDirectoryOpens(parts: DirectoryParts): Promise<void>;
+  /** Runs under the directory's lock, before the member listens. */
+  afterDirectoryOpens(parts: DirectoryParts): Promise<void>;
   attach(host: PluginHost<S>): AttachedPlugin;
 }
 
@@ -44,7 +44,7 @@ export interface AttachedPlugin {
   close(): Promise<void>;
 }
 
-export interface FolderParts {
+export interface DirectoryParts {
   readonly settings: Settings;
   readonly fileSystem: FileSystem;
   /** For calls to other members. */
@@ -52,7 +52,7 @@ export interface FolderParts {
   readonly log: Logger;
 }
 
-export interface PluginHost<S> extends FolderParts {
+export interface PluginHost<S> extends DirectoryParts {
   readonly service: S;
   readonly gate: Gate;
   readonly ledger: Ledger;

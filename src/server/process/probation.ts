@@ -1,6 +1,6 @@
 import type { Cancel } from "../../base/time/clock.ts";
 import { isStillAlone, PROBATION_MS } from "../../engine/founding/former-peers.ts";
-import { join, USURPER_FILE } from "../../engine/storage/folder/folder-layout.ts";
+import { join, USURPER_FILE } from "../../engine/storage/directory/directory-layout.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { MemberClock } from "../../engine/member/member-parts.ts";
 import type { MemberService } from "../service/member-service.ts";
@@ -14,9 +14,9 @@ export class Probation {
   readonly #path: string;
   #isRenewed = false;
 
-  constructor(fileSystem: FileSystem, folder: string) {
+  constructor(fileSystem: FileSystem, directory: string) {
     this.#fileSystem = fileSystem;
-    this.#path = join(folder, USURPER_FILE);
+    this.#path = join(directory, USURPER_FILE);
   }
 
   get isRenewed(): boolean {

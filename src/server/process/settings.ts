@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { MAX_MEMORY_MIB, MIN_MEMORY_MIB } from "../../base/limits.ts";
 import { TLS_FILE } from "../../security/access/access-file.ts";
 import { SecurityFiles } from "../../security/access/tls-and-access-files.ts";
-import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
+import { keyPaths, readKeyDir, warningsAboutKeys } from "../../security/cluster-key/key-directory.ts";
 import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { type Place, readPlace } from "./listen-and-peers.ts";
@@ -26,14 +26,14 @@ export interface Settings extends Place {
 export async function readSettings(options: Partial<MemberOptions>): Promise<Settings> {
   const place = readPlace(options);
   const timings = checkTimings(options.timings ?? {});
-  const given = options.keyFolder === undefined ? options.keys : await readKeyFolder(options.keyFolder);
+  const given = options.keyDir === undefined ? options.keys : await readKeyDir(options.keyDir);
   const keys = given === undefined ? null : new KeyRing(given);
   if (options.secure === true && keys === null)
-    throw badRequest("A secure member needs a key folder: --key-folder FOLDER.");
-  const security = await SecurityFiles.read(options.keyFolder, options.secure);
-  const { keyFolder } = options;
-  const inFolder = keyFolder === undefined ? [] : [...keyPaths(keyFolder), join(keyFolder, TLS_FILE)];
-  const warnings = await warningsAboutKeys(inFolder);
+    throw badRequest("A secure member needs a key directory: --key-dir DIRECTORY.");
+  const security = await SecurityFiles.read(options.keyDir, options.secure);
+  const { keyDir } = options;
+  const inDirectory = keyDir === undefined ? [] : [...keyPaths(keyDir), join(keyDir, TLS_FILE)];
+  const warnings = await warningsAboutKeys(inDirectory);
   const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));
   return { ...place, timings, keys, security, warnings, memory };
 }

@@ -1,12 +1,12 @@
 import type { Logger } from "pino";
 import { drain, handOver } from "../../engine/member/shutdown.ts";
-import type { PinnedFolder } from "../../engine/storage/disk/pinned-folder.ts";
+import type { PinnedDirectory } from "../../engine/storage/disk/pinned-directory.ts";
 import type { Transport } from "../../engine/transport/transport.ts";
 import type { Api } from "../http/server.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
 import type { MemberService } from "../service/member-service.ts";
 import type { LogOutput } from "./log-output.ts";
-import type { Folder } from "./open-folder.ts";
+import type { Directory } from "./open-directory.ts";
 import type { AttachedPlugin } from "./plugin.ts";
 
 /** How long a stopping process waits until its last log lines are written. */
@@ -19,8 +19,8 @@ export interface ShutdownParts {
   readonly api: Api;
   readonly plugin: AttachedPlugin | undefined;
   readonly limits: LimitReports;
-  readonly folder: Folder;
-  readonly pinned: PinnedFolder;
+  readonly directory: Directory;
+  readonly pinned: PinnedDirectory;
   /** A bootstrap that is under way can still replace it. */
   transport(): Transport | null;
   /** Ends the attempts to join a cluster, and the monitors. */
@@ -30,7 +30,7 @@ export interface ShutdownParts {
 
 /** Stops a process gracefully: moves its clients and its leadership away, answers open requests, and closes all. */
 export async function shutDown(parts: ShutdownParts): Promise<void> {
-  const { log, output, service, api, plugin, limits, folder, pinned } = parts;
+  const { log, output, service, api, plugin, limits, directory, pinned } = parts;
   log.info("stopping");
   parts.stopBackground();
   await service.endBootstraps();
@@ -51,7 +51,7 @@ export async function shutDown(parts: ShutdownParts): Promise<void> {
   await closed;
   limits.stop();
   service.close();
-  await folder.close().finally(() => pinned.close());
+  await directory.close().finally(() => pinned.close());
   log.info("stopped");
   if (!(await output.flush(LOG_FLUSH_MS)))
     throw new Error("The last log lines are lost: nothing reads the log output any more.");

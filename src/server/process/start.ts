@@ -11,10 +11,10 @@ import { readSearchDomains } from "../../net/resolver-files.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { allMembers } from "../../paxos/configuration.ts";
-import { type Fence, fenceOf, saveFence } from "../../engine/storage/folder/fence-file.ts";
+import { type Fence, fenceOf, saveFence } from "../../engine/storage/directory/fence-file.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import { PinnedFolder } from "../../engine/storage/disk/pinned-folder.ts";
-import { commitReset } from "../../engine/storage/folder/folder-swap.ts";
+import { PinnedDirectory } from "../../engine/storage/disk/pinned-directory.ts";
+import { commitReset } from "../../engine/storage/directory/directory-swap.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { PEER_PATH } from "../../engine/transport/address.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
@@ -32,11 +32,11 @@ import { CpuThrottling, SAMPLE_MS } from "../metrics/cpu-throttling.ts";
 import { LimitReports } from "../metrics/limit-reports.ts";
 import type { MemberStart } from "../../engine/founding/member-start.ts";
 import { createStart, type JoinParts } from "./join-peers.ts";
-import { followAccess, followKeys, monitorFolder, monitorList } from "./monitors.ts";
+import { followAccess, followKeys, monitorDirectory, monitorList } from "./monitors.ts";
 import { LogOutput } from "./log-output.ts";
 import { Ledger } from "../../net/ledger/ledger.ts";
 import { connectionLimit, openFilesLimit } from "./open-files.ts";
-import { type Folder, openFolder, requireOwnFolder } from "./open-folder.ts";
+import { type Directory, openDirectory, requireOwnDirectory } from "./open-directory.ts";
 import { createListener, createTransport, fetchForPeers } from "./peer-transport.ts";
 import { memberObserver, syncObserver } from "./observers.ts";
 import { WAITS } from "../../engine/member/request-timeouts.ts";
@@ -48,10 +48,10 @@ import { tryPorts } from "./try-ports.ts";
 import { VERSION } from "./version.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { drawNonceSeed } from "./nonce-seed.ts";
-import { loadNote, type RestoreNote } from "../../engine/storage/folder/restore-note.ts";
+import { loadNote, type RestoreNote } from "../../engine/storage/directory/restore-note.ts";
 import type { HelloFrame } from "../../engine/transport/hello.ts";
 import type { MemberOptions } from "./options.ts";
-import type { AttachedPlugin, FolderParts, Plugin, PluginHost } from "./plugin.ts";
+import type { AttachedPlugin, DirectoryParts, Plugin, PluginHost } from "./plugin.ts";
 import type { Cancel } from "../../base/time/clock.ts";
 import { bootMember, type BootParts, DiskRelay } from "../../engine/member/boot.ts";
 
@@ -70,8 +70,8 @@ export interface RunningMember<S> {
 }
 
 /**
- * Starts one member: opens its folder, listens, and joins its cluster if it was bootstrapped. Throws `SynodError`. A
- * member with a fenced folder starts too: it refuses all requests, but its status gives the reason.
+ * Starts one member: opens its directory, listens, and joins its cluster if it was bootstrapped. Throws `SynodError`. A
+ * member with a fenced directory starts too: it refuses all requests, but its status gives the reason.
  *
  * `createService` makes a `MemberService`, or a subclass that adds the calls of `machine`.
  */
@@ -87,7 +87,7 @@ export async function startMember<S extends MemberService>(
   for (const source of [options, plugin, settings]) for (const warning of source?.warnings ?? []) log.warn(warning);
   await tryPorts([settings.address, ...settings.moreAddresses, ...(plugin?.addresses ?? [])], options.data);
   const limits = new LimitReports(log, () => systemClock.nowMs(), options.sharesThread);
-  const pinned = new PinnedFolder(new NodeFileSystem(() => limits.report("files")), options.data);
+  const pinned = new PinnedDirectory(new NodeFileSystem(() => limits.report("files")), options.data);
   const fileSystem = options.fileSystem ?? pinned;
   const names = new NameLookup();
   // Every HTTP call to another member must use this, so that it is as safe as a link.
@@ -95,32 +95,32 @@ export async function startMember<S extends MemberService>(
   const disk = new DiskRelay();
   const parts = { options, machine, plugin, settings, output, log, limits, pinned, fileSystem, names, fetch, disk };
   return limits.within(async () => {
-    let folder: Folder | undefined;
+    let directory: Directory | undefined;
     try {
-      await requireOwnFolder(pinned, options);
-      await plugin?.beforeFolderOpens(parts);
-      folder = await openFolder(options, machine, fileSystem, disk, log);
-      await plugin?.afterFolderOpens(parts);
-      const note = "fence" in folder ? null : await loadNote(fileSystem, options.data, folder);
+      await requireOwnDirectory(pinned, options);
+      await plugin?.beforeDirectoryOpens(parts);
+      directory = await openDirectory(options, machine, fileSystem, disk, log);
+      await plugin?.afterDirectoryOpens(parts);
+      const note = "fence" in directory ? null : await loadNote(fileSystem, options.data, directory);
       const probation = new Probation(fileSystem, options.data);
-      if (!("fence" in folder)) await probation.load();
-      return await new MemberProcess({ ...parts, folder, note, probation }, createService).start();
+      if (!("fence" in directory)) await probation.load();
+      return await new MemberProcess({ ...parts, directory, note, probation }, createService).start();
     } catch (error) {
-      await Promise.resolve(folder?.close()).finally(() => pinned.close());
+      await Promise.resolve(directory?.close()).finally(() => pinned.close());
       throw error;
     }
   });
 }
 
-interface ProcessParts<S> extends FolderParts {
+interface ProcessParts<S> extends DirectoryParts {
   readonly options: MemberOptions;
   readonly machine: StateMachine<ReplicatedState>;
   readonly plugin: Plugin<S> | undefined;
   readonly output: LogOutput;
   readonly limits: LimitReports;
   readonly names: NameLookup;
-  readonly pinned: PinnedFolder;
-  readonly folder: Folder;
+  readonly pinned: PinnedDirectory;
+  readonly directory: Directory;
   readonly note: RestoreNote | null;
   readonly probation: Probation;
   readonly disk: DiskRelay;
@@ -151,7 +151,7 @@ class MemberProcess<S extends MemberService> {
   constructor(parts: ProcessParts<S>, createService: (parts: ServiceParts) => S) {
     this.#parts = parts;
     this.#log = parts.log;
-    this.#codec = codecUpTo(parts.machine, parts.options.holdStateVersion, parts.folder.stateVersion);
+    this.#codec = codecUpTo(parts.machine, parts.options.holdStateVersion, parts.directory.stateVersion);
     const relocation = new Relocation(this.#searchDomains);
     this.#addresses = new PeerAddresses(parts.options.peersFile, (address) =>
       relocation.correct(address, this.#ownAddress()),
@@ -174,7 +174,7 @@ class MemberProcess<S extends MemberService> {
   }
 
   async start(): Promise<RunningMember<S>> {
-    const { folder, settings, options } = this.#parts;
+    const { directory, settings, options } = this.#parts;
     // A replay makes garbage too.
     if (options.sharesThread !== true) this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
     let url: string;
@@ -195,7 +195,10 @@ class MemberProcess<S extends MemberService> {
       this.#service.close();
       throw error;
     }
-    this.#log.info({ url, memberId: folder.identity.id, cluster: folder.bootstrap?.cluster ?? null }, "listening");
+    this.#log.info(
+      { url, memberId: directory.identity.id, cluster: directory.bootstrap?.cluster ?? null },
+      "listening",
+    );
     this.#startMonitors();
     void this.#start.run();
     this.#plugin?.started();
@@ -212,10 +215,10 @@ class MemberProcess<S extends MemberService> {
     const { settings, pinned, probation, options, limits, log } = this.#parts;
     limits.start();
     this.#monitors.push(
-      followKeys(settings.keys, options.keyFolder, log),
+      followKeys(settings.keys, options.keyDir, log),
       followAccess(this.#access, log, this.#service),
       systemClock.every(SAMPLE_MS, () => void this.#cpu.sample()),
-      monitorFolder(pinned),
+      monitorDirectory(pinned),
     );
     if (probation.isRenewed) this.#monitors.push(probation.monitor(systemClock, this.#service));
     if (settings.peers !== null) this.#monitors.push(monitorList(this.#service, log, options.onVoteLost));
@@ -228,10 +231,10 @@ class MemberProcess<S extends MemberService> {
   }
 
   #listenForFormerPeers(): void {
-    const { folder, settings, probation } = this.#parts;
-    if (settings.peers === null || (folder.bootstrap !== null && !probation.isRenewed) || this.#transport !== null)
+    const { directory, settings, probation } = this.#parts;
+    if (settings.peers === null || (directory.bootstrap !== null && !probation.isRenewed) || this.#transport !== null)
       return;
-    this.#transport = createListener(folder.identity, settings.keys, (frame) => this.#onCall(frame));
+    this.#transport = createListener(directory.identity, settings.keys, (frame) => this.#onCall(frame));
     this.#transport.start();
     void this.#start.listen();
   }
@@ -254,7 +257,7 @@ class MemberProcess<S extends MemberService> {
 
   /** This member's address in the configuration; null if it is not a member. */
   #ownAddress(): string | null {
-    const { id } = this.#parts.folder.identity;
+    const { id } = this.#parts.directory.identity;
     return allMembers(this.#service.configuration).find((member) => member.id === id)?.address ?? null;
   }
 
@@ -268,11 +271,11 @@ class MemberProcess<S extends MemberService> {
   }
 
   #serviceParts(): ServiceParts {
-    const { folder, settings, fileSystem, options, fetch, limits } = this.#parts;
+    const { directory, settings, fileSystem, options, fetch, limits } = this.#parts;
     return {
       machine: this.#parts.machine,
-      storage: folder,
-      files: { fileSystem, folder: options.data },
+      storage: directory,
+      files: { fileSystem, directory: options.data },
       version: VERSION,
       newestStateVersion: this.#codec.newest,
       keys: settings.keys,
@@ -347,11 +350,11 @@ class MemberProcess<S extends MemberService> {
 
   /**
    * Damage to a snapshot may only be found when the snapshot is restored. That fences the member, just like damage
-   * found when the folder is opened.
+   * found when the directory is opened.
    */
   async #beginUnlessFenced(): Promise<void> {
-    const { folder } = this.#parts;
-    if ("fence" in folder) return this.#reportFence(folder.fence);
+    const { directory } = this.#parts;
+    if ("fence" in directory) return this.#reportFence(directory.fence);
     try {
       await this.#start.begin();
     } catch (error) {
@@ -363,8 +366,8 @@ class MemberProcess<S extends MemberService> {
 
   /** Restores the state, creates the member, and connects it to its disk and its peers. */
   async #beginMember(bootstrap: BootstrapRecord): Promise<{ member: Member; links(): LinkStatus[] }> {
-    const { folder: storage, disk, settings, options } = this.#parts;
-    assert(!("fence" in storage), "a member never runs on a fenced folder");
+    const { directory: storage, disk, settings, options } = this.#parts;
+    assert(!("fence" in storage), "a member never runs on a fenced directory");
     const parts: BootParts<Member> = {
       storage,
       bootstrap,
@@ -426,7 +429,7 @@ class MemberProcess<S extends MemberService> {
     return { member, links: () => transport.links() };
   }
 
-  /** Reports that the member no longer votes, and saves a permanent fence in the data folder. */
+  /** Reports that the member no longer votes, and saves a permanent fence in the data directory. */
   #reportFence(fence: Fence, mayPass = false): void {
     const { fileSystem, options } = this.#parts;
     this.#log.error({ fence: fence.kind }, `SYNOD_ERR_FENCED: this member no longer votes: ${fence.reason}`);
@@ -435,7 +438,7 @@ class MemberProcess<S extends MemberService> {
     options.onVoteLost?.(new SynodError("SYNOD_ERR_FENCED", `This member no longer votes: ${fence.reason}`));
     if (fence.kind === "disk") return;
     saveFence(fileSystem, options.data, fence).catch((error: unknown) =>
-      this.#log.error({ err: error }, "the fence could not be saved in the data folder"),
+      this.#log.error({ err: error }, "the fence could not be saved in the data directory"),
     );
   }
 
@@ -449,10 +452,10 @@ class MemberProcess<S extends MemberService> {
   }
 
   async #deleteData(): Promise<void> {
-    const { fileSystem, folder, options } = this.#parts;
+    const { fileSystem, directory, options } = this.#parts;
     await commitReset(fileSystem, options.data);
     this.#log.warn(
-      { memberId: folder.identity.id },
+      { memberId: directory.identity.id },
       "reset: at the next start the data is deleted and the member gets a new id",
     );
     this.#restart.resolve("reset");

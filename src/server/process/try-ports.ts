@@ -4,8 +4,8 @@ import { dirname, resolve } from "node:path";
 import { type ListenAddress, listenOn } from "../../net/listen.ts";
 
 /**
- * Throws `SYNOD_ERR_BAD_REQUEST` if a new member cannot listen, so that it leaves no data folder behind. With an
- * existing folder it tries nothing: the previous process may still hold both the folder and the ports.
+ * Throws `SYNOD_ERR_BAD_REQUEST` if a new member cannot listen, so that it leaves no data directory behind. With an
+ * existing directory it tries nothing: the previous process may still hold both the directory and the ports.
  */
 export async function tryPorts(addresses: readonly ListenAddress[], data: string): Promise<void> {
   if (existsSync(data)) return;

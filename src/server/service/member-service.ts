@@ -31,13 +31,13 @@ import { ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { allMembers, type Configuration, type MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { PaxosEvent } from "../../paxos/interface.ts";
-import { type Fence, fenceError } from "../../engine/storage/folder/fence-file.ts";
-import type { BootstrapRecord, FileSystem, MemberFolder } from "../../engine/storage/interface.ts";
+import { type Fence, fenceError } from "../../engine/storage/directory/fence-file.ts";
+import type { BootstrapRecord, FileSystem, MemberDirectory } from "../../engine/storage/interface.ts";
 import { isNoSpace } from "../../engine/storage/errors.ts";
 import type { LinkStatus } from "../../engine/transport/link-status.ts";
 import { leaderNews, memberName, nameBallot, nameEvent } from "./event-names.ts";
 import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
-import { readFolder } from "../../engine/member/disk/read-folder.ts";
+import { readDirectory } from "../../engine/member/disk/read-directory.ts";
 import { findUnreachable } from "../../engine/membership/probe-peers.ts";
 import { MembershipService } from "../../engine/membership/membership-service.ts";
 import type { WriteDone } from "../../engine/member/writes/write.ts";
@@ -60,9 +60,9 @@ const NO_MEMBERS: Configuration = { voters: [], learners: [], removed: [] };
 
 export interface ServiceParts {
   readonly machine: StateMachine<ReplicatedState>;
-  readonly storage: MemberFolder;
+  readonly storage: MemberDirectory;
   /** Where the storage keeps its files. */
-  readonly files: { readonly fileSystem: FileSystem; readonly folder: string };
+  readonly files: { readonly fileSystem: FileSystem; readonly directory: string };
   readonly version: string;
   /** The newest state version that this member understands. */
   readonly newestStateVersion: number;
@@ -83,15 +83,15 @@ export interface ServiceParts {
   askMembers(member: MemberInfo): Promise<Members | null>;
   /** Dials `member` at a different address from the one in the configuration. */
   movePeer(member: MemberInfo, address: string): void;
-  /** Marks the folder's data for deletion and requests a process restart. */
+  /** Marks the directory's data for deletion and requests a process restart. */
   reset(): Promise<void>;
   /** Creates the member, once it has its bootstrap record. */
   begin(bootstrap: BootstrapRecord): Promise<{ member: Member; links(): LinkStatus[] }>;
 }
 
 /**
- * Implements the API's `Service` for a member of any state machine. Before the member is bootstrapped, or if its folder
- * is fenced, most requests are refused.
+ * Implements the API's `Service` for a member of any state machine. Before the member is bootstrapped, or if its
+ * directory is fenced, most requests are refused.
  */
 export class MemberService<M extends Member = Member> implements Service {
   readonly eventHistory: EventHistory;
@@ -101,7 +101,7 @@ export class MemberService<M extends Member = Member> implements Service {
   readonly peerClocks: PeerClocks;
   readonly disk: DiskGauge;
   protected readonly parts: ServiceParts;
-  readonly #storage: MemberFolder;
+  readonly #storage: MemberDirectory;
   readonly #writePause = new WritePause();
   #member: M | null = null;
   #outages: Outages | null = null;
@@ -116,7 +116,7 @@ export class MemberService<M extends Member = Member> implements Service {
     this.#storage = parts.storage;
     this.eventHistory = new EventHistory(parts.storage.identity.name, () => Date.now());
     this.memberMetrics = new MemberMetrics(() => this.#sample());
-    this.disk = new DiskGauge(parts.files.folder, parts.storage);
+    this.disk = new DiskGauge(parts.files.directory, parts.storage);
     this.peerClocks = new PeerClocks(parts.fetch);
     this.membership = new MembershipService({
       machine: parts.machine.name,
@@ -163,7 +163,7 @@ export class MemberService<M extends Member = Member> implements Service {
     return this.#member?.status.fence ?? this.#fence;
   }
 
-  /** The alarm about a fork. A member that keeps one side raises it for as long as it has that folder. */
+  /** The alarm about a fork. A member that keeps one side raises it for as long as it has that directory. */
   get forks(): readonly Fork[] {
     return this.fence?.kind === "forked" ? [this.#storage.identity] : (this.#member?.forks ?? []);
   }
@@ -451,9 +451,9 @@ export class MemberService<M extends Member = Member> implements Service {
 
   /** A member that was fenced at its start has read only its bootstrap record. The cluster may have changed since. */
   async #knownMembers(): Promise<readonly MemberInfo[]> {
-    const { fileSystem, folder } = this.parts.files;
+    const { fileSystem, directory } = this.parts.files;
     if (this.#member === null)
-      this.#salvaged ??= readFolder(fileSystem, folder, this.parts.machine).then(
+      this.#salvaged ??= readDirectory(fileSystem, directory, this.parts.machine).then(
         ({ handle }) => handle.configuration,
         () => null,
       );

@@ -8,7 +8,7 @@ import type { Computer } from "./computer.ts";
 import type { SafetyChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
 import type { MemberAnswer } from "../../engine/member/peers/member-request-codec.ts";
-import { foundedAt } from "../../engine/storage/folder/origin.ts";
+import { foundedAt } from "../../engine/storage/directory/origin.ts";
 
 export interface AdministratorParts {
   readonly world: World;

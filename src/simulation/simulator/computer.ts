@@ -18,7 +18,7 @@ import { MAX_MEMBER_IDS, memberIdOf, memberNumber } from "../scenario/names.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
-import { type Fence, fenceOf } from "../../engine/storage/folder/fence-file.ts";
+import { type Fence, fenceOf } from "../../engine/storage/directory/fence-file.ts";
 import { openStorage } from "../../engine/storage/open.ts";
 import type { Lane } from "../../engine/transport/send-queue.ts";
 import { checkedStorage, readAllRecovered } from "./checked-storage.ts";
@@ -68,7 +68,7 @@ export interface ComputerOptions<M extends Member = Member> {
   readonly isRemembered: (computer: number, records: number) => boolean;
 }
 
-export const FOLDER = "data";
+export const DIRECTORY = "data";
 /** Time until the next attempt after a start that failed with a transient error. */
 const RESTART_MS = 300;
 /** A member on a restored volume is removed if no peer detects it within this time. */
@@ -118,7 +118,7 @@ export class Computer<M extends Member = Member> {
   /** The applied slot at which the checker last saw this member's state. */
   #checkedSlot = -1;
   #starting = false;
-  #refusesFolder = false;
+  #refusesDirectory = false;
 
   constructor(number: number, rate: number, bootstrap: BootstrapRecord | null, options: ComputerOptions<M>) {
     this.number = number;
@@ -202,7 +202,7 @@ export class Computer<M extends Member = Member> {
     assert(!this.running, "one process runs on a computer");
     const boot = ++this.#boot;
     this.#starting = true;
-    this.#refusesFolder = false;
+    this.#refusesDirectory = false;
     this.#codec = this.#options.codec(this.number);
     this.#options.world.expectPromises();
     this.#begin(boot).catch((error: unknown) => {
@@ -241,7 +241,7 @@ export class Computer<M extends Member = Member> {
     const storage = await openStorage({
       machine,
       fileSystem: this.#disk.fileSystem(),
-      folder: FOLDER,
+      directory: DIRECTORY,
       memberName: this.owner?.name ?? String(this.number),
       listener: {
         onDurable: (record) =>
@@ -258,7 +258,7 @@ export class Computer<M extends Member = Member> {
         timers: clock,
       },
     });
-    if (storage.stateVersion > this.#codec.newest) return this.#refuseFolder(storage);
+    if (storage.stateVersion > this.#codec.newest) return this.#refuseDirectory(storage);
     if (storage.bootstrap === null) {
       // After losing its disk, this is a new member, and nobody asked it to join (rule 13, lost disk, new member).
       if (boot === this.#boot && !isNamed(bootstrap, storage.identity)) return this.#retireNow();
@@ -307,19 +307,19 @@ export class Computer<M extends Member = Member> {
   }
 
   /**
-   * The process runs an earlier release that does not support this version of the folder. A real process would exit
+   * The process runs an earlier release that does not support this version of the directory. A real process would exit
    * with `SYNOD_ERR_VERSION` on every start (rule 25a, rolling updates).
    */
-  async #refuseFolder(storage: Storage): Promise<void> {
-    this.#options.checker.countEffect("refusedFolder");
-    this.#refusesFolder = true;
+  async #refuseDirectory(storage: Storage): Promise<void> {
+    this.#options.checker.countEffect("refusedDirectory");
+    this.#refusesDirectory = true;
     this.#starting = false;
     await storage.close();
   }
 
-  /** Whether the process ended because its release is too old for the folder. */
-  get refusesFolder(): boolean {
-    return this.#refusesFolder;
+  /** Whether the process ended because its release is too old for the directory. */
+  get refusesDirectory(): boolean {
+    return this.#refusesDirectory;
   }
 
   #retireNow(): void {
@@ -403,7 +403,7 @@ export class Computer<M extends Member = Member> {
     for (const task of tasks) this.#options.world.after(NOTICE_MS * this.#random.next(), task);
   }
 
-  /** Shuts the member down gracefully, and closes its folder. The caller then ends the process. */
+  /** Shuts the member down gracefully, and closes its directory. The caller then ends the process. */
   async close(): Promise<void> {
     const [member, storage] = [this.#member, this.#storage];
     if (member !== null) {

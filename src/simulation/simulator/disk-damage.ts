@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import { LOG_FOLDER } from "../../engine/storage/folder/folder-layout.ts";
+import { LOG_DIRECTORY } from "../../engine/storage/directory/directory-layout.ts";
 import { SECTOR_BYTES, sectorTag } from "../../engine/storage/log/sector.ts";
 import { isBlankSector } from "../../engine/storage/recovery/unwritten-space.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
@@ -99,7 +99,7 @@ function isOfLastBatch(disk: SimulatedDisk, path: string, at: number): boolean {
 }
 
 function isLogFile(path: string): boolean {
-  return dirname(path).endsWith(`/${LOG_FOLDER}`);
+  return dirname(path).endsWith(`/${LOG_DIRECTORY}`);
 }
 
 /** Tags count up from the start of a segment. Earlier damage to unused space can look like a tag, but does not fit. */

@@ -4,7 +4,7 @@ import { slot } from "../../paxos/ids.ts";
 import { memberNumber, scenarioConfiguration } from "../scenario/names.ts";
 import { Administrator } from "./administrator.ts";
 import { Network } from "./network.ts";
-import { foundedAt } from "../../engine/storage/folder/origin.ts";
+import { foundedAt } from "../../engine/storage/directory/origin.ts";
 import type { Member } from "../../engine/member/member.ts";
 import { peerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";

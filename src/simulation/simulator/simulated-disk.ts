@@ -14,7 +14,7 @@ export type OperationKind =
   | "close"
   | "rename"
   | "remove"
-  | "syncFolder"
+  | "syncDirectory"
   | "list"
   | "readFile"
   | "truncate"
@@ -26,7 +26,7 @@ export interface Operation {
 }
 
 type Names = Map<string, SimulatedFile>;
-type NameChange = { readonly folder: string; readonly apply: (names: Names) => void };
+type NameChange = { readonly directory: string; readonly apply: (names: Names) => void };
 type Matcher = (operation: Operation) => boolean;
 
 /** An open file stays valid even if it is renamed or removed. */
@@ -169,16 +169,16 @@ export class SimulatedDisk {
     const call = <T>(kind: OperationKind, path: string, act: () => T): Promise<T> =>
       this.#call(process, { kind, path }, act);
     return {
-      makeFolder: async () => {},
+      makeDirectory: async () => {},
       list: (path) => call("list", path, () => [...new Set(this.#below(path).map((name) => name.replace(/\/.*/, "")))]),
       readFile: (path) => call("readFile", path, () => this.#names.get(path)?.read() ?? null),
       open: (path, mode) => call("open", path, () => this.#handle(process, path, this.#open(path, mode))),
       rename: (from, to) => call("rename", from, () => this.#rename(from, to)),
       remove: (path) => call("remove", path, () => this.#remove(path)),
-      syncFolder: (path) => call("syncFolder", path, () => this.#syncFolder(path)),
+      syncDirectory: (path) => call("syncDirectory", path, () => this.#syncDirectory(path)),
       durableWriter: () => this.#durableWriter(process),
       lock: async (path) => {
-        if (this.#locked.has(path)) throw new SynodError("SYNOD_ERR_FOLDER_LOCKED");
+        if (this.#locked.has(path)) throw new SynodError("SYNOD_ERR_DIRECTORY_LOCKED");
         this.#locked.add(path);
         return async () => void (process === this.#process && this.#locked.delete(path));
       },
@@ -254,9 +254,9 @@ export class SimulatedDisk {
     return file;
   }
 
-  /** The relative paths of all files below a folder. A folder exists only while it has some. */
-  #below(folder: string): string[] {
-    return this.paths().flatMap((path) => (path.startsWith(`${folder}/`) ? path.slice(folder.length + 1) : []));
+  /** The relative paths of all files below a directory. A directory exists only while it has some. */
+  #below(directory: string): string[] {
+    return this.paths().flatMap((path) => (path.startsWith(`${directory}/`) ? path.slice(directory.length + 1) : []));
   }
 
   #rename(from: string, to: string): void {
@@ -277,13 +277,13 @@ export class SimulatedDisk {
 
   #change(path: string, apply: (names: Names) => void): void {
     apply(this.#names);
-    this.#changes.push({ folder: dirname(path), apply });
+    this.#changes.push({ directory: dirname(path), apply });
   }
 
-  #syncFolder(folder: string): void {
-    if (this.ignoreSync({ kind: "syncFolder", path: folder })) return;
-    for (const change of this.#changes) if (change.folder === folder) change.apply(this.#durableNames);
-    this.#changes = this.#changes.filter((change) => change.folder !== folder);
+  #syncDirectory(directory: string): void {
+    if (this.ignoreSync({ kind: "syncDirectory", path: directory })) return;
+    for (const change of this.#changes) if (change.directory === directory) change.apply(this.#durableNames);
+    this.#changes = this.#changes.filter((change) => change.directory !== directory);
   }
 
   #handle(process: number, path: string, file: SimulatedFile): OpenFile {

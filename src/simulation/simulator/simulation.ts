@@ -139,7 +139,7 @@ class Simulation {
     this.#log(`${computer.number} gets the ${release} release`);
     if (release === "later") this.#updated.add(computer.number);
     else this.#updated.delete(computer.number);
-    if (computer.paused || !(computer.running || computer.refusesFolder)) return;
+    if (computer.paused || !(computer.running || computer.refusesDirectory)) return;
     computer.kill();
     computer.start();
   }

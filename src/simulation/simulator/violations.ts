@@ -42,7 +42,7 @@ export class WriteVanished extends Violation {
   override name = "WriteVanished";
 }
 
-/** After the repairs, no folder holds an acknowledged write any more. */
+/** After the repairs, no directory holds an acknowledged write any more. */
 export class LastCopyDeleted extends Violation {
   override name = "LastCopyDeleted";
 }

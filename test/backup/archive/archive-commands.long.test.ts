@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { readFolder } from "../../../src/engine/member/disk/read-folder.ts";
+import { readDirectory } from "../../../src/engine/member/disk/read-directory.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { openIdle } from "../../../src/backup/restore/sole-member.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
@@ -21,10 +21,10 @@ afterEach(() => scratch.clean());
 const restore = (archive: string, data: string, ...flags: string[]): string[] =>
   ["backup", "restore", archive, `--data=${data}`, "--name=a", "--address=a:1"].concat(flags);
 
-async function stateIn(folder: string) {
+async function stateIn(directory: string) {
   const fileSystem = new NodeFileSystem();
-  await (await openIdle({ fileSystem, folder }, "a")).close();
-  return readFolder(fileSystem, folder, STORE);
+  await (await openIdle({ fileSystem, directory }, "a")).close();
+  return readDirectory(fileSystem, directory, STORE);
 }
 
 it("lists chains and gaps, checks a time, and fails for a lost piece", async () => {
@@ -51,7 +51,7 @@ it("gives an early point its leases for one more TTL, and revisions above those 
   a.nowMs = Date.now() + 10_000 * HOUR_MS;
   const b = await a.successor("b", 5);
   await b.archive("Bs");
-  const data = scratch.folder();
+  const data = scratch.directory();
   expect(await synod(restore(a.store.locate(""), data, "--revision=4"))).toMatchObject({ code: 0 });
   const { state, bootstrap } = await stateIn(data);
   expect(state.revision).toBeGreaterThan(b.state.revision);
@@ -68,7 +68,7 @@ it("founds a cluster from an empty archive only if it may, and the same flag res
   SeparateMembers.use(async (members) => {
     const a = new ArchivedCluster();
     const ports = await freePorts(1);
-    const command = restore(a.store.locate(""), join(members.folder, "a")).toSpliced(
+    const command = restore(a.store.locate(""), join(members.directory, "a")).toSpliced(
       -1,
       1,
       `--address=127.0.0.1:${ports[0]}`,
@@ -80,7 +80,9 @@ it("founds a cluster from an empty archive only if it may, and the same flag res
     await put(url, "first", "1");
     expect(await get(url, "first")).toMatchObject({ body: "1", revision: 2 });
     await a.archive("Bs");
-    expect((await synod(restore(a.store.locate(""), scratch.folder(), "--allow-empty"))).output).toMatch("from 1 key");
+    expect((await synod(restore(a.store.locate(""), scratch.directory(), "--allow-empty"))).output).toMatch(
+      "from 1 key",
+    );
   }));
 
 describe.skipIf(STRACE === null)("SIGKILL at every step (skipped if strace is not installed)", () => {
@@ -101,7 +103,7 @@ describe.skipIf(STRACE === null)("SIGKILL at every step (skipped if strace is no
       const expected = contents((await a.read({ revision: 8 })).state);
       const outcomes = new Set<string | undefined>();
       for (let step = 1; ; step++) {
-        const data = scratch.folder();
+        const data = scratch.directory();
         const command = restore(a.store.locate(""), data, "--revision=8");
         if (!(await killAt(calls, step, [...SYNOD, ...command]))) break;
         outcomes.add(/Created|SYNOD_\w+/.exec((await synod(command)).output)?.[0]);

@@ -9,10 +9,10 @@ import { mergeSegments } from "../../../src/backup/archive/merge.ts";
 import { prune } from "../../../src/backup/archive/prune.ts";
 import { stampCommand } from "../../../src/engine/state/commands.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
-import { foundedAt, type Origin } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt, type Origin } from "../../../src/engine/storage/directory/origin.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
-import { BackupFolder } from "../../../src/backup/files/backup-folder.ts";
+import { BackupDirectory } from "../../../src/backup/files/backup-directory.ts";
 import { type BackupFacts, backupBytes } from "../../../src/api/backup-format.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import type { BackupStore } from "../../../src/backup/files/backup-store.ts";
@@ -27,7 +27,7 @@ export const HOUR_MS = 3_600_000;
 export const START_MS = Date.UTC(2026, 0, 1);
 
 /** An archive for one test. It skips the syncs, which would take most of the time. */
-export class TestFolder extends BackupFolder {
+export class TestDirectory extends BackupDirectory {
   constructor() {
     super(mkdtempSync(join(tmpdir(), "synod-archive-")));
     onTestFinished(() => rmSync(this.locate(""), { recursive: true, force: true }));
@@ -53,7 +53,7 @@ export class ArchivedCluster {
   #archivedSlot = 0;
   #backupSlot = 0;
 
-  constructor(store: BackupStore = new TestFolder(), digit = "a") {
+  constructor(store: BackupStore = new TestDirectory(), digit = "a") {
     this.store = store;
     this.cluster = digit.repeat(32);
   }

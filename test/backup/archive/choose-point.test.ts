@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { describe, expect, it, vi } from "vitest";
 import { isEmptyArchive, readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { ArchivedCluster, hour, HOUR_MS, namesIn, START_MS, TestFolder } from "./archived-cluster.ts";
+import { ArchivedCluster, hour, HOUR_MS, namesIn, START_MS, TestDirectory } from "./archived-cluster.ts";
 
 const refusal = (message: RegExp | string, code = "SYNOD_ERR_NO_RESTORE_POINT") => ({
   code,
@@ -91,7 +91,7 @@ describe("the points of one cluster", () => {
     const overlooked = new Set([(await a.archive("Bsss"))[2]?.name]);
     const list = a.store.list.bind(a.store);
     vi.spyOn(a.store, "list").mockImplementation(
-      async (folder) => new Map([...(await list(folder))].filter(([name]) => !overlooked.delete(name))),
+      async (directory) => new Map([...(await list(directory))].filter(([name]) => !overlooked.delete(name))),
     );
     expect(await a.problems()).toEqual([]);
   });
@@ -243,7 +243,7 @@ describe("several clusters in one archive", () => {
 });
 
 it("takes only an archive without any entry for empty", async () => {
-  const store = new TestFolder();
+  const store = new TestDirectory();
   const isEmpty = (path: string) => isEmptyArchive(store.locate(path));
   mkdirSync(store.locate("lost+found"));
   expect([await isEmpty(""), await isEmpty("new"), await isEmpty("lost.backup")]).toEqual([true, true, false]);

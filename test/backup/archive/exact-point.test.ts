@@ -72,7 +72,7 @@ it("two full backups of one slot that differ are a problem", async () => {
   expect(await a.problems()).toEqual([expect.stringContaining("contradicts")]);
 });
 
-it("a catalog includes a folder that appears during the listing", async () => {
+it("a catalog includes a directory that appears during the listing", async () => {
   const a = new ArchivedCluster();
   await a.archive("BsB");
   const before = await a.store.list();
@@ -81,7 +81,7 @@ it("a catalog includes a folder that appears during the listing", async () => {
   expect((await readCatalog(a.store)).histories[0]?.end.revision).toBe(5);
 });
 
-it("a folder that cannot be listed is not taken for an empty one", async () => {
+it("a directory that cannot be listed is not taken for an empty one", async () => {
   const { store } = new ArchivedCluster();
   symlinkSync("loop", store.locate("loop"));
   await expect(store.list("loop/")).rejects.toThrow("ELOOP");

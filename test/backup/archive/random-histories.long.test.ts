@@ -63,7 +63,7 @@ async function writeAtRandom(client: SynodClient, random: SeededRandom): Promise
 }
 
 async function startArchiver(cluster: TestCluster, archive: string): Promise<Program> {
-  const flags = ["--endpoint", cluster.urls.join(), "--scratch", scratch.folder()];
+  const flags = ["--endpoint", cluster.urls.join(), "--scratch", scratch.directory()];
   const archiver = new Program([...SYNOD, "backup", "run", archive, ...flags]);
   scratch.onClean(() => kill(archiver));
   await archiver.says(/Archiving cluster/);
@@ -128,9 +128,9 @@ async function restoresEveryRevision(cluster: TestCluster, archive: string, seed
   expect(slots.size).toBeLessThan(last.revision);
 }
 
-it("restores every revision of a random history from a folder", { timeout: 600_000 }, () =>
+it("restores every revision of a random history from a directory", { timeout: 600_000 }, () =>
   withCluster({ nodes: 3, disk: "real" }, (cluster) =>
-    restoresEveryRevision(cluster, join(scratch.folder(), "a"), SEED),
+    restoresEveryRevision(cluster, join(scratch.directory(), "a"), SEED),
   ),
 );
 

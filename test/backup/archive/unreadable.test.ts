@@ -5,9 +5,9 @@ import { Scrubber } from "../../../src/backup/archive/damage.ts";
 import type { Piece } from "../../../src/backup/archive/piece.ts";
 import { reading } from "../../../src/backup/files/local-files.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
-import { ArchivedCluster, HOUR_MS, TestFolder } from "./archived-cluster.ts";
+import { ArchivedCluster, HOUR_MS, TestDirectory } from "./archived-cluster.ts";
 
-class ColdFolder extends TestFolder {
+class ColdDirectory extends TestDirectory {
   cold: readonly (Piece | undefined)[] = [];
 
   override read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
@@ -17,7 +17,7 @@ class ColdFolder extends TestFolder {
 }
 
 async function deadAndLive() {
-  const store = new ColdFolder();
+  const store = new ColdDirectory();
   const dead = new ArchivedCluster(store);
   const deadPieces = await dead.archive("BsBs");
   const live = await dead.successor("b");

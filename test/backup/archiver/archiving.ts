@@ -46,7 +46,7 @@ export class Archiving {
 
   constructor(cluster: TestCluster) {
     this.cluster = cluster;
-    this.archive = join(cluster.folder, "archive");
+    this.archive = join(cluster.directory, "archive");
   }
 
   get client(): SynodClient {
@@ -63,7 +63,7 @@ export class Archiving {
   }
 
   start(flags: readonly string[] = [], env = {}, urls = this.cluster.urls): Program {
-    const archiver = startArchiver(this.archive, urls, ["--scratch", this.cluster.folder, ...flags], env);
+    const archiver = startArchiver(this.archive, urls, ["--scratch", this.cluster.directory, ...flags], env);
     this.archivers.push(archiver);
     return archiver;
   }

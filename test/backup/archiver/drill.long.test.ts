@@ -11,7 +11,7 @@ it("shows a drill that archives beside production, refuses to guess, and obeys t
     await site.roundTrip();
     await SeparateMembers.use(async (members) => {
       const ports = await freePorts(1);
-      const flags = [`--data=${join(members.folder, "a")}`, "--name=a", `--address=127.0.0.1:${ports[0]}`];
+      const flags = [`--data=${join(members.directory, "a")}`, "--name=a", `--address=127.0.0.1:${ports[0]}`];
       expect(await synod(["backup", "restore", site.archive, ...flags])).toMatchObject({ code: 0 });
       const drill = startArchiver(site.archive, await members.start(["a"], { ports }));
       await drill.says(/Saved/);

@@ -7,7 +7,7 @@ import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { sha256 } from "../../../src/security/access/access-file.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { byEnd } from "../../../src/backup/archive/piece.ts";
-import { BackupFolder } from "../../../src/backup/files/backup-folder.ts";
+import { BackupDirectory } from "../../../src/backup/files/backup-directory.ts";
 import { metric, put } from "../../../tools/harness/process/http.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { peakMib } from "../../../tools/harness/program.ts";
@@ -72,8 +72,8 @@ it("fills an archive again that was emptied while the cluster was idle", () =>
 const SHORTAGES: Record<string, (disk: SmallDisk) => unknown> = {
   "has no free block": (disk) => disk.fill(2 * MIB),
   "has no free inode": (disk) => disk.useUpInodes(),
-  "is full of a killed archiver's backup": async ({ folder }) => {
-    const staged = await new BackupFolder(folder).stage();
+  "is full of a killed archiver's backup": async ({ directory }) => {
+    const staged = await new BackupDirectory(directory).stage();
     await expect(writeFile(staged, Buffer.alloc(2 * MIB))).rejects.toThrow("ENOSPC");
   },
 };
@@ -150,7 +150,7 @@ it("begins a branch when the cluster goes back in time, and follows it into a ne
   withArchiving({}, async (site) => {
     const { cluster } = site;
     const { name, url } = await cluster.leader();
-    const data = cluster.dataFolder(name);
+    const data = cluster.dataDir(name);
     const id = (await cluster.status(name)).cluster;
     const archiver = site.start();
     await site.roundTrip();
@@ -186,12 +186,12 @@ it("follows a new token, CA, key and access rules, and fills no audit log", asyn
   onTestFinished(() => cluster.members.remove());
   await cluster.start(["a"]);
   await cluster.bootstrap();
-  const path = (name: string): string => join(cluster.members.folder, name);
+  const path = (name: string): string => join(cluster.members.directory, name);
   await writeFile(path("ca.crt"), ca.cert);
   await writeFile(path("token"), secret("backup"));
   const archivers = [
     startArchiver(path("by-token"), [cluster.url], ["--credentials", path(".")]),
-    startArchiver(path("by-key"), [cluster.url], ["--key-folder", cluster.keyFolder]),
+    startArchiver(path("by-key"), [cluster.url], ["--key-dir", cluster.keyDir]),
   ];
   for (const archiver of archivers) await archiver.says(/Saved/);
 
@@ -210,7 +210,7 @@ it("follows a new token, CA, key and access rules, and fills no audit log", asyn
   await cluster.write("current", "5b".repeat(32));
   await writeFile(path("ca.crt"), next.cert);
   await cluster.start(["a"], {}, ports);
-  await synod(["kv", "put", "a", "1", "--endpoint", cluster.url], { SYNOD_KEY_FOLDER: cluster.keyFolder });
+  await synod(["kv", "put", "a", "1", "--endpoint", cluster.url], { SYNOD_KEY_DIR: cluster.keyDir });
   for (const archiver of archivers) expect(await end(archiver)).toBe(0);
   for (const archive of [path("by-token"), path("by-key")]) {
     expect((await readBackup(archive)).facts).toMatchObject({ revision: 2, rules });

@@ -13,7 +13,7 @@ async function expectOneChain({ archive }: Archiving): Promise<void> {
   expect(histories.map(({ chains }) => chains.length)).toEqual([1]);
 }
 
-for (const kind of ["folder", "bucket"]) {
+for (const kind of ["directory", "bucket"]) {
   describe.skipIf(kind === "bucket" && !MINIO)(`an archive in a ${kind}`, () => {
     it("survives a kill at every step of the archiver", { timeout: 900_000 }, () =>
       withArchiving({ snapshotBytes: 1024 ** 2 }, async (site) => {
@@ -32,7 +32,9 @@ for (const kind of ["folder", "bucket"]) {
           expect(await end(next)).toBe(0);
           await site.expectEnd(last);
           await expectOneChain(site);
-          expect((await readdir(site.cluster.folder)).filter((name) => name.startsWith("synod-archiver"))).toEqual([]);
+          expect((await readdir(site.cluster.directory)).filter((name) => name.startsWith("synod-archiver"))).toEqual(
+            [],
+          );
         }
       }),
     );

@@ -18,14 +18,14 @@ import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { peakMib } from "../../../tools/harness/program.ts";
-import { ArchivedCluster, namesIn, TestFolder } from "../archive/archived-cluster.ts";
+import { ArchivedCluster, namesIn, TestDirectory } from "../archive/archived-cluster.ts";
 import { MINIO } from "../files/s3-server.ts";
 import { type Archiving, end, withArchiving } from "./archiving.ts";
 
 const DAYS = 30;
 const DAY_SECONDS = 86_400;
 const RETENTION = ["--retention", `${DAYS}d`];
-/** Prints the listings and the new files of a folder. TypeScript's loader would add to the memory. */
+/** Prints the listings and the new files of a directory. TypeScript's loader would add to the memory. */
 const HOOK = `
   import files from "node:fs/promises";
   import { syncBuiltinESMExports } from "node:module";
@@ -41,8 +41,8 @@ async function skipSlots({ cluster }: Archiving): Promise<void> {
   source.state.applySlot(10 * DAYS * DAY_SECONDS, [stampCommand(0)]);
   await source.write().backup();
   await cluster.stop(name);
-  await rm(cluster.dataFolder(name), { recursive: true });
-  const member = ["--data", cluster.dataFolder(name), "--name", name, "--address", new URL(url).host];
+  await rm(cluster.dataDir(name), { recursive: true });
+  const member = ["--data", cluster.dataDir(name), "--name", name, "--address", new URL(url).host];
   expect(await synod(["backup", "restore", source.store.locate(""), ...member])).toMatchObject({ code: 0 });
   await cluster.start(name);
 }
@@ -55,7 +55,7 @@ function repeated(second: readonly LogEntry[], seconds: number, afterSlot: numbe
 
 function inMemory(): BackupStore {
   const files = new Map<string, Uint8Array>();
-  return Object.assign(new TestFolder(), {
+  return Object.assign(new TestDirectory(), {
     list: async () => new Map([...files].map(([name, { length }]) => [name, length])),
     read: (name, consume) => consume(Readable.from([files.get(name)])),
     put: async (name, bytes) => void files.set(name, bytes),
@@ -120,7 +120,7 @@ function split(total: number, most: number): number[] {
 
 let rhythm: ReturnType<typeof sampleRhythm> | undefined;
 
-it.for(["folder", "bucket"])(
+it.for(["directory", "bucket"])(
   "restarts in a %s with 30 days of a write every second",
   async (kind, { annotate, skip }) => {
     skip(kind === "bucket" && !MINIO);

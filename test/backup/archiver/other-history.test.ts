@@ -4,11 +4,11 @@ import { describe, expect, it } from "vitest";
 import { parsePiece } from "../../../src/backup/archive/piece.ts";
 import { Archiver } from "../../../src/backup/archiver/archiver.ts";
 import type { ArchiveOptions } from "../../../src/backup/archiver/full-backups.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import { put } from "../../store/helpers.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { HOUR_MS, namesIn, TestFolder } from "../archive/archived-cluster.ts";
+import { HOUR_MS, namesIn, TestDirectory } from "../archive/archived-cluster.ts";
 import { Cluster, parseBackup, Truth } from "../lifetime/cluster.ts";
 
 const OTHER_CLUSTER = { code: "SYNOD_ERR_OTHER_CLUSTER" };
@@ -16,7 +16,7 @@ const OTHER_CLUSTER = { code: "SYNOD_ERR_OTHER_CLUSTER" };
 /** A cluster with one write, and its archive. */
 class Site {
   readonly truth = new Truth();
-  readonly store = new TestFolder();
+  readonly store = new TestDirectory();
   readonly clock = new ManualClock();
   readonly own = this.found("a");
   /** These clusters answer the next calls for the log or a backup, one each. Then `own` answers again. */

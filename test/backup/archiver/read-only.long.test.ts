@@ -14,7 +14,7 @@ async function drillBesideArchiver(site: Archiving, location: string, env = {}):
   const writing = setInterval(() => site.write().catch(() => {}), 200);
   onTestFinished(() => clearInterval(writing));
   for (let round = 0; !/(expired[^]*){3}/.test(archiver.output); round++) {
-    const member = [`--data=${site.cluster.folder}/drill-${round}`, "--name=a", "--address=a:1"];
+    const member = [`--data=${site.cluster.directory}/drill-${round}`, "--name=a", "--address=a:1"];
     for (const command of [["list"], ["check"], ["restore", ...member]]) {
       const promised = (await site.status())?.revision ?? Infinity;
       const { code, output } = await run(...command, location);
@@ -34,7 +34,7 @@ it.skipIf(!MINIO)("lists, checks and restores a busy archive with read-only cred
 
 it.skipIf(!mountable("tmpfs"))("lists, checks and restores a busy archive on a read-only mount", () =>
   withArchiving({}, async (site) => {
-    const view = await SmallDisk.readOnlyView(`${site.cluster.folder}.view`, site.cluster.folder);
-    await drillBesideArchiver(site, `${view.folder}/archive`).finally(() => view.remove());
+    const view = await SmallDisk.readOnlyView(`${site.cluster.directory}.view`, site.cluster.directory);
+    await drillBesideArchiver(site, `${view.directory}/archive`).finally(() => view.remove());
   }),
 );

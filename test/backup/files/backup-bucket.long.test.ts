@@ -41,7 +41,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
   const bucket = (idleMs = 120_000) => new BackupBucket(BUCKET, prefix, { attempts: 3, backOffMs: 1, idleMs });
   const always = (fault: Fault): Fault[] => Array.from({ length: 10 }, () => fault);
   const staged = (bytes = BACKUP): string => {
-    const file = join(scratch.folder(), "staged");
+    const file = join(scratch.directory(), "staged");
     writeFileSync(file, bytes);
     return file;
   };
@@ -60,18 +60,18 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
       vi.unstubAllEnvs();
       server.stubEnvironment();
     });
-    const folder = scratch.folder();
-    vi.stubEnv("SYNOD_BUCKET_CREDENTIALS", folder);
+    const directory = scratch.directory();
+    vi.stubEnv("SYNOD_BUCKET_CREDENTIALS", directory);
     vi.stubEnv("AWS_ENDPOINT_URL_S3", "https://s3.invalid");
     vi.stubEnv("HTTPS_PROXY", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
     vi.stubEnv("https_proxy", undefined);
-    writeFileSync(join(folder, "AWS_ACCESS_KEY_ID"), CREDENTIALS.accessKeyId);
-    writeFileSync(join(folder, "AWS_SECRET_ACCESS_KEY"), "revoked");
+    writeFileSync(join(directory, "AWS_ACCESS_KEY_ID"), CREDENTIALS.accessKeyId);
+    writeFileSync(join(directory, "AWS_SECRET_ACCESS_KEY"), "revoked");
     const store = bucket();
     await expect(store.list()).rejects.toThrow("certificate");
-    writeFileSync(join(folder, "ca.crt"), ca.cert);
+    writeFileSync(join(directory, "ca.crt"), ca.cert);
     await expect(store.list()).rejects.toThrow("SignatureDoesNotMatch");
-    writeFileSync(join(folder, "AWS_SECRET_ACCESS_KEY"), `${CREDENTIALS.secretAccessKey}\n`);
+    writeFileSync(join(directory, "AWS_SECRET_ACCESS_KEY"), `${CREDENTIALS.secretAccessKey}\n`);
     // The SDK sends an upload of this size in another way.
     await store.add(NAME, staged(randomBytes(3_000_000)));
     expect([...(await store.list())]).toEqual([[NAME, 3_000_000]]);
@@ -98,7 +98,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     );
     expect((await synod(["backup", "list", bucket().locate("")])).output).toContain(`Separate backup: ${url}`);
     expect((await synod(["backup", "check", url])).output).toContain("is complete. It has 4 keys");
-    const member = ["--data", scratch.folder(), "--name", "a", "--address", "a:1"];
+    const member = ["--data", scratch.directory(), "--name", "a", "--address", "a:1"];
     expect((await synod(["backup", "restore", url, ...member])).output).toMatch(/^Created cluster .* from 4 keys/);
   });
 
@@ -130,7 +130,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     expect((await a.read()).state.checksum).toBe(a.state.checksum);
   });
 
-  it("takes no wrong bucket, refusal, parent folder or other server for an empty archive", async () => {
+  it("takes no wrong bucket, refusal, parent directory or other server for an empty archive", async () => {
     const url = bucket().locate("");
     expect(await isEmptyArchive(url)).toBe(true);
     await expect(isEmptyArchive("s3://misspelled/a")).rejects.toThrow("NoSuchBucket");

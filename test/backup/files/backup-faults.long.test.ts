@@ -21,15 +21,15 @@ const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
 function fileWith(bytes: Uint8Array, name = "a.backup"): string {
-  const file = join(scratch.folder(), name);
+  const file = join(scratch.directory(), name);
   writeFileSync(file, bytes);
   return file;
 }
 
 it("lists no backup that was killed at 0, 50 or 99 %, and the next one succeeds (check 33)", async () => {
-  const folder = scratch.folder();
-  const save = ["backup", "save", join(folder, "new.backup"), "--scratch", scratch.folder()];
-  const sizes = (): number[] => readdirSync(folder).map((name) => statSync(join(folder, name)).size);
+  const directory = scratch.directory();
+  const save = ["backup", "save", join(directory, "new.backup"), "--scratch", scratch.directory()];
+  const sizes = (): number[] => readdirSync(directory).map((name) => statSync(join(directory, name)).size);
   for (const share of [0, 0.5, 0.99]) {
     const bytes = Math.floor(BACKUP.length * share);
     const program = new Program([...SYNOD, ...save, ...(await serveBackup(BACKUP, bytes))]);
@@ -38,21 +38,21 @@ it("lists no backup that was killed at 0, 50 or 99 %, and the next one succeeds 
     await program.ended;
   }
   expect(await synod([...save, ...(await serveBackup(BACKUP))])).toMatchObject({ code: 0 });
-  expect((await synod(["backup", "list", folder])).output.match(/Separate backup/g)).toHaveLength(1);
-  expect((await readBackup(join(folder, "new.backup"))).facts.keys).toBe(4);
+  expect((await synod(["backup", "list", directory])).output.match(/Separate backup/g)).toHaveLength(1);
+  expect((await readBackup(join(directory, "new.backup"))).facts.keys).toBe(4);
 });
 
 it.skipIf(!mountable("tmpfs")).each(["backup", "scratch member"])(
   "fails and keeps old backups if there is only 1 MiB for the %s (check 34)",
   async (what) => {
-    const [folder, temporary] = [scratch.folder(), scratch.folder()];
-    const disk = await SmallDisk.tmpfs(what === "backup" ? folder : temporary, 1024 * 1024);
+    const [directory, temporary] = [scratch.directory(), scratch.directory()];
+    const disk = await SmallDisk.tmpfs(what === "backup" ? directory : temporary, 1024 * 1024);
     try {
-      writeFileSync(join(folder, OLD), "old");
-      const save = ["backup", "save", join(folder, "new.backup"), "--scratch", temporary];
+      writeFileSync(join(directory, OLD), "old");
+      const save = ["backup", "save", join(directory, "new.backup"), "--scratch", temporary];
       const result = await synod([...save, ...(await serveBackup(BACKUP))]);
       expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_NO_SPACE/) });
-      expect([readdirSync(folder), readdirSync(temporary)]).toEqual([[OLD], []]);
+      expect([readdirSync(directory), readdirSync(temporary)]).toEqual([[OLD], []]);
     } finally {
       await disk.remove();
     }
@@ -65,7 +65,7 @@ it.each([
   ["the name of another backup", () => fileWith(BACKUP, OLD)],
   ["endless zeros", () => "/dev/zero"],
 ])("refuses a backup with %s before it creates anything (check 36)", async (_, damaged) => {
-  const [file, data] = [damaged(), join(scratch.folder(), "data")];
+  const [file, data] = [damaged(), join(scratch.directory(), "data")];
   await expect(checkBackup(file, {}, narrator)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_BACKUP" });
   const result = await synod(["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1"]);
   expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_BAD_BACKUP/) });
@@ -74,8 +74,8 @@ it.each([
 
 it("restores neither the data without its access rules, nor the rules onto existing data", async () => {
   const file = fileWith(sampleBackup({ rules: [{ token: "worker", may: "read" }] }));
-  const [data, key, otherKey] = [join(scratch.folder(), "data"), scratch.folder(), scratch.folder()];
-  const restore = ["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1", "--key-folder"];
+  const [data, key, otherKey] = [join(scratch.directory(), "data"), scratch.directory(), scratch.directory()];
+  const restore = ["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1", "--key-dir"];
   expect((await synod([...restore, join(key, "missing")])).code).toBe(1);
   expect(existsSync(data)).toBe(false);
   expect(await synod([...restore, key])).toEqual({ code: 0, output: expect.stringContaining("a:1 --secure") });

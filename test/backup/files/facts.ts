@@ -1,6 +1,6 @@
 import type { StoreState } from "../../../src/store/store-state.ts";
 import type { BackupFacts } from "../../../src/api/backup-format.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 export const ABOUT = { cluster: "c".repeat(32), origin: foundedAt(0), member: "m1", release: "0.0.1" };
 

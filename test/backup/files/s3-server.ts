@@ -28,16 +28,16 @@ export class S3Server {
   readonly #proxy = createServer((incoming, response) => {
     this.#serve(incoming, response).catch(() => response.destroy());
   });
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #url: string;
   readonly #minio: Program;
   readonly #direct: S3;
 
-  private constructor(folder: string, address: string) {
-    this.#folder = folder;
+  private constructor(directory: string, address: string) {
+    this.#directory = directory;
     this.#url = `http://${address}`;
-    this.#minio = new Program([MINIO ?? "minio", "server", join(folder, "data"), "--quiet", "--address", address], {
-      HOME: folder,
+    this.#minio = new Program([MINIO ?? "minio", "server", join(directory, "data"), "--quiet", "--address", address], {
+      HOME: directory,
       MINIO_ROOT_USER: CREDENTIALS.accessKeyId,
       MINIO_ROOT_PASSWORD: CREDENTIALS.secretAccessKey,
       MINIO_BROWSER: "off",
@@ -102,7 +102,7 @@ export class S3Server {
     this.#proxy.close().closeAllConnections();
     this.#minio.child.kill("SIGKILL");
     await this.#minio.ended;
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.#directory, { recursive: true, force: true });
   }
 
   async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<unknown> {

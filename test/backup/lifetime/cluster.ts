@@ -5,7 +5,7 @@ import type { Verdict } from "../../../src/controller/plan/step.ts";
 import { ARCHIVE_NAME } from "../../../src/controller/resource/names.ts";
 import { RecentPositions } from "../../../src/engine/member/apply/recent-positions.ts";
 import { stampCommand } from "../../../src/engine/state/commands.ts";
-import type { Origin } from "../../../src/engine/storage/folder/origin.ts";
+import type { Origin } from "../../../src/engine/storage/directory/origin.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { ArchiveService } from "../../../src/server/service/archive-service.ts";

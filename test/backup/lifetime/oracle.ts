@@ -9,7 +9,7 @@ import type { ReadBackup } from "../../../src/backup/files/backup-reader.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { type Cluster, keysOf, type Moment, pastOf, type Truth } from "./cluster.ts";
-import type { GatedFolder } from "./folder.ts";
+import type { GatedDirectory } from "./directory.ts";
 
 /** One history of the archive. */
 export interface Line {
@@ -40,13 +40,13 @@ export class Oracle {
   readonly lines = new Map<string, Line>();
   /** The shortest retention that each cluster has had here. */
   readonly retentions = new Map<string, number>();
-  readonly store: GatedFolder;
+  readonly store: GatedDirectory;
   readonly #truth: Truth;
   readonly #random: SeededRandom;
   /** The history that a person chose last. That ends when another one appears or changes a key. */
   chosen: string | undefined;
 
-  constructor(store: GatedFolder, truth: Truth, random: SeededRandom) {
+  constructor(store: GatedDirectory, truth: Truth, random: SeededRandom) {
     this.store = store;
     this.#truth = truth;
     this.#random = random;

@@ -7,8 +7,8 @@ import type { Point } from "../../../src/backup/archive/choose-point.ts";
 import { idOf, isBackup, parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
 import { comparedIn, writeSuccessor } from "../../../src/backup/restore/recover.ts";
 import { restoreBackup, type RestoreOptions } from "../../../src/backup/restore/restore-backup.ts";
-import { readFolder } from "../../../src/engine/member/disk/read-folder.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { readDirectory } from "../../../src/engine/member/disk/read-directory.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { STORE, StoreState } from "../../../src/store/store-state.ts";
 import { del, put } from "../../store/helpers.ts";
@@ -160,16 +160,16 @@ export function reinstallEmpty(world: World): void {
   replace(world, world.random.pick(world.sites), founded(world));
 }
 
-/** The surviving member may lag. The person may compare its folder with the archive. */
+/** The surviving member may lag. The person may compare its directory with the archive. */
 export async function recover(world: World): Promise<void> {
   const { site, archive } = world.random.pick(world.processes);
   const { state, record, now } = site.cluster.copy(world.random.pick([0, 0, 5]));
   const found = world.random.chance(0.5) ? await archive.oracle.restore({ cluster: record.cluster }) : "";
   const seen = typeof found === "string" ? undefined : found;
   const handle = { slot: state.slot, leaderBallot: ZERO_BALLOT };
-  const folder = { state, bootstrap: record, handle, identity: { id: record.cluster }, round: 0 };
+  const directory = { state, bootstrap: record, handle, identity: { id: record.cluster }, round: 0 };
   const cluster = await begun(world, now, (member) =>
-    writeSuccessor(folder as never, member, seen?.archive && comparedIn(seen.archive)),
+    writeSuccessor(directory as never, member, seen?.archive && comparedIn(seen.archive)),
   );
   world.truth.shown.set(cluster.record.cluster, seen ? [seen.moment] : []);
   replace(world, site, cluster);
@@ -335,12 +335,16 @@ async function restored(
   return cluster;
 }
 
-/** The cluster that starts from the data folder which `build` writes. */
+/** The cluster that starts from the data directory which `build` writes. */
 async function begun(world: World, from: Moment, build: (member: Omit<RestoreOptions, "backup">) => Promise<unknown>) {
-  const [fileSystem, folder, nowMs] = [new FlippedFiles(new Map()).fileSystem(), "/data", (world.truth.nowMs += 5_000)];
+  const [fileSystem, directory, nowMs] = [
+    new FlippedFiles(new Map()).fileSystem(),
+    "/data",
+    (world.truth.nowMs += 5_000),
+  ];
   const storage = { segmentBytes: 8_192 };
-  await build({ fileSystem, folder, nowMs, storage, name: "a", address: "a:1", drawClusterId: () => drawId(world) });
-  const { bootstrap, state } = await readFolder(fileSystem, folder, STORE);
+  await build({ fileSystem, directory, nowMs, storage, name: "a", address: "a:1", drawClusterId: () => drawId(world) });
+  const { bootstrap, state } = await readDirectory(fileSystem, directory, STORE);
   world.say(`${bootstrap.cluster} begins from revision ${from.revision} of ${from.cluster}`);
   return new Cluster(world.truth, bootstrap, state, from);
 }

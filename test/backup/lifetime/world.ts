@@ -7,7 +7,7 @@ import type { ArchiveOptions } from "../../../src/backup/archiver/full-backups.t
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { type Cluster, parseBackup, Truth } from "./cluster.ts";
-import { GatedFolder } from "./folder.ts";
+import { GatedDirectory } from "./directory.ts";
 import { type Line, Oracle, orRefusal } from "./oracle.ts";
 import { Turns } from "./turns.ts";
 
@@ -60,16 +60,16 @@ export class World {
   readonly trace: string[] = [];
   sites: Site[] = [];
   processes: Process[] = [];
-  readonly #folder: string;
+  readonly #directory: string;
   #started = 0;
 
-  constructor(seed: number, folder: string) {
-    this.#folder = folder;
+  constructor(seed: number, directory: string) {
+    this.#directory = directory;
     this.random = new SeededRandom(seed);
     this.turns = new Turns(this.random.fork());
     this.wrongClocks = this.random.pick(["none", "leaders", "archivers"] as const);
     const archive = (name: string): Archive => {
-      const oracle = new Oracle(new GatedFolder(join(folder, name)), this.truth, this.random.fork());
+      const oracle = new Oracle(new GatedDirectory(join(directory, name)), this.truth, this.random.fork());
       return { name, oracle, touched: new Set() };
     };
     this.archives = [archive("first"), archive("second")];
@@ -89,7 +89,7 @@ export class World {
       store: this.storeFor(archive, own),
       members: this.#membersFor(own),
       retentionMs,
-      scratch: this.#folder,
+      scratch: this.#directory,
       check: async (file) => parseBackup(readFileSync(file)),
       clock: { nowMs, wallMs: () => nowMs() + own.skewMs, random: () => 0, schedule: () => assert.fail() },
       say: (line) => this.say(`${name}: ${line}`),
@@ -120,7 +120,7 @@ export class World {
   }
 
   /** Each operation of this store waits for its turn, and the oracle hears of each new piece. */
-  storeFor({ name, oracle, touched }: Archive, user: Pick<Process, "name" | "outage">): GatedFolder {
+  storeFor({ name, oracle, touched }: Archive, user: Pick<Process, "name" | "outage">): GatedDirectory {
     return oracle.store.behind(async (kind, file, operation) => {
       await this.#turn(user, kind);
       const result = operation();

@@ -5,10 +5,10 @@ import { verifyBackup } from "../../../src/backup/restore/verify-backup.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { stream } from "../../engine/storage/fixtures.ts";
-import { ArchivedCluster, TestFolder } from "../archive/archived-cluster.ts";
+import { ArchivedCluster, TestDirectory } from "../archive/archived-cluster.ts";
 
 it("stores a backup only if it can be restored, and leaves nothing else behind", async () => {
-  const [a, store] = [new ArchivedCluster(), new TestFolder()];
+  const [a, store] = [new ArchivedCluster(), new TestDirectory()];
   const bytes = readFileSync(a.store.locate((await a.write().backup()).name));
   const save = (part: Uint8Array) =>
     saveChecked({ parts: stream(part), store, scratch: store.locate(""), nameFor: () => "one" }, SILENT.progress);
@@ -22,6 +22,6 @@ it("refuses a backup from which a member starts with other keys", async () => {
   await a.write().backup();
   const backup = await a.read();
   backup.state.snapshot = () => backup.state.emptied().snapshot();
-  const scratch = { fileSystem: new NodeFileSystem(), folder: new TestFolder().locate("data") };
+  const scratch = { fileSystem: new NodeFileSystem(), directory: new TestDirectory().locate("data") };
   await expect(verifyBackup({ ...scratch, read: async () => backup })).rejects.toThrow("has 0 keys");
 });

@@ -14,7 +14,7 @@ export function ending(
       return act(...args);
     };
   const inner = files.fileSystem();
-  const { makeFolder, rename, remove, syncFolder } = inner;
+  const { makeDirectory, rename, remove, syncDirectory } = inner;
   const open = async (path: string, mode: OpenMode): Promise<FileHandle> => {
     const file = await (mode === "create" ? step(inner.open) : inner.open)(path, mode);
     return { ...file, write: step(file.write), datasync: step(file.datasync) };
@@ -22,10 +22,10 @@ export function ending(
   const fileSystem = {
     ...inner,
     open,
-    makeFolder: step(makeFolder),
+    makeDirectory: step(makeDirectory),
     rename: step(rename),
     remove: step(remove),
-    syncFolder: step(syncFolder),
+    syncDirectory: step(syncDirectory),
   };
   return { fileSystem, made: () => made };
 }

@@ -3,7 +3,7 @@ import { readdir, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type RecoverOptions, type RecoveryPlan, recoverFolder } from "../../../src/backup/restore/recover.ts";
+import { type RecoverOptions, type RecoveryPlan, recoverDirectory } from "../../../src/backup/restore/recover.ts";
 import { restoreState } from "../../../src/engine/member/apply/restore-state.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { slot } from "../../../src/paxos/ids.ts";
@@ -18,24 +18,24 @@ import { A, ballot, Recorder } from "../../engine/storage/fixtures.ts";
 import { FlippedFiles } from "../../support/flipped-files.ts";
 import { listKeys } from "../../store/helpers.ts";
 import { ending } from "./ending.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const SMALL = { segmentBytes: 8_192 };
 const NEW_CLUSTER = "d".repeat(32);
 const MEMBERS = ["b", "c"].map((digit) => ({ id: digit.repeat(32) as typeof A, name: digit, address: `${digit}:1` }));
 const text = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 
-const FOLDER = "/data";
-let folder = "";
+const DIRECTORY = "/data";
+let directory = "";
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "synod-recover-"));
+  directory = mkdtempSync(join(tmpdir(), "synod-recover-"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 function open(fileSystem: FileSystem, path: string, recorder = new Recorder()): Promise<Storage> {
   return openStorage({
     fileSystem,
-    folder: path,
+    directory: path,
     memberName: "a",
     listener: recorder,
     options: { ...SMALL, drawMemberId: () => A },
@@ -50,10 +50,10 @@ const accepted = (at: number, key: string): LogRecord => ({
 });
 
 /**
- * A member of three. Its folder has a snapshot of slot 2, slots 3 and 4 known to be chosen, slot 5 only accepted, and
- * slot 7 after a gap.
+ * A member of three. Its directory has a snapshot of slot 2, slots 3 and 4 known to be chosen, slot 5 only accepted,
+ * and slot 7 after a gap.
  */
-async function oldFolder(fileSystem: FileSystem, path: string): Promise<void> {
+async function oldDirectory(fileSystem: FileSystem, path: string): Promise<void> {
   const recorder = new Recorder();
   const storage = await open(fileSystem, path, recorder);
   const bootstrap: BootstrapRecord = {
@@ -96,9 +96,9 @@ async function oldFolder(fileSystem: FileSystem, path: string): Promise<void> {
 }
 
 function recovery(fileSystem: FileSystem, path: string, options: Partial<RecoverOptions> = {}) {
-  return recoverFolder({
+  return recoverDirectory({
     fileSystem,
-    folder: path,
+    directory: path,
     drawClusterId: () => NEW_CLUSTER,
     confirm: async () => true,
     storage: SMALL,
@@ -106,7 +106,7 @@ function recovery(fileSystem: FileSystem, path: string, options: Partial<Recover
   });
 }
 
-/** Returns whether the folder is the old or the new one. Throws if it is neither. */
+/** Returns whether the directory is the old or the new one. Throws if it is neither. */
 async function look(fileSystem: FileSystem, path: string): Promise<"old" | "new"> {
   const storage = await open(fileSystem, path);
   try {
@@ -139,12 +139,12 @@ async function look(fileSystem: FileSystem, path: string): Promise<"old" | "new"
 
 const real = new NodeFileSystem();
 
-describe("recovering a member's folder", () => {
+describe("recovering a member's directory", () => {
   it("reports what it keeps and what may be lost, and changes nothing without confirmation", async () => {
-    await oldFolder(real, folder);
+    await oldDirectory(real, directory);
     const plans: RecoveryPlan[] = [];
     expect(
-      await recovery(real, folder, {
+      await recovery(real, directory, {
         confirm: async (plan) => {
           plans.push(plan);
           return false;
@@ -167,15 +167,15 @@ describe("recovering a member's folder", () => {
         missing: [6],
       },
     ]);
-    expect(await look(real, folder)).toBe("old");
+    expect(await look(real, directory)).toBe("old");
   });
 
   it("creates a new cluster with all the data, and keeps the old contents", async () => {
-    await oldFolder(real, folder);
-    const recovered = await recovery(real, folder);
+    await oldDirectory(real, directory);
+    const recovered = await recovery(real, directory);
     expect(recovered).toMatchObject({ cluster: NEW_CLUSTER, kept: "replaced-aaaaaaaa" });
-    expect(await look(real, folder)).toBe("new");
-    expect((await readdir(join(folder, "replaced-aaaaaaaa"))).sort()).toEqual([
+    expect(await look(real, directory)).toBe("new");
+    expect((await readdir(join(directory, "replaced-aaaaaaaa"))).sort()).toEqual([
       "bootstrap.json",
       "identity.json",
       "log",
@@ -185,9 +185,9 @@ describe("recovering a member's folder", () => {
   });
 
   it("hands out no revision and no session id that the old cluster can have handed out", async () => {
-    await oldFolder(real, folder);
-    await recovery(real, folder);
-    const storage = await open(real, folder);
+    await oldDirectory(real, directory);
+    await recovery(real, directory);
+    const storage = await open(real, directory);
     const state = await restoreState(storage, STORE);
     await storage.close();
     expect(state.revision).toBeGreaterThan(10 ** 12);
@@ -197,39 +197,43 @@ describe("recovering a member's folder", () => {
     });
   });
 
-  it("can be repeated on the new folder", async () => {
-    await oldFolder(real, folder);
-    await recovery(real, folder);
-    expect(await recovery(real, folder, { drawClusterId: () => "f".repeat(32) })).toMatchObject({
+  it("can be repeated on the new directory", async () => {
+    await oldDirectory(real, directory);
+    await recovery(real, directory);
+    expect(await recovery(real, directory, { drawClusterId: () => "f".repeat(32) })).toMatchObject({
       cluster: "f".repeat(32),
     });
   });
 
-  it("is refused for a folder that is in use, was never bootstrapped, or does not name its cluster", async () => {
-    const storage = await open(real, folder);
-    await expect(recovery(real, folder)).rejects.toMatchObject({ code: "SYNOD_ERR_FOLDER_LOCKED" });
+  it("is refused for a directory that is in use, was never bootstrapped, or does not name its cluster", async () => {
+    const storage = await open(real, directory);
+    await expect(recovery(real, directory)).rejects.toMatchObject({ code: "SYNOD_ERR_DIRECTORY_LOCKED" });
     await storage.close();
-    await expect(recovery(real, folder)).rejects.toMatchObject({ code: "SYNOD_ERR_NOT_BOOTSTRAPPED" });
-    await expect(recovery(real, join(folder, "nothing"))).rejects.toMatchObject({ code: "SYNOD_ERR_NOT_BOOTSTRAPPED" });
-    await writeFile(join(folder, "bootstrap.json"), "{}");
-    await expect(recovery(real, folder)).rejects.toMatchObject({ code: "SYNOD_ERR_CORRUPT" });
+    await expect(recovery(real, directory)).rejects.toMatchObject({ code: "SYNOD_ERR_NOT_BOOTSTRAPPED" });
+    await expect(recovery(real, join(directory, "nothing"))).rejects.toMatchObject({
+      code: "SYNOD_ERR_NOT_BOOTSTRAPPED",
+    });
+    await writeFile(join(directory, "bootstrap.json"), "{}");
+    await expect(recovery(real, directory)).rejects.toMatchObject({ code: "SYNOD_ERR_CORRUPT" });
   });
 
-  it("leaves either the old folder or the new one, wherever it is interrupted", async () => {
+  it("leaves either the old directory or the new one, wherever it is interrupted", async () => {
     const original = new FlippedFiles(new Map());
-    await oldFolder(original.fileSystem(), FOLDER);
+    await oldDirectory(original.fileSystem(), DIRECTORY);
     const found = { old: 0, new: 0 };
     for (let last = 0, over = false; !over; last++) {
       const files = original.copy();
       const { fileSystem, made } = ending(files, last);
-      await recovery(fileSystem, FOLDER).catch((error: Error) => expect(error.message).toBe("the process has ended"));
+      await recovery(fileSystem, DIRECTORY).catch((error: Error) =>
+        expect(error.message).toBe("the process has ended"),
+      );
       over = made() <= last;
-      const state = await look(files.fileSystem(), FOLDER);
+      const state = await look(files.fileSystem(), DIRECTORY);
       found[state] += 1;
       if (over) expect(state).toBe("new");
       if (state === "new") continue;
-      await recovery(files.fileSystem(), FOLDER);
-      expect(await look(files.fileSystem(), FOLDER)).toBe("new");
+      await recovery(files.fileSystem(), DIRECTORY);
+      expect(await look(files.fileSystem(), DIRECTORY)).toBe("new");
     }
     expect(found.old).toBeGreaterThan(30);
     expect(found.new).toBeGreaterThan(15);

@@ -6,9 +6,9 @@ import { restoreBackup } from "../../../src/backup/restore/restore-backup.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { withCaller } from "../../../src/store/etcd-users/caller.ts";
-import { commitReset } from "../../../src/engine/storage/folder/folder-swap.ts";
-import { loadNote } from "../../../src/engine/storage/folder/restore-note.ts";
-import { writeSealed } from "../../../src/engine/storage/folder/sealed-document.ts";
+import { commitReset } from "../../../src/engine/storage/directory/directory-swap.ts";
+import { loadNote } from "../../../src/engine/storage/directory/restore-note.ts";
+import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
 import type { FileSystem, Storage } from "../../../src/engine/storage/interface.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
 import { Machine, put } from "../../store/helpers.ts";
@@ -17,7 +17,7 @@ import { FlippedFiles } from "../../support/flipped-files.ts";
 import { ending } from "./ending.ts";
 import { factsOf } from "../files/facts.ts";
 
-const FOLDER = "/data";
+const DIRECTORY = "/data";
 const CLUSTER = "d".repeat(32);
 const SMALL = { segmentBytes: 8_192 };
 
@@ -31,7 +31,7 @@ function restore(fileSystem: FileSystem, machine: Machine): Promise<unknown> {
   return restoreBackup({
     fileSystem,
     backup: backupOf(machine),
-    folder: FOLDER,
+    directory: DIRECTORY,
     name: "a",
     address: "a:1",
     drawClusterId: () => CLUSTER,
@@ -40,9 +40,9 @@ function restore(fileSystem: FileSystem, machine: Machine): Promise<unknown> {
 }
 
 const open = (fileSystem: FileSystem): Promise<Storage> =>
-  openStorage({ fileSystem, folder: FOLDER, memberName: "a", listener: new Recorder(), options: SMALL });
+  openStorage({ fileSystem, directory: DIRECTORY, memberName: "a", listener: new Recorder(), options: SMALL });
 
-/** The member that starts on the folder: a new one without a cluster, or one with the key of the backup. */
+/** The member that starts on the directory: a new one without a cluster, or one with the key of the backup. */
 async function look(fileSystem: FileSystem): Promise<"empty" | "restored"> {
   const storage = await open(fileSystem);
   try {
@@ -59,7 +59,7 @@ async function look(fileSystem: FileSystem): Promise<"empty" | "restored"> {
 }
 
 it.each(["new", "waited in"])(
-  "leaves a folder that is %s empty or complete wherever it is interrupted, and can be repeated",
+  "leaves a directory that is %s empty or complete wherever it is interrupted, and can be repeated",
   async (kind) => {
     const machine = new Machine();
     machine.apply(put("k", "v"));
@@ -94,10 +94,10 @@ it.each([
   ["forked.json", false],
   ["usurper.json", false],
   ["identity.json", false],
-])("with other bytes in %s, it takes the folder of a member that waited: %s", async (path, takes) => {
+])("with other bytes in %s, it takes the directory of a member that waited: %s", async (path, takes) => {
   const files = new FlippedFiles(new Map()).fileSystem();
   await look(files);
-  await writeSealed(files, `${FOLDER}/${path}`, {});
+  await writeSealed(files, `${DIRECTORY}/${path}`, {});
   expect(
     await restore(files, new Machine()).then(
       () => true,
@@ -111,12 +111,12 @@ it("keeps a log that has lost the files beside it, unless its member was reset",
   machine.apply(put("k", "v"));
   const files = new FlippedFiles(new Map()).fileSystem();
   await restore(files, machine);
-  const snapshots = (await files.list(`${FOLDER}/snapshots`)).map((name) => `snapshots/${name}`);
+  const snapshots = (await files.list(`${DIRECTORY}/snapshots`)).map((name) => `snapshots/${name}`);
   for (const path of [...snapshots, "bootstrap.json", "progress.json", "identity.json"]) {
-    await files.remove(`${FOLDER}/${path}`);
+    await files.remove(`${DIRECTORY}/${path}`);
     await expect(restore(files, machine)).rejects.toMatchObject({ code: "SYNOD_ERR_ALREADY_BOOTSTRAPPED" });
   }
-  await commitReset(files, FOLDER);
+  await commitReset(files, DIRECTORY);
   await restore(files, machine);
   expect(await look(files)).toBe("restored");
 });
@@ -168,9 +168,9 @@ it("notes on each listed member which state it expects, so that none founds an e
     const [fileSystem, machine] = [new FlippedFiles(new Map()).fileSystem(), new Machine()];
     machine.apply(put("k", value));
     const backup = { state: machine.state, ...(digest && { digest }) };
-    const member = { fileSystem, folder: FOLDER, name, address: `${name}:1`, storage: SMALL };
+    const member = { fileSystem, directory: DIRECTORY, name, address: `${name}:1`, storage: SMALL };
     await restoreBackup({ ...member, backup, peers, drawClusterId: () => CLUSTER });
-    const note = await loadNote(fileSystem, FOLDER, { bootstrap: null });
+    const note = await loadNote(fileSystem, DIRECTORY, { bootstrap: null });
     expect(note?.peers).toEqual(peers);
     return note?.source ?? "";
   };
@@ -184,7 +184,7 @@ it("gives a member that has waited a new id, also if another one brings the stat
   const idOf = () => open(fileSystem).then((storage) => storage.close().then(() => storage.identity.id));
   const before = await idOf();
   const peers = ["0", "a"].map((name) => ({ name, address: `${name}:1` }));
-  const member = { fileSystem, folder: FOLDER, name: "a", address: "a:1", peers };
+  const member = { fileSystem, directory: DIRECTORY, name: "a", address: "a:1", peers };
   await restoreBackup({ ...member, backup: backupOf(new Machine()), drawClusterId: () => CLUSTER });
   expect(await idOf()).not.toBe(before);
 });
@@ -192,7 +192,7 @@ it("gives a member that has waited a new id, also if another one brings the stat
 it("keeps the revisions of an import", async () => {
   const [fileSystem, machine] = [new FlippedFiles(new Map()).fileSystem(), new Machine()];
   machine.apply(put("k", "v"));
-  const member = { fileSystem, folder: FOLDER, name: "a", address: "a:1", storage: SMALL };
+  const member = { fileSystem, directory: DIRECTORY, name: "a", address: "a:1", storage: SMALL };
   await restoreBackup({ ...member, backup: { state: machine.state }, drawClusterId: () => CLUSTER });
   const storage = await open(fileSystem);
   expect([storage.bootstrap?.origin.how, (await restoreState(storage, STORE)).revision]).toEqual(["imported", 2]);

@@ -2,12 +2,12 @@ import { existsSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { installRules, restoreMember, type RestoreOptions } from "../../../src/backup/restore/restore-member.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
-import { ArchivedCluster, namesIn, TestFolder } from "../archive/archived-cluster.ts";
+import { ArchivedCluster, namesIn, TestDirectory } from "../archive/archived-cluster.ts";
 
 /** Another member brings the state, so this one writes no log. */
 function restore({ store }: ArchivedCluster, options: Partial<RestoreOptions>) {
   const peers = ["a", "b"].map((name) => ({ name, address: `${name}:1` }));
-  const member = { data: new TestFolder().locate("data"), name: "b", address: "b:1", peers };
+  const member = { data: new TestDirectory().locate("data"), name: "b", address: "b:1", peers };
   return restoreMember(store.locate(""), { ...member, point: {}, keepRules: () => {}, ...options }, SILENT);
 }
 
@@ -22,8 +22,8 @@ it("gives an empty cluster only if that is allowed, no point is named, and the a
   expect((await restore(a, { point: { time: "2026-01-01T02:30:00Z" } }))?.facts.revision).toBe(3);
 });
 
-it("installs the access rules before it writes the data folder, and not if that folder is taken", async () => {
-  const [a, keys, volume] = [new ArchivedCluster(), new TestFolder(), new TestFolder()];
+it("installs the access rules before it writes the data directory, and not if that directory is taken", async () => {
+  const [a, keys, volume] = [new ArchivedCluster(), new TestDirectory(), new TestDirectory()];
   const rules = [{ token: "one", may: "read" }];
   await a.backup({ rules });
   const keepRules = (found: readonly unknown[]): Promise<string> => {

@@ -4,17 +4,17 @@ import { expect, onTestFinished } from "vitest";
 import { MAIN } from "../../../tools/harness/paths.ts";
 import { Program, Scratch } from "../../../tools/harness/program.ts";
 
-/** Somebody who types commands in a folder of their own. */
+/** Somebody who types commands in a directory of their own. */
 export class Person {
-  readonly folder: string;
+  readonly directory: string;
   readonly #scratch = new Scratch();
   readonly #env: Record<string, string>;
 
   constructor(env: Record<string, string>) {
     onTestFinished(() => this.#scratch.clean());
-    this.folder = this.#scratch.folder();
-    symlinkSync(MAIN, join(this.folder, "synod"));
-    this.#env = { ...env, PATH: [this.folder, dirname(process.execPath), process.env["PATH"]].join(delimiter) };
+    this.directory = this.#scratch.directory();
+    symlinkSync(MAIN, join(this.directory, "synod"));
+    this.#env = { ...env, PATH: [this.directory, dirname(process.execPath), process.env["PATH"]].join(delimiter) };
   }
 
   /** Starts a command without a terminal. */
@@ -37,7 +37,7 @@ export class Person {
   }
 
   #spawn(command: string[]): Program {
-    const program = new Program(command, this.#env, this.folder);
+    const program = new Program(command, this.#env, this.directory);
     this.#scratch.onClean(async () => program.child.kill("SIGKILL") && program.ended);
     return program;
   }

@@ -54,7 +54,7 @@ It deletes 1 key that did not exist then:
   const output = await person.run(`${line} --yes`);
   expect(await pairs()).toEqual([...before, ["q", "31"]]);
   expect(await person.run(line)).toContain("There is nothing to revert.");
-  expect(globSync(join(person.folder, ".synod/reverts/*/*")).map((file) => statSync(file).mode & 0o777)).toEqual([
+  expect(globSync(join(person.directory, ".synod/reverts/*/*")).map((file) => statSync(file).mode & 0o777)).toEqual([
     0o600,
   ]);
 
@@ -190,9 +190,9 @@ it("needs only the rights for its prefix, and frees its quota before it uses it"
   for (let n = 0; n < 150; n++) await all.put(`small/m${n}`, "");
   await all.put("small/z", "v".repeat(800));
   const person = new Person({ SYNOD_ENDPOINT: secure.url, SYNOD_CREDENTIALS: "small" });
-  mkdirSync(join(person.folder, "small"));
-  writeFileSync(join(person.folder, "small/ca.crt"), ca.cert);
-  writeFileSync(join(person.folder, "small/token"), secret("small"));
+  mkdirSync(join(person.directory, "small"));
+  writeFileSync(join(person.directory, "small/ca.crt"), ca.cert);
+  writeFileSync(join(person.directory, "small/token"), secret("small"));
   expect(await person.run("synod kv history small/")).toContain("small/a");
   expect(await person.run(`synod kv revert s --yes --revision ${revision}`, 1)).toMatch(/^SYNOD_ERR_FORBIDDEN/);
   const line = `synod kv revert small/ --yes --revision ${revision}`;
@@ -204,12 +204,12 @@ it("refuses wrong input, and changes nothing", async () => {
   const person = somebody();
   const revision = await now();
   await client.put("p/a", "1");
-  writeFileSync(join(person.folder, "cut"), '{"key":"p/a"}\n');
+  writeFileSync(join(person.directory, "cut"), '{"key":"p/a"}\n');
   for (const [words, code, message] of [
     [`"" --revision ${revision}`, 2, "--all-keys"],
     ["p/", 2, "synod kv history"],
     [`p/ --revision ${revision + 9}`, 1, "SYNOD_ERR_FUTURE_REVISION"],
-    [`p/ --revision ${revision} --folder cut`, 1, "see --folder"],
+    [`p/ --revision ${revision} --directory cut`, 1, "see --directory"],
     [`p/ --revision ${revision} --lock-key lost --fencing-token 1`, 21, "SYNOD_ERR_LOCK_LOST"],
     ["p/ --undo cut", 1, "incomplete"],
     ["p/ --undo missing", 1, "Cannot read missing"],

@@ -48,10 +48,10 @@ it("access.json cannot have a field twice, or one token under two names", () => 
 });
 
 async function filesWith(json: string, encoding: BufferEncoding = "utf8"): Promise<SecurityFiles> {
-  const folder = await mkdtemp(join(tmpdir(), "synod-access-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  await writeFile(join(folder, "access.json"), json, encoding);
-  return SecurityFiles.read(folder);
+  const directory = await mkdtemp(join(tmpdir(), "synod-access-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  await writeFile(join(directory, "access.json"), json, encoding);
+  return SecurityFiles.read(directory);
 }
 
 it("access.json in another encoding than UTF-8 grants nothing", async () => {

@@ -19,7 +19,7 @@ function sampleOf(taker: Option | Argument): string {
 }
 
 /** Options that take names and paths, so no spelling is wrong. All others must refuse a misspelled value. */
-const FREE_FORM = /<(file|folder|archive|text|key|member|password|name\[:password\])>|^--(identity|context) /;
+const FREE_FORM = /<(file|directory|archive|text|key|member|password|name\[:password\])>|^--(identity|context) /;
 
 function leaves(command: Command, path: readonly string[] = []): { path: readonly string[]; command: Command }[] {
   if (command.commands.length === 0) return [{ path, command }];
@@ -52,7 +52,7 @@ const isForKubernetes = ({ helpGroupHeading }: Option): boolean => helpGroupHead
 /** The shortest valid command line, without the option `left`. */
 function validArguments(command: Command, left?: Option): string[] {
   if (left !== undefined && isForKubernetes(left)) return left.long === "--kubernetes" ? [] : ["--kubernetes", "demo"];
-  // A member needs either an address or --peers, so neither is mandatory. A folder and --kubernetes are alike.
+  // A member needs either an address or --peers, so neither is mandatory. A directory and --kubernetes are alike.
   const isNeeded = (option: Option): boolean =>
     option.mandatory ||
     (command.options.some(isForKubernetes) && ["--data", "--name"].includes(option.long ?? "")) ||
@@ -199,19 +199,19 @@ it.each([
 });
 
 it.each([
-  [["--listen", "h:1"], expect.objectContaining({ keyFolder: "key" })],
-  [["--peers", "a=h:1"], expect.objectContaining({ keyFolder: "key" })],
-  [["--listen", "h:1", "--key-folder", "other"], expect.objectContaining({ keyFolder: "other" })],
-  [["--peers", "a=h:1", "--without-key"], expect.stringMatching(/^error: .*SYNOD_KEY_FOLDER/)],
-])("with SYNOD_KEY_FOLDER and %j, a member never starts without a key", async (flags, outcome) => {
-  vi.stubEnv("SYNOD_KEY_FOLDER", "key");
+  [["--listen", "h:1"], expect.objectContaining({ keyDir: "key" })],
+  [["--peers", "a=h:1"], expect.objectContaining({ keyDir: "key" })],
+  [["--listen", "h:1", "--key-dir", "other"], expect.objectContaining({ keyDir: "other" })],
+  [["--peers", "a=h:1", "--without-key"], expect.stringMatching(/^error: .*SYNOD_KEY_DIR/)],
+])("with SYNOD_KEY_DIR and %j, a member never starts without a key", async (flags, outcome) => {
+  vi.stubEnv("SYNOD_KEY_DIR", "key");
   expect(await parse(["node", "--name", "a", "--data", "d", ...flags])).toEqual(outcome);
 });
 
-it("a restore puts the access rules where SYNOD_KEY_FOLDER makes the member look for them", async () => {
-  vi.stubEnv("SYNOD_KEY_FOLDER", "key");
+it("a restore puts the access rules where SYNOD_KEY_DIR makes the member look for them", async () => {
+  vi.stubEnv("SYNOD_KEY_DIR", "key");
   const local = ["file", "--name", "a", "--data", "d", "--peers", "a=h:1"];
-  expect(await parse(["backup", "restore", ...local])).toMatchObject({ keyFolder: "key" });
+  expect(await parse(["backup", "restore", ...local])).toMatchObject({ keyDir: "key" });
   expect(await parse(["backup", "restore", "--kubernetes", "demo"])).toBeTypeOf("object");
 });
 
@@ -225,6 +225,6 @@ it.each([
   { etcdListen: "h:1", etcdProgressMs: 0 },
   { etcdListen: "h:1", etcdMaxTxnOps: 10_241 },
   { etcdListen: "h:1", etcdMaxRequestBytes: 0 },
-])("a member refuses %j before it creates its folder", async (options) => {
+])("a member refuses %j before it creates its directory", async (options) => {
   await expect(readEtcdSettings(options)).rejects.toThrow("--etcd-");
 });

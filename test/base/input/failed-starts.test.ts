@@ -17,7 +17,7 @@ const MISSING = join(import.meta.dirname, "missing");
 /** A file that is no certificate, snapshot or backup. */
 const WRONG = import.meta.filename;
 
-/** The names that a failing command leaves beside, or as, its new data folder. */
+/** The names that a failing command leaves beside, or as, its new data directory. */
 async function leftBy(command: (data: string) => Promise<unknown>): Promise<string[]> {
   const parent = await mkdtemp(join(tmpdir(), "synod-start-"));
   onTestFinished(() => rm(parent, { recursive: true }));
@@ -28,11 +28,11 @@ async function leftBy(command: (data: string) => Promise<unknown>): Promise<stri
 it.each([
   ["a missing certificate", { etcdListen: FREE, etcdCertFile: MISSING, etcdKeyFile: MISSING }],
   ["a wrong certificate", { etcdListen: FREE, etcdCertFile: WRONG, etcdKeyFile: WRONG }],
-  ["a missing key folder", { keyFolder: MISSING }],
+  ["a missing key directory", { keyDir: MISSING }],
   ["a port that is taken", { listen: TAKEN }],
   ["an etcd port that is taken", { etcdListen: TAKEN }],
   ["the address of another machine", { listen: "192.0.2.77:7400" }],
-])("a member that fails to start with %s leaves no data folder", async (_what, options) => {
+])("a member that fails to start with %s leaves no data directory", async (_what, options) => {
   const start = (data: string): Promise<unknown> =>
     startNode({ name: "a", data, listen: FREE, logLevel: "silent", ...options });
   expect(await leftBy(start)).toEqual([]);
@@ -44,7 +44,7 @@ it.each([
   ["a missing backup", ["backup", "restore", MISSING]],
   ["a wrong backup", ["backup", "restore", WRONG]],
   ["a recovery without data", ["recover", "--yes"]],
-])("%s leaves no data folder", async (_what, line) => {
+])("%s leaves no data directory", async (_what, line) => {
   const member = line[0] === "recover" ? [] : ["--name", "a", "--address", TAKEN];
   const run = (data: string): Promise<unknown> =>
     buildProgram().parseAsync([...line, ...member, "--data", data], { from: "user" });

@@ -22,14 +22,14 @@ import { observe, UNSTARTED } from "../plan/observation.ts";
 import { Machine, put } from "../../store/helpers.ts";
 import { factsOf } from "../../backup/files/facts.ts";
 
-let folder: string;
+let directory: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "synod-job-"));
-  return () => rm(folder, { recursive: true });
+  directory = await mkdtemp(join(tmpdir(), "synod-job-"));
+  return () => rm(directory, { recursive: true });
 });
 
 async function save(facts: object, machine = new Machine()): Promise<string> {
-  const [file, { state }] = [join(folder, "a.backup"), machine];
+  const [file, { state }] = [join(directory, "a.backup"), machine];
   await writeFile(file, backupBytes({ ...factsOf(state), ...facts }, state.snapshot().chunks()));
   return file;
 }
@@ -40,8 +40,8 @@ async function restore(location: string, narrator = SILENT) {
   const observed = observe({ spec: { restoreFrom } }, UNSTARTED);
   const job = restoreJob(observed.cluster, restoreFrom, false);
   const task = JSON.parse(job.spec?.template.spec?.containers[0]?.args?.[2] ?? "");
-  const file = join(folder, "outcome");
-  const exitCode = await runInPod({ ...task, location, data: join(folder, "data") }, file, narrator).then(
+  const file = join(directory, "outcome");
+  const exitCode = await runInPod({ ...task, location, data: join(directory, "data") }, file, narrator).then(
     () => 0,
     () => 1,
   );
@@ -57,13 +57,13 @@ async function restore(location: string, narrator = SILENT) {
 it("hands the access rules to the controller, and writes no data if they do not fit", async () => {
   const rules = Array.from({ length: 200 }, () => ({ namespace: randomUUID(), may: "write" }));
   expect((await restore(await save({ rules }))).problem).toContain("too many access rules");
-  expect(existsSync(join(folder, "data"))).toBe(false);
+  expect(existsSync(join(directory, "data"))).toBe(false);
   expect((await restore(await save({ rules: rules.slice(0, 2) }))).rules).toEqual(rules.slice(0, 2));
 });
 
 it("founds a cluster without rules from an empty archive", async () => {
-  expect((await restore(join(folder, "archive"))).rules).toBe("none");
-  expect(existsSync(join(folder, "data"))).toBe(true);
+  expect((await restore(join(directory, "archive"))).rules).toBe("none");
+  expect(existsSync(join(directory, "data"))).toBe(true);
 });
 
 it("shows the first 35 candidates of a long refusal in the condition", async () => {
@@ -80,7 +80,7 @@ it("gives keys only to the holder of the secret, logs none, and fails a transfer
   const [port = 0] = await freePorts(1, "127.0.0.1");
   const secretHash = hash("sha256", "sesame");
   const args = argsOf({ step: "keys", location: await save({}, machine), point: {}, port, secretHash });
-  const child = spawn(process.execPath, [...SYNOD.slice(1), ...args.with(3, join(folder, "outcome"))]);
+  const child = spawn(process.execPath, [...SYNOD.slice(1), ...args.with(3, join(directory, "outcome"))]);
   onTestFinished(() => void child.kill("SIGKILL"));
   const log = Promise.all([text(child.stdout), text(child.stderr)]);
   const ask = (secret: string, prefix: string) => askForKeys(`http://127.0.0.1:${port}`, secret, prefix);

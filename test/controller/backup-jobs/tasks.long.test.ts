@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { beforeEach, expect, it, vi } from "vitest";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
-import { saveFence } from "../../../src/engine/storage/folder/fence-file.ts";
+import { saveFence } from "../../../src/engine/storage/directory/fence-file.ts";
 import { runTask } from "../../../src/controller/backup-jobs/tasks.ts";
 import { backupBytes } from "../../../src/api/backup-format.ts";
-import { readFolder } from "../../../src/engine/member/disk/read-folder.ts";
+import { readDirectory } from "../../../src/engine/member/disk/read-directory.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
 import { factsOf } from "../../backup/files/facts.ts";
@@ -19,12 +19,12 @@ let volume: string;
 
 const id = (run: number): string => String(run).repeat(32);
 const kept = (run: number): string => `replaced-2026010100000${run}`;
-const read = (folder = "data") => runTask({ step: "read", data: join(volume, folder) }, SILENT);
+const read = (directory = "data") => runTask({ step: "read", data: join(volume, directory) }, SILENT);
 const write = (run: number, more: object = { first: SELF }) =>
   runTask({ step: "write", data: join(volume, "data"), cluster: id(run), kept: kept(run), ...more }, SILENT);
 const restore = (run: number, file: string) =>
   write(run, { first: { ...SELF, archive: { location: join(volume, file), point: {} } } });
-const keptFolders = async () => (await readdir(volume)).filter((name) => name.startsWith("replaced-"));
+const keptDirectories = async () => (await readdir(volume)).filter((name) => name.startsWith("replaced-"));
 
 beforeEach(async () => {
   volume = await mkdtemp(join(tmpdir(), "synod-volume-"));
@@ -55,7 +55,7 @@ it.each(["partial/bootstrap.json", "next", kept(2), "data"])(
   },
 );
 
-it("recovers a folder that is fenced and damaged", async () => {
+it("recovers a directory that is fenced and damaged", async () => {
   await saveFence(new NodeFileSystem(), join(volume, "data"), { kind: "copied", reason: "an old copy" });
   await writeFile(join(volume, "data/bootstrap.json"), "garbage");
   expect(JSON.stringify(await read())).toMatch(/is fenced.*is damaged/);
@@ -67,23 +67,23 @@ it("changes nothing for a late job, a missing backup or a running member", async
   await write(1, {});
   await expect(restore(2, "missing.backup")).rejects.toThrow("missing.backup");
   const unlock = await new NodeFileSystem().lock(join(volume, "data/lock"));
-  await expect(write(2).finally(unlock)).rejects.toMatchObject({ code: "SYNOD_ERR_FOLDER_LOCKED" });
-  expect([await read(), await keptFolders()]).toMatchObject([{ cluster: id(1) }, []]);
+  await expect(write(2).finally(unlock)).rejects.toMatchObject({ code: "SYNOD_ERR_DIRECTORY_LOCKED" });
+  expect([await read(), await keptDirectories()]).toMatchObject([{ cluster: id(1) }, []]);
 });
 
-it("keeps the last three folders that had data", async () => {
+it("keeps the last three directories that had data", async () => {
   for (const run of [2, 3, 4]) await write(run);
   for (const run of [5, 6]) await write(run, {});
-  expect(await keptFolders()).toEqual([3, 4, 5].map(kept));
+  expect(await keptDirectories()).toEqual([3, 4, 5].map(kept));
   expect(await read()).toEqual({ unusable: "The volume is empty." });
 });
 
 it("builds the new state beside the old, and switches to it without its source", async () => {
   await write(3, { step: "build", first: SELF });
   await write(2, { step: "build", first: SELF });
-  expect([await read(), await keptFolders()]).toMatchObject([{ cluster: id(1) }, []]);
+  expect([await read(), await keptDirectories()]).toMatchObject([{ cluster: id(1) }, []]);
   await restore(2, "missing.backup");
-  expect([await read(), await keptFolders()]).toMatchObject([{ cluster: id(2), keys: 1 }, [kept(2)]]);
+  expect([await read(), await keptDirectories()]).toMatchObject([{ cluster: id(2), keys: 1 }, [kept(2)]]);
 });
 
 it("tells a local recovery whether an archive is newer", async () => {
@@ -91,7 +91,7 @@ it("tells a local recovery whether an archive is newer", async () => {
   const preview = (...more: string[]) =>
     spawnSync(process.execPath, [...SYNOD.slice(1), "recover", "--data", data, ...more]).stdout.toString();
   const machine = new Machine();
-  machine.state = (await readFolder(new NodeFileSystem(), data, STORE)).state;
+  machine.state = (await readDirectory(new NodeFileSystem(), data, STORE)).state;
   const save = async (name: string): Promise<string> => {
     const facts = { ...factsOf(machine.state), cluster: id(1) };
     await writeFile(join(volume, name), backupBytes(facts, machine.state.snapshot().chunks()));

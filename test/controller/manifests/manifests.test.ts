@@ -81,7 +81,7 @@ describe("the StatefulSet", () => {
       logLevel: "debug",
     });
     expect(container.args?.join(" ")).toBe(
-      "node --name $(POD_NAME) --data /var/lib/synod/data --listen [::]:7400 --key-folder /etc/synod/key --wait-for-folder 120 --heartbeat-ms 50 --election-timeout-ms 400 --memory-mib 1024 --history-minutes 5 --log-level debug --secure",
+      "node --name $(POD_NAME) --data /var/lib/synod/data --listen [::]:7400 --key-dir /etc/synod/key --wait-for-directory 120 --heartbeat-ms 50 --election-timeout-ms 400 --memory-mib 1024 --history-minutes 5 --log-level debug --secure",
     );
     expect(podOf().container.args?.join(" ")).not.toMatch(/heartbeat|memory|history|log-level/);
   });
@@ -95,7 +95,7 @@ describe("the StatefulSet", () => {
     const { env, args } = podOf({ holdStateVersion: 1 }).container;
     expect(env).toContainEqual({ name: "SYNOD_HOLD_STATE_VERSION", value: "1" });
     expect(args).toEqual(podOf().container.args);
-    expect(podOf().container.env?.map(({ name }) => name)).toEqual(["POD_NAME", "SYNOD_KEY_FOLDER"]);
+    expect(podOf().container.env?.map(({ name }) => name)).toEqual(["POD_NAME", "SYNOD_KEY_DIR"]);
   });
 
   it("checks the event loop for liveness, and the ability to serve for readiness", () => {
@@ -309,7 +309,7 @@ describe("the archiver", () => {
     expect(archiverPod({ backup: { claimName: "other" } })?.metadata?.labels).not.toMatchObject(wanted);
   });
 
-  it("writes to the cluster's folder on the volume, as a pod that no Service or StatefulSet selects", () => {
+  it("writes to the cluster's directory on the volume, as a pod that no Service or StatefulSet selects", () => {
     const pod = archiverPod({ resources: { limits: { memory: "512Mi" } } });
     expect(pod?.metadata?.labels).not.toMatchObject(memberLabels("demo"));
     expect(pod?.spec?.volumes).toContainEqual({
@@ -326,10 +326,10 @@ describe("the archiver", () => {
     const pod = archiverPod({ security: { clients } })?.spec;
     expect(pod?.serviceAccountName).toBe("demo-backup");
     expect(pod?.volumes?.map(({ name }) => name)).toEqual(["synod", "synod-scratch", "synod-backups"]);
-    expect(pod?.containers[0]?.args).not.toContain("--key-folder");
+    expect(pod?.containers[0]?.args).not.toContain("--key-dir");
   });
 
-  it("writes to the cluster's folder in a bucket, with credentials that stay in their Secret", () => {
+  it("writes to the cluster's directory in a bucket, with credentials that stay in their Secret", () => {
     const s3 = {
       bucket: "all",
       prefix: "eu/",

@@ -49,7 +49,7 @@ describe("the alarm about a fork", () => {
     expect(condition(observed, "Degraded")).toBe("True ForeignVolume");
   });
 
-  it("lasts while the member has its folder, although somebody has disarmed it on the others", () => {
+  it("lasts while the member has its directory, although somebody has disarmed it on the others", () => {
     const kept = third({ role: "fenced", fence: { kind: "forked", reason: "x" }, forks: FORKS });
     const observed = observe({}, { ...DEAD, ...kept });
     expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True HistoryForked"]);

@@ -17,7 +17,7 @@ afterEach(() => fixture.close());
 
 it.each([
   ["kept claims", /persistentvolumeclaims|x-bootstrap|secrets/, "Normal"],
-  ["the folders behind new claims", /^$/, "Warning"],
+  ["the directories behind new claims", /^$/, "Warning"],
 ])("says once that a new PaxosCluster continues the data in %s", async (_, kept, type) => {
   const { status, ...cluster } = fixture.cluster;
   for (const path of fixture.server.objects.keys()) if (!kept.test(path)) fixture.server.objects.delete(path);

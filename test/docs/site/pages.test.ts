@@ -10,7 +10,7 @@ const slugsIn = (entry: Entry): string[] => ("slug" in entry ? [entry.slug] : en
 
 it("docs/README.md lists each page once", () => {
   const listed = sidebarOf(read(CONTENTS)).flatMap(slugsIn);
-  // These two folders have lists of their own.
+  // These two directories have lists of their own.
   const pages = DOCS.filter((path) => !/^docs\/(decisions|runbooks)\/(?!README)/.test(path));
   expect(pages.filter((path) => listed.filter((slug) => slug === slugOf(path)).length !== 1)).toEqual([]);
 });

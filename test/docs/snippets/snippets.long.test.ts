@@ -33,7 +33,7 @@ describe.runIf(hasNetworks() && findTool("etcdctl") !== null)(
     const scratch = new Scratch();
     let reader: Reader;
     beforeAll(() => {
-      reader = new Reader(scratch.folder());
+      reader = new Reader(scratch.directory());
       scratch.onClean(() => stop(reader.cluster));
       return reader.cluster.says(/Ctrl-C stops everything/);
     });

@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { ENTRIES } from "../../../tools/replica-package/build.ts";
-import { inTemporaryFolder, ROOT, run } from "../../../tools/programs.ts";
+import { inTemporaryDirectory, ROOT, run } from "../../../tools/programs.ts";
 import { PUBLIC_CALLS } from "../public-calls.ts";
 import { BLOCKS } from "./blocks.ts";
 
@@ -27,23 +27,23 @@ it("the TypeScript snippets and the examples of doc comments compile", async () 
     ({ page, language }) => language === "ts" && !/how-to\/(client|spread-work)\.md/.test(page),
   );
   expect(blocks).not.toEqual([]);
-  await inTemporaryFolder(async (folder) => {
-    mkdirSync(join(folder, "node_modules"));
-    for (const name of ["synod", "synod-client"]) symlinkSync(ROOT, join(folder, "node_modules", name));
-    symlinkSync(join(ROOT, "node_modules/@types"), join(folder, "node_modules/@types"));
-    writeFileSync(join(folder, "given.d.ts"), GIVEN);
+  await inTemporaryDirectory(async (directory) => {
+    mkdirSync(join(directory, "node_modules"));
+    for (const name of ["synod", "synod-client"]) symlinkSync(ROOT, join(directory, "node_modules", name));
+    symlinkSync(join(ROOT, "node_modules/@types"), join(directory, "node_modules/@types"));
+    writeFileSync(join(directory, "given.d.ts"), GIVEN);
     blocks.forEach(({ page, code }, index) =>
-      writeFileSync(join(folder, `${page.replaceAll("/", "-")}-${index}.mts`), code),
+      writeFileSync(join(directory, `${page.replaceAll("/", "-")}-${index}.mts`), code),
     );
     for (const { name, example } of PUBLIC_CALLS)
-      if (example !== undefined) writeFileSync(join(folder, `${name}.mts`), IMPORTS + example);
+      if (example !== undefined) writeFileSync(join(directory, `${name}.mts`), IMPORTS + example);
     const paths = ENTRIES.map((entry) => [join("synod-replica", entry.path), [join(ROOT, entry["synod-source"])]]);
     const project = {
       extends: join(ROOT, "tsconfig.json"),
       compilerOptions: { noUnusedLocals: false, paths: Object.fromEntries(paths) },
       include: ["*"],
     };
-    writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(project));
-    expect(await run(join(ROOT, "node_modules/.bin/tsc"), ["-p", folder])).toBe("");
+    writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(project));
+    expect(await run(join(ROOT, "node_modules/.bin/tsc"), ["-p", directory])).toBe("");
   });
 });

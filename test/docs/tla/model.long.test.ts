@@ -10,8 +10,8 @@ const CANNOT_RUN = 77;
 /** Only a safeguard against hanging. It takes a few minutes on two idle cores, and took 44 on two busy ones. */
 const MODEL_MS = 60 * 60_000;
 
-const FOLDER = join(import.meta.dirname, "../../../docs/tla");
-const NAMES = readdirSync(FOLDER)
+const DIRECTORY = join(import.meta.dirname, "../../../docs/tla");
+const NAMES = readdirSync(DIRECTORY)
   .filter((file) => file.endsWith(".cfg"))
   .map((file) => file.slice(0, -".cfg".length));
 /** Mistakes that must be covered: rules 1, 2, 3, 5a, 12, and both traces of rule 16. */

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Result } from "../../../src/chaos/result.ts";
 import { Program } from "../../../tools/harness/program.ts";
-import { HISTORY_FOLDER, MAIN } from "../../../tools/harness/paths.ts";
+import { HISTORY_DIRECTORY, MAIN } from "../../../tools/harness/paths.ts";
 import { timeLimit } from "../../../tools/harness/time-limit.ts";
 import { kubectl } from "../../../tools/harness/kubernetes/kubectl.ts";
 import { LoadRun } from "../../../tools/harness/kubernetes/load-run.ts";
@@ -28,7 +28,7 @@ const stage = scene("command");
 let cluster: PaxosUnderTest;
 
 beforeAll(async () => {
-  mkdirSync(HISTORY_FOLDER, { recursive: true });
+  mkdirSync(HISTORY_DIRECTORY, { recursive: true });
   ({ cluster } = await Release.apply(stage().place));
   await cluster.untilFullStrength(BOUND_MS);
 });
@@ -40,7 +40,7 @@ function synod(...args: readonly string[]): Program {
 }
 
 const chaos = (...args: readonly string[]): Program =>
-  synod("chaos", "--json", "--timeout", "120", "--report", join(HISTORY_FOLDER, "chaos.html"), ...args);
+  synod("chaos", "--json", "--timeout", "120", "--report", join(HISTORY_DIRECTORY, "chaos.html"), ...args);
 
 async function outputOf(program: Program, exitCode = 0): Promise<string> {
   expect(await program.ended, program.output).toBe(exitCode);

@@ -10,7 +10,7 @@ import type { Fault, Stage } from "./fault.ts";
 const FILLER = "filler";
 const CHUNK_BYTES = 1024 * 1024;
 
-/** The folder on this machine where a pod's volume is mounted. */
+/** The directory on this machine where a pod's volume is mounted. */
 async function volumeOf({ cluster }: Stage, pod: string): Promise<string> {
   const claim = cluster.view.claims.named(claimName(cluster.name, ordinalOf(cluster.name, pod) ?? 0));
   const path = await cluster.kubectl(
@@ -20,7 +20,7 @@ async function volumeOf({ cluster }: Stage, pod: string): Promise<string> {
     "-o",
     "jsonpath={.spec.hostPath.path}",
   );
-  if (path === "") throw new Error(`the volume of ${pod} is not a folder of this machine`);
+  if (path === "") throw new Error(`the volume of ${pod} is not a directory of this machine`);
   return path;
 }
 

@@ -57,7 +57,7 @@ export async function openSite(place: Place, clients: Place, helm: string, rando
     ...imageValues(IMAGE),
     cluster: { security, backup: { s3 }, restoreFrom: { s3, allowEmpty: true } },
   };
-  writeFileSync(join(terminal.folder, "values.json"), JSON.stringify(values));
+  writeFileSync(join(terminal.directory, "values.json"), JSON.stringify(values));
   const cluster = new PaxosUnderTest(api, view, namespace, "synod");
   return { cluster, terminal, ledger, bucket, random, helm, home, others };
 }

@@ -11,10 +11,10 @@ function setting(files: string, pattern: RegExp): string {
 }
 
 const dataSource = setting("provisioning/datasources/*.yaml", /url: (\S+)/);
-const folder = setting("provisioning/dashboards/*.yaml", /path: ([^\s}]+)/);
+const directory = setting("provisioning/dashboards/*.yaml", /path: ([^\s}]+)/);
 const PAGES: Readonly<Record<string, string>> = {
   "/": readFileSync(setting("grafana.ini", /default_home_dashboard_path = (\S+)/), "utf8"),
-  "/dashboards": JSON.stringify(globSync("*.json", { cwd: folder }).sort()),
+  "/dashboards": JSON.stringify(globSync("*.json", { cwd: directory }).sort()),
   "/api/health": "{}",
 };
 

@@ -12,9 +12,9 @@ export const firstNode = (): Promise<string> => kubectl(["get", "nodes", "-ojson
 /** A terminal whose chart has other defaults: one node, one storage class, and the images under test. */
 export async function openLaptop(namespace: string, storageClassName: string, helm = "helm"): Promise<Terminal> {
   const terminal = await Terminal.open(namespace, helm);
-  unlinkSync(join(terminal.folder, "helm"));
-  cpSync(CHART, join(terminal.folder, "helm/synod"), { recursive: true });
-  const file = join(terminal.folder, "helm/synod/values.yaml");
+  unlinkSync(join(terminal.directory, "helm"));
+  cpSync(CHART, join(terminal.directory, "helm/synod"), { recursive: true });
+  const file = join(terminal.directory, "helm/synod/values.yaml");
   const values = JSON.parse(JSON.stringify(load(readFileSync(file, "utf8"))));
   values.image.tag = PREFIX;
   values.cluster.storage.storageClassName = storageClassName;

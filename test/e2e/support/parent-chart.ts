@@ -5,10 +5,13 @@ import { CHART } from "../../../tools/harness/kubernetes/helm.ts";
 import { IMAGE } from "../../../tools/harness/kubernetes/images.ts";
 
 /** Writes a chart with synod as a dependency. Its pod `app` cannot start before the cluster `shop-synod` exists. */
-export async function writeParentChart(folder: string, namespace: string): Promise<void> {
-  await cp(CHART, join(folder, "charts/synod"), { recursive: true });
-  await writeFile(join(folder, "Chart.yaml"), JSON.stringify({ apiVersion: "v2", name: "shop", version: "1.0.0" }));
-  await mkdir(join(folder, "templates"));
+export async function writeParentChart(directory: string, namespace: string): Promise<void> {
+  await cp(CHART, join(directory, "charts/synod"), { recursive: true });
+  await writeFile(join(directory, "Chart.yaml"), JSON.stringify({ apiVersion: "v2", name: "shop", version: "1.0.0" }));
+  await mkdir(join(directory, "templates"));
   const objects = clientPod(namespace, IMAGE, { name: "shop-synod", namespace });
-  await writeFile(join(folder, "templates/app.yaml"), objects.map((object) => JSON.stringify(object)).join("\n---\n"));
+  await writeFile(
+    join(directory, "templates/app.yaml"),
+    objects.map((object) => JSON.stringify(object)).join("\n---\n"),
+  );
 }

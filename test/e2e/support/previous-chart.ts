@@ -5,10 +5,10 @@ import { CHART } from "../../../tools/harness/kubernetes/helm.ts";
 /** The field of the spec that the previous chart's CRD lacks. */
 export const NEW_FIELD = "restartedAt";
 
-/** Copies the chart into `folder` without `NEW_FIELD`, so an upgrade must change the CRD before it can set it. */
-export async function writePreviousChart(folder: string): Promise<void> {
-  await cp(CHART, folder, { recursive: true });
-  const file = join(folder, "crds/paxosclusters.yaml");
+/** Copies the chart into `directory` without `NEW_FIELD`, so an upgrade must change the CRD before it can set it. */
+export async function writePreviousChart(directory: string): Promise<void> {
+  await cp(CHART, directory, { recursive: true });
+  const file = join(directory, "crds/paxosclusters.yaml");
   const crd = await readFile(file, "utf8");
   const field = new RegExp(`^( +)${NEW_FIELD}:\\n(\\1 .*\\n)+`, "m");
   if (!field.test(crd)) throw new Error(`the CRD has no field ${NEW_FIELD}`);

@@ -17,10 +17,10 @@ export function blocksIn(page: string, heading: string): string[] {
 /** A shell in which the commands of the docs work as printed, in the namespace of one test. */
 export class Terminal {
   readonly #scratch = new Scratch();
-  readonly #bin = this.#scratch.folder();
-  readonly folder = this.#scratch.folder();
+  readonly #bin = this.#scratch.directory();
+  readonly directory = this.#scratch.directory();
   readonly #env = {
-    KUBECONFIG: join(this.folder, "kubeconfig"),
+    KUBECONFIG: join(this.directory, "kubeconfig"),
     PATH: [this.#bin, dirname(process.execPath), process.env["PATH"]].join(delimiter),
   };
 
@@ -29,7 +29,7 @@ export class Terminal {
     const terminal = new Terminal();
     symlinkSync(MAIN, join(terminal.#bin, "synod"));
     symlinkSync(findTool(helm) ?? helm, join(terminal.#bin, "helm"));
-    symlinkSync(join(ROOT, "helm"), join(terminal.folder, "helm"));
+    symlinkSync(join(ROOT, "helm"), join(terminal.directory, "helm"));
     writeFileSync(terminal.#env.KUBECONFIG, await kubectl(["config", "view", "--raw", "--minify"]), { mode: 0o600 });
     await terminal.type(`kubectl config set-context --current --namespace ${namespace}`);
     return terminal;
@@ -41,7 +41,7 @@ export class Terminal {
   }
 
   start(commands: string): Program {
-    const program = new Program(["bash", "-ec", commands], this.#env, this.folder);
+    const program = new Program(["bash", "-ec", commands], this.#env, this.directory);
     this.#scratch.onClean(async () => program.child.kill("SIGKILL"));
     return program;
   }

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { askNewcomer, sendBootstrapRecord } from "../../../src/engine/calls/newcomer.ts";
 import { scenarioConfiguration, memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { slot } from "../../../src/paxos/ids.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 it("reports an unknown outcome if an added member does not confirm its record in time", async () => {
   let calls = 0;

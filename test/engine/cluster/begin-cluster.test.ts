@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
-import { MAX_ANCESTORS, readOrigin } from "../../../src/engine/storage/folder/origin.ts";
+import { MAX_ANCESTORS, readOrigin } from "../../../src/engine/storage/directory/origin.ts";
 
 it("after many restores, a cluster names its newest ancestors in an origin that its members can read", () => {
   const ids = Array.from({ length: MAX_ANCESTORS + 2 }, (_, index) => String(index).padStart(32, "0"));

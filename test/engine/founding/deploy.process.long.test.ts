@@ -25,7 +25,7 @@ it("the command of the unit forms a cluster", async () => {
     const local = command
       .replaceAll(/\$\{?(\w+)\}?/g, (_, variable: string) => (variable === "NAME" ? name : String(env[variable])))
       .replaceAll(/(\w)=10\.0\.0\.\d:7400/g, (_, peer: string) => members.list([peer]))
-      .replace("/var/lib/synod", join(members.folder, name))
+      .replace("/var/lib/synod", join(members.directory, name))
       .replace("/etc/synod/key", members.key);
     await members.run(name, local.trim().split(" "));
   }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { sampleBackup } from "../../backup/files/backup-source.ts";
-import { file, folder, freeUrl, PATIENCE, start } from "../../etcd/peer-port/members.ts";
+import { file, directory, freeUrl, PATIENCE, start } from "../../etcd/peer-port/members.ts";
 import { listedMembers } from "./listed-members.ts";
 
 const REFUSAL = /would begin a second cluster: the listed member a .* with --peers/;
@@ -29,7 +29,7 @@ test.for(["import", "restore", "recover", "force"])(
 
     async function beginAgain({ flags }: typeof a) {
       const url = flags["listen-peer-urls"];
-      const data = way === "import" || way === "restore" ? folder() : flags["data-dir"];
+      const data = way === "import" || way === "restore" ? directory() : flags["data-dir"];
       const place = [`--data=${data}`, `--name=${flags.name}`, `--address=${new URL(url).host}`];
       if (way === "import") await run("import", `--from-etcd=${snapshot}`, ...place);
       if (way === "restore") await run("backup", "restore", file(Buffer.from(sampleBackup())), ...place);
@@ -53,7 +53,7 @@ test("members of synod node that were restored alone never go on side by side", 
       "backup",
       "restore",
       backup,
-      `--data=${members.folder}/${name}`,
+      `--data=${members.directory}/${name}`,
       `--name=${name}`,
       `--address=${members.address(name)}`,
     );

@@ -3,7 +3,7 @@ import { beginCluster, type Inheritance } from "../../../src/engine/cluster/begi
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { type Call, isFormerPeer, PROBATION_MS, reasonToStop } from "../../../src/engine/founding/former-peers.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const SELF = memberInfo(1);
 const [OWN, OLD, OTHER] = ["a".repeat(32), "b".repeat(32), "c".repeat(32)];

@@ -7,7 +7,7 @@ import { type Call, PROBATION_MS } from "../../../src/engine/founding/former-pee
 import type { Report } from "../../../src/engine/founding/founding.ts";
 import { Joiner, type JoinerParts } from "../../../src/engine/founding/joiner.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 // The simulator rarely or never reaches these cases.
 

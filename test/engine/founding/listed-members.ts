@@ -12,19 +12,19 @@ export const PATIENCE = { timeout: 60_000, interval: 100 };
 export async function listedMembers(names = ["a", "b", "c"]) {
   const members = await SeparateMembers.create();
   onTestFinished(() => members.remove());
-  const { folder } = members;
+  const { directory } = members;
   const ports = await freePorts(names.length);
   const address = (name: string) => `127.0.0.1:${ports[names.indexOf(name)]}`;
   const url = (name: string) => `http://${address(name)}`;
   const list = (listed = names) => listed.map((name) => `${name}=${address(name)}`).join();
   const status = (name: string) => new MemberClient(url(name), { timeoutMs: 10_000 }).status();
 
-  async function keyFolder(digit: string): Promise<string> {
-    await mkdir(join(folder, digit));
-    await writeFile(join(folder, digit, "current"), digit.repeat(64), { mode: 0o600 });
-    return join(folder, digit);
+  async function keyDir(digit: string): Promise<string> {
+    await mkdir(join(directory, digit));
+    await writeFile(join(directory, digit, "current"), digit.repeat(64), { mode: 0o600 });
+    return join(directory, digit);
   }
-  const key = await keyFolder("1");
+  const key = await keyDir("1");
 
   async function run(label: string, args: readonly string[]): Promise<string> {
     // A later flag takes the place of an earlier one.
@@ -35,9 +35,9 @@ export async function listedMembers(names = ["a", "b", "c"]) {
   const argsOf = (name: string) => [
     "node",
     `--name=${name}`,
-    `--data=${join(folder, name)}`,
+    `--data=${join(directory, name)}`,
     `--peers=${list()}`,
-    `--key-folder=${key}`,
+    `--key-dir=${key}`,
   ];
 
   async function kill(some?: string[]): Promise<void> {
@@ -46,9 +46,9 @@ export async function listedMembers(names = ["a", "b", "c"]) {
   }
 
   return {
-    folder,
+    directory,
     key,
-    keyFolder,
+    keyDir,
     address,
     url,
     list,
@@ -61,7 +61,7 @@ export async function listedMembers(names = ["a", "b", "c"]) {
       Promise.all(some.map((name) => run(name, [...argsOf(name), ...flags]))),
     async loseDisks(some: string[]): Promise<void> {
       await kill(some);
-      for (const name of some) await rm(join(folder, name), { recursive: true });
+      for (const name of some) await rm(join(directory, name), { recursive: true });
     },
     async waits(name: string, reason: string): Promise<void> {
       await expect.poll(async () => (await status(name)).waiting, PATIENCE).toContain(reason);

@@ -2,7 +2,7 @@ import { mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { SynodClient } from "../../../src/client/client.ts";
-import { BOOTSTRAP_FILE } from "../../../src/engine/storage/folder/folder-layout.ts";
+import { BOOTSTRAP_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { listedMembers, PATIENCE } from "./listed-members.ts";
 
@@ -20,10 +20,10 @@ async function greetingAt(url: string): Promise<string | undefined> {
   return (await client.get("greeting"))?.value;
 }
 
-/** Kills a founding in which `late` could not save the record, because a folder was in the way of its file. */
+/** Kills a founding in which `late` could not save the record, because a directory was in the way of its file. */
 async function interrupted(late: string[]) {
   const members = await listedMembers();
-  const obstacles = late.map((name) => join(members.folder, name, BOOTSTRAP_FILE));
+  const obstacles = late.map((name) => join(members.directory, name, BOOTSTRAP_FILE));
   const early = ["a", "b", "c"].filter((name) => !late.includes(name));
   await members.start(late);
   for (const path of obstacles) await mkdir(path);
@@ -51,7 +51,7 @@ describe("a founding", { timeout: 120_000 }, () => {
     await members.waits("c", "b has another list");
     await members.kill(["c"]);
 
-    await members.start(["c"], `--key-folder=${await members.keyFolder("2")}`);
+    await members.start(["c"], `--key-dir=${await members.keyDir("2")}`);
     await members.waits("a", `${members.address("c")} did not prove that it has this cluster key`);
     await members.kill(["c"]);
 
@@ -79,7 +79,7 @@ describe("a founding", { timeout: 120_000 }, () => {
 
   it("needs a key, or the explicit wish to have none", async () => {
     const members = await listedMembers(["a"]);
-    const args = members.argsOf("a").filter((arg) => !arg.startsWith("--key-folder"));
+    const args = members.argsOf("a").filter((arg) => !arg.startsWith("--key-dir"));
     await expect(members.run("a", args)).rejects.toThrow("--peers needs the cluster's key");
     await members.run("a", [...args, "--without-key"]);
     await members.formed();
@@ -109,7 +109,7 @@ describe("an empty member", { timeout: 120_000 }, () => {
   it("replaces its old self, but only with the key", async () => {
     const { members, cluster } = await running();
     await members.loseDisks(["a"]);
-    await members.start(["a"], `--key-folder=${await members.keyFolder("2")}`);
+    await members.start(["a"], `--key-dir=${await members.keyDir("2")}`);
     await members.waits("a", "did not prove that it has this cluster key");
     await members.kill(["a"]);
     await members.start(["a"], "--existing");
@@ -141,7 +141,7 @@ describe("an empty member", { timeout: 120_000 }, () => {
     const alone = `--peers=${members.list(["a"])}`;
     await Promise.all([members.start(["a"], alone), members.start(["b", "c"], "--existing")]);
     await members.waits("b", "no voter named b");
-    const admin = ["--endpoint", members.url("a"), "--key-folder", members.key];
+    const admin = ["--endpoint", members.url("a"), "--key-dir", members.key];
     for (const name of ["b", "c"]) await synod(["member", "add", members.address(name), ...admin]);
     const cluster = await members.formed();
     await members.loseDisks(["a"]);
@@ -150,7 +150,7 @@ describe("an empty member", { timeout: 120_000 }, () => {
 
     // Without the key, the former peers can neither hold it back nor stop it.
     await members.loseDisks(["a"]);
-    await members.start(["a"], alone, `--key-folder=${await members.keyFolder("2")}`);
+    await members.start(["a"], alone, `--key-dir=${await members.keyDir("2")}`);
     await expect.poll(async () => (await members.status("a")).health.ready, PATIENCE).toBe(true);
   });
 
@@ -158,8 +158,8 @@ describe("an empty member", { timeout: 120_000 }, () => {
     const { members } = await running();
     const { id } = await members.status("c");
     await members.kill(["c"]);
-    const moved = join(members.folder, "moved");
-    await rename(join(members.folder, "c"), moved);
+    const moved = join(members.directory, "moved");
+    await rename(join(members.directory, "c"), moved);
     const url = await members.run("old", [...members.argsOf("c"), `--data=${moved}`, "--listen=127.0.0.1:0"]);
     expect(await greetingAt(url)).toBe("hello");
     await members.start(["c"]);
@@ -168,7 +168,7 @@ describe("an empty member", { timeout: 120_000 }, () => {
 
   it("stays out after it was removed on purpose, until somebody adds it", async () => {
     const { members, cluster } = await running();
-    const admin = ["--endpoint", members.url("a"), "--key-folder", members.key];
+    const admin = ["--endpoint", members.url("a"), "--key-dir", members.key];
     expect(await synod(["member", "remove", "c", ...admin])).toMatchObject({ code: 0 });
     await members.loseDisks(["c"]);
     await members.start(["c"]);

@@ -5,8 +5,8 @@ import { PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
 import type { Report } from "../../../src/engine/founding/founding.ts";
 import { Gatherer } from "../../../src/engine/founding/restore-gatherer.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
-import type { RestoreNote } from "../../../src/engine/storage/folder/restore-note.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import type { RestoreNote } from "../../../src/engine/storage/directory/restore-note.ts";
 
 const SELF = memberInfo(1);
 const predecessor = { cluster: "old", slot: 1, origin: foundedAt(0) };

@@ -2,7 +2,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
-import { readKeyFolder } from "../../../src/security/cluster-key/key-folder.ts";
+import { readKeyDir } from "../../../src/security/cluster-key/key-directory.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import { get } from "../../../tools/harness/process/http.ts";
@@ -13,8 +13,8 @@ import { listedMembers, PATIENCE } from "./listed-members.ts";
 
 async function site(names?: string[]) {
   const members = await listedMembers(names);
-  const path = (name: string): string => join(members.folder, name);
-  const keys = new KeyRing(await readKeyFolder(members.key));
+  const path = (name: string): string => join(members.directory, name);
+  const keys = new KeyRing(await readKeyDir(members.key));
   const status = (name: string) => new MemberClient(members.url(name), { keys, timeoutMs: 10_000 }).status();
   return {
     ...members,
@@ -76,7 +76,7 @@ it("a restored member does not serve while the listed members keep the backup's 
   const members = await site();
   await members.start();
   const old = await members.formed();
-  await synod(["backup", "save", members.path("new"), "--endpoint", members.url("a"), "--key-folder", members.key]);
+  await synod(["backup", "save", members.path("new"), "--endpoint", members.url("a"), "--key-dir", members.key]);
   await members.loseDisks(["a"]);
   await members.restore("a", await readFile(members.path("new")));
   await members.start(["a"]);
@@ -103,7 +103,7 @@ it("a recovered member grows back once, and its backups name all ancestors", asy
   await members.start(["c"]);
   await members.formed();
 
-  const admin = ["--endpoint", members.url("a"), "--key-folder", members.key];
+  const admin = ["--endpoint", members.url("a"), "--key-dir", members.key];
   await synod(["backup", "save", members.path("new"), ...admin]);
   expect((await readBackup(members.path("new"))).facts).toMatchObject({
     keys: 4,
@@ -120,16 +120,16 @@ it("a recovered member grows back once, and its backups name all ancestors", asy
 it("a restore installs the access rules, sends nothing to an open member, and saves the rules again", async () => {
   const members = await site(["a", "b"]);
   const rules = [{ token: "saver", may: "backup" }];
-  const own = await members.keyFolder("2");
+  const own = await members.keyDir("2");
   await writeFile(join(own, "current"), await readFile(join(members.key, "current")));
-  await members.restore("a", sampleBackup({ rules }), `--key-folder=${own}`);
+  await members.restore("a", sampleBackup({ rules }), `--key-dir=${own}`);
   const written = await readFile(join(own, "access.json"), "utf8");
   expect(JSON.parse(written)).toEqual({ clients: "Require", rules });
-  await Promise.all([members.start(["a"], `--key-folder=${own}`), members.start(["b"])]);
+  await Promise.all([members.start(["a"], `--key-dir=${own}`), members.start(["b"])]);
   await members.holds("a", "b has no access rules");
 
   await writeFile(join(members.key, "access.json"), written);
   await expect.poll(async () => (await members.status("b")).health.ready, PATIENCE).toBe(true);
-  await synod(["backup", "save", members.path("new"), "--endpoint", members.url("b"), "--key-folder", own]);
+  await synod(["backup", "save", members.path("new"), "--endpoint", members.url("b"), "--key-dir", own]);
   expect((await readBackup(members.path("new"))).facts.rules).toEqual(rules);
 }, 240_000);

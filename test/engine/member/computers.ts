@@ -3,7 +3,7 @@ import { slot } from "../../../src/paxos/ids.ts";
 import { scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { Computer, type ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { type StoreComputer, storeProgram } from "../../../src/simulation/simulator/store-program.ts";

@@ -12,9 +12,9 @@ import type { LogRecord } from "../../../src/paxos/records.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE, StoreState } from "../../../src/store/store-state.ts";
-import type { Fence } from "../../../src/engine/storage/folder/fence-file.ts";
+import type { Fence } from "../../../src/engine/storage/directory/fence-file.ts";
 import type { Storage, StorageStats } from "../../../src/engine/storage/interface.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { EMPTY_HISTORY } from "./forks/report.ts";
 
 export const SELF = memberIdOf(1);
@@ -50,7 +50,7 @@ export class LoneMember {
   readonly sent: PeerMessage[] = [];
   asksForRestart = false;
   readonly fences: Fence[] = [];
-  readonly folderEvents: string[] = [];
+  readonly directoryEvents: string[] = [];
   readonly warnings: unknown[] = [];
   /** Gets the rule that a peer broke. */
   brokeRules: (fault: string) => void = (fault) => expect.unreachable(fault);
@@ -81,9 +81,9 @@ export class LoneMember {
         brokeRules: (_peer, fault) => this.brokeRules(fault),
         warning: (_message, error) => void this.warnings.push(error),
         diskSpace: () => {},
-        scrubbed: () => void this.folderEvents.push("scrubbed"),
-        damaged: () => void this.folderEvents.push("damaged"),
-        repaired: () => void this.folderEvents.push("repaired"),
+        scrubbed: () => void this.directoryEvents.push("scrubbed"),
+        damaged: () => void this.directoryEvents.push("damaged"),
+        repaired: () => void this.directoryEvents.push("repaired"),
         fenced: (fence, mayPass) => {
           this.fences.push(fence);
           this.asksForRestart = mayPass;

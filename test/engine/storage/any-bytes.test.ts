@@ -8,7 +8,7 @@ import type { LogRecord } from "../../../src/paxos/records.ts";
 import { type Batch, encodeBatch, readBatch } from "../../../src/engine/storage/log/batch-codec.ts";
 import { readRecord, recordBytesBound, writeRecord } from "../../../src/engine/storage/log/record-codec.ts";
 import { isZero } from "../../../src/engine/storage/log/sector.ts";
-import { A, accepted, FOLDER, BOOTSTRAP, Boot, snapshotHandle, stream } from "./fixtures.ts";
+import { A, accepted, DIRECTORY, BOOTSTRAP, Boot, snapshotHandle, stream } from "./fixtures.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 
 const anyNumber = fc.nat({ max: Number.MAX_SAFE_INTEGER });
@@ -118,7 +118,7 @@ it.each([
   "log/0000000009.log",
   "snapshots/2.snap",
   "snapshots/3.snap",
-])("opens a folder with arbitrary bytes in %s, or reports it as corrupt", async (name) => {
+])("opens a directory with arbitrary bytes in %s, or reports it as corrupt", async (name) => {
   const disk = await original;
   const anyEdit = fc.oneof(
     fc.uint8Array({ maxLength: 3000 }).map((bytes) => () => bytes),
@@ -135,7 +135,7 @@ it.each([
   await fc.assert(
     fc.asyncProperty(anyEdit, async (edit) => {
       const copy = disk.clone();
-      const path = `${FOLDER}/${name}`;
+      const path = `${DIRECTORY}/${name}`;
       copy.plant(path, edit(copy.paths().includes(path) ? copy.contents(path) : new Uint8Array(0)));
       try {
         await (await Boot.start(copy)).storage.close();

@@ -11,14 +11,14 @@ import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.
 import { encodeCommand } from "../../../src/store/commands.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
 import { FlippedFiles } from "../../support/flipped-files.ts";
-import { FOLDER } from "./fixtures.ts";
+import { DIRECTORY } from "./fixtures.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 const MEMBER = "one";
 const SEGMENT_BYTES = 16 * 1024;
 /** Four of these values fill a segment, so that few bytes stay unused. A flip there would have no effect. */
 const VALUE_BYTES = 3_800;
-const MIN_FOLDER_BYTES = 256 * 1024;
+const MIN_DIRECTORY_BYTES = 256 * 1024;
 
 /** All flips take minutes of CPU. Each test takes a share, so that only a hang reaches its timeout. */
 const SHARES = [...Array(32).keys()];
@@ -28,13 +28,13 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 /**
  * The files of a single-member cluster that has handled some writes: a snapshot, several segments and the JSON files.
  */
-async function folderOfRealMember(): Promise<Map<string, Uint8Array>> {
+async function directoryOfRealMember(): Promise<Map<string, Uint8Array>> {
   const disk = new SimulatedDisk();
   disk.traced = false;
-  disk.plant(`${FOLDER}/lock`, new Uint8Array(0));
+  disk.plant(`${DIRECTORY}/lock`, new Uint8Array(0));
   const node = await startNode({
     name: MEMBER,
-    data: FOLDER,
+    data: DIRECTORY,
     listen: "127.0.0.1:0",
     logLevel: "silent",
     fileSystem: disk.fileSystem(),
@@ -66,7 +66,7 @@ async function folderOfRealMember(): Promise<Map<string, Uint8Array>> {
 async function digestOf(files: FlippedFiles): Promise<string> {
   const storage = await openStorage({
     fileSystem: files.fileSystem(),
-    folder: FOLDER,
+    directory: DIRECTORY,
     memberName: MEMBER,
     listener: {
       onDurable: () => {},
@@ -105,19 +105,19 @@ async function digestOf(files: FlippedFiles): Promise<string> {
   }
 }
 
-describe("the data folder of a real member", () => {
+describe("the data directory of a real member", () => {
   let original: Map<string, Uint8Array>;
   let expected: string;
 
   beforeAll(async () => {
-    original = await folderOfRealMember();
+    original = await directoryOfRealMember();
     expected = await digestOf(new FlippedFiles(original));
   });
 
   it("is large enough and contains a snapshot and several segments", () => {
     const paths = [...original.keys()];
     const total = [...original.values()].reduce((sum, bytes) => sum + bytes.length, 0);
-    expect(total).toBeGreaterThanOrEqual(MIN_FOLDER_BYTES);
+    expect(total).toBeGreaterThanOrEqual(MIN_DIRECTORY_BYTES);
     expect(paths.filter((path) => path.endsWith(".snap"))).toHaveLength(1);
     expect(paths.filter((path) => path.endsWith(".log")).length).toBeGreaterThan(3);
   });
@@ -142,6 +142,6 @@ describe("the data folder of a real member", () => {
       }
     }
     expect(await digestOf((files.reset(), files))).toBe(expected);
-    expect(tally.corrupt).toBeGreaterThan((MIN_FOLDER_BYTES * 0.9) / SHARES.length);
+    expect(tally.corrupt).toBeGreaterThan((MIN_DIRECTORY_BYTES * 0.9) / SHARES.length);
   });
 });

@@ -5,7 +5,7 @@ import {
   campaign,
   chosen,
   entriesOf,
-  FOLDER,
+  DIRECTORY,
   BOOTSTRAP,
   Boot,
   promised,
@@ -15,7 +15,7 @@ import {
 import { type Operation, SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 
 const SECTOR = 512;
-const LOG = `${FOLDER}/log/0000000001.log`;
+const LOG = `${DIRECTORY}/log/0000000001.log`;
 
 async function errorOf(disk: SimulatedDisk): Promise<SynodError | null> {
   try {
@@ -94,7 +94,7 @@ describe("a damaged log", () => {
 
   it("is corrupt when it has records, but the bootstrap record is gone", async () => {
     const disk = await twoBatches(true);
-    await disk.fileSystem().remove(`${FOLDER}/bootstrap.json`);
+    await disk.fileSystem().remove(`${DIRECTORY}/bootstrap.json`);
     expect(await errorOf(disk)).toMatchObject({ code: "SYNOD_ERR_CORRUPT" });
   });
 
@@ -164,8 +164,8 @@ describe("a torn write", () => {
   });
 });
 
-/** A folder with a little of everything: a bootstrap record, a snapshot, and a segment before and after it. */
-async function smallFolder(): Promise<SimulatedDisk> {
+/** A directory with a little of everything: a bootstrap record, a snapshot, and a segment before and after it. */
+async function smallDirectory(): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk, { segmentBytes: 2048 });
   await boot.storage.saveBootstrap(BOOTSTRAP);
@@ -186,8 +186,8 @@ async function contentsOf(disk: SimulatedDisk): Promise<string> {
   return JSON.stringify([storage.identity, storage.bootstrap, storage.recovered, state]);
 }
 
-it("yields correct data or SYNOD_ERR_CORRUPT, whichever byte of a folder is flipped", async () => {
-  const original = await smallFolder();
+it("yields correct data or SYNOD_ERR_CORRUPT, whichever byte of a directory is flipped", async () => {
+  const original = await smallDirectory();
   const expected = await contentsOf(original.clone());
   const tally = { correct: 0, corrupt: 0 };
   for (const path of original.paths()) {
@@ -208,7 +208,7 @@ it("yields correct data or SYNOD_ERR_CORRUPT, whichever byte of a folder is flip
   expect(tally.corrupt).toBeGreaterThan(1000);
 });
 
-describe("a folder that lost a file", () => {
+describe("a directory that lost a file", () => {
   it.each([
     ["identity.json", "SYNOD_ERR_CORRUPT"],
     ["bootstrap.json", "SYNOD_ERR_CORRUPT"],
@@ -223,8 +223,8 @@ describe("a folder that lost a file", () => {
     await boot.storage.close();
     const damaged = new SimulatedDisk();
     const lost = name === "log/0000000002.log" ? "log/0000000004.log" : name;
-    expect(disk.paths()).toContain(`${FOLDER}/${lost}`);
-    for (const path of disk.paths()) if (path !== `${FOLDER}/${lost}`) damaged.plant(path, disk.contents(path));
+    expect(disk.paths()).toContain(`${DIRECTORY}/${lost}`);
+    for (const path of disk.paths()) if (path !== `${DIRECTORY}/${lost}`) damaged.plant(path, disk.contents(path));
     expect((await errorOf(damaged))?.code).toBe(code);
   });
 
@@ -246,7 +246,7 @@ describe("a folder that lost a file", () => {
   });
 
   it("is corrupt without any log, if the member was bootstrapped", async () => {
-    const disk = await smallFolder();
+    const disk = await smallDirectory();
     const damaged = new SimulatedDisk();
     for (const path of disk.paths())
       if (!path.endsWith(".log") && !path.endsWith(".snap")) damaged.plant(path, disk.contents(path));
@@ -254,8 +254,8 @@ describe("a folder that lost a file", () => {
   });
 });
 
-it("reports a disk error during the start as SYNOD_ERR_DISK, and unlocks the folder", async () => {
-  const disk = await smallFolder();
+it("reports a disk error during the start as SYNOD_ERR_DISK, and unlocks the directory", async () => {
+  const disk = await smallDirectory();
   disk.fail = ({ kind, path }: Operation) => kind === "datasync" && path.endsWith(".log");
   expect((await errorOf(disk))?.code).toBe("SYNOD_ERR_DISK");
   disk.fail = () => false;

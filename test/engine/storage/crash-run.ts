@@ -92,7 +92,7 @@ function snapshotState(slot: number): Uint8Array {
 }
 
 /**
- * Boots a member several times on one data folder. A kill or a power loss ends each boot at a random disk operation,
+ * Boots a member several times on one data directory. A kill or a power loss ends each boot at a random disk operation,
  * and in some boots syncs fail. Returns null, or what was lost or wrong. The disk reports success for the syncs that
  * `ignoreSync` selects, but does not execute them.
  */

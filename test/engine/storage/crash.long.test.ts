@@ -20,17 +20,17 @@ describe("the crash test detects a missing sync:", () => {
       ({ kind, path }, nth) => kind === "datasync" && path.endsWith(".log") && nth(path) === 2,
     ],
     [
-      "of the log folder after a segment was created",
-      ({ kind, path }) => kind === "syncFolder" && path.endsWith("/log"),
+      "of the log directory after a segment was created",
+      ({ kind, path }) => kind === "syncDirectory" && path.endsWith("/log"),
     ],
     ["of a snapshot file", ({ kind, path }) => kind === "datasync" && path.endsWith(".snap.tmp")],
     [
-      "of the snapshots folder after a rename",
-      ({ kind, path }) => kind === "syncFolder" && path.endsWith("/snapshots"),
+      "of the snapshots directory after a rename",
+      ({ kind, path }) => kind === "syncDirectory" && path.endsWith("/snapshots"),
     ],
     ["of the identity file", ({ kind, path }) => kind === "datasync" && path.endsWith("identity.json.tmp")],
     ["of the bootstrap file", ({ kind, path }) => kind === "datasync" && path.endsWith("bootstrap.json.tmp")],
-    ["of the data folder after a rename", ({ kind, path }) => kind === "syncFolder" && path === "/data"],
+    ["of the data directory after a rename", ({ kind, path }) => kind === "syncDirectory" && path === "/data"],
   ];
 
   it.each(missing)("%s", async (_name, ignored) => {

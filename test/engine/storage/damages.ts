@@ -9,7 +9,7 @@ export const DAMAGES = {
   truncated: async (disk, path) => (await disk.fileSystem().open(path, "write")).truncate(30),
   deleted: async (disk, path) => {
     await disk.fileSystem().remove(path);
-    await disk.fileSystem().syncFolder(path.slice(0, path.lastIndexOf("/")));
+    await disk.fileSystem().syncDirectory(path.slice(0, path.lastIndexOf("/")));
   },
   /** Reads fail until another file takes its name. */
   unreadable: (disk, path) => {
@@ -27,7 +27,7 @@ export function usedSegments(disk: SimulatedDisk): string[] {
   return disk.paths().filter((path) => path.endsWith(".log") && disk.contents(path).some(Boolean));
 }
 
-/** Every file of a data folder, by its role. */
+/** Every file of a data directory, by its role. */
 export const FILES = {
   identity: (disk) => ending(disk, "identity.json"),
   "bootstrap record": (disk) => ending(disk, "bootstrap.json"),

@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { FOLDER_FORMAT } from "../../../src/base/codec/formats.ts";
+import { DIRECTORY_FORMAT } from "../../../src/base/codec/formats.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
-import { loadBootstrap } from "../../../src/engine/storage/folder/bootstrap-file.ts";
-import { BOOTSTRAP_FILE, IDENTITY_FILE, RESTORE_FILE } from "../../../src/engine/storage/folder/folder-layout.ts";
-import { readIdentity } from "../../../src/engine/storage/folder/identity-file.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
-import { loadNote } from "../../../src/engine/storage/folder/restore-note.ts";
-import { writeSealed } from "../../../src/engine/storage/folder/sealed-document.ts";
-import { temporaryFolder } from "../../etcd/command/machine.ts";
+import { loadBootstrap } from "../../../src/engine/storage/directory/bootstrap-file.ts";
+import { BOOTSTRAP_FILE, IDENTITY_FILE, RESTORE_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
+import { readIdentity } from "../../../src/engine/storage/directory/identity-file.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { loadNote } from "../../../src/engine/storage/directory/restore-note.ts";
+import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
+import { temporaryDirectory } from "../../etcd/command/machine.ts";
 
 const disk = new NodeFileSystem();
 const id = "1".repeat(32);
@@ -23,25 +23,25 @@ function damaged(value: unknown): Record<string, unknown>[] {
   );
 }
 
-test.for<[string, Record<string, unknown>, (folder: string) => Promise<unknown>]>([
+test.for<[string, Record<string, unknown>, (directory: string) => Promise<unknown>]>([
   [
     BOOTSTRAP_FILE,
     { cluster: id, origin: foundedAt(0), configuration, configurationSlot: 0 },
-    (folder) => loadBootstrap(disk, folder),
+    (directory) => loadBootstrap(disk, directory),
   ],
   [
     IDENTITY_FILE,
-    { format: FOLDER_FORMAT, machine: "store", stateVersion: 1, name: "a", id },
-    (folder) => readIdentity(disk, folder),
+    { format: DIRECTORY_FORMAT, machine: "store", stateVersion: 1, name: "a", id },
+    (directory) => readIdentity(disk, directory),
   ],
-  [RESTORE_FILE, { source: id, peers: [peer] }, (folder) => loadNote(disk, folder, { bootstrap: null })],
+  [RESTORE_FILE, { source: id, peers: [peer] }, (directory) => loadNote(disk, directory, { bootstrap: null })],
 ])("%s is refused if any field is damaged, although its checksum fits", async ([file, intact, read]) => {
-  const folder = temporaryFolder();
-  await writeSealed(disk, join(folder, file), intact);
-  expect(await read(folder)).not.toBeNull();
+  const directory = temporaryDirectory();
+  await writeSealed(disk, join(directory, file), intact);
+  expect(await read(directory)).not.toBeNull();
   for (const document of damaged(intact)) {
-    await writeSealed(disk, join(folder, file), document);
+    await writeSealed(disk, join(directory, file), document);
     const code = document["format"] === intact["format"] ? "SYNOD_ERR_CORRUPT" : "SYNOD_ERR_VERSION";
-    await expect(read(folder), JSON.stringify(document)).rejects.toMatchObject({ code });
+    await expect(read(directory), JSON.stringify(document)).rejects.toMatchObject({ code });
   }
 });

@@ -5,10 +5,10 @@ import type { BootstrapRecord, Storage, StorageListener } from "../../../src/eng
 import { openStorage, type StorageOptions } from "../../../src/engine/storage/open.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import type { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { readAllRecovered } from "../../../src/simulation/simulator/checked-storage.ts";
 
-export const FOLDER = "/data";
+export const DIRECTORY = "/data";
 export const A = memberId("a".repeat(32));
 
 export const BOOTSTRAP: BootstrapRecord = {
@@ -102,7 +102,7 @@ export class Recorder implements StorageListener {
   }
 }
 
-/** One boot of a member: it has the folder open and numbers the records that it appends. */
+/** One boot of a member: it has the directory open and numbers the records that it appends. */
 export class Boot {
   readonly storage: Storage;
   /** It includes the chosen entries, as learned ones. */
@@ -118,13 +118,13 @@ export class Boot {
     this.clock = clock;
   }
 
-  /** Opens the folder. Saves a bootstrap record, as a member without one must not append records. */
+  /** Opens the directory. Saves a bootstrap record, as a member without one must not append records. */
   static async start(disk: SimulatedDisk, options: StorageOptions = {}, { bootstrapped = true } = {}): Promise<Boot> {
     const recorder = new Recorder();
     const clock = new ManualClock();
     const storage = await openStorage({
       fileSystem: disk.fileSystem(),
-      folder: FOLDER,
+      directory: DIRECTORY,
       memberName: "one",
       listener: recorder,
       options: { segmentBytes: 8192, timers: clock, ...options },

@@ -2,10 +2,10 @@ import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
-import { accepted, entriesOf, FOLDER, Boot, promised, snapshotHandle, stream } from "./fixtures.ts";
+import { accepted, entriesOf, DIRECTORY, Boot, promised, snapshotHandle, stream } from "./fixtures.ts";
 
 const SEGMENT = 8192;
-const RESERVE = `${FOLDER}/log/reserve`;
+const RESERVE = `${DIRECTORY}/log/reserve`;
 const filler = (at: number) => accepted(at, 1, new Uint8Array(1_500).fill(at));
 
 /** Lets background tasks run until they all wait for something. */
@@ -66,7 +66,7 @@ describe("a full disk", () => {
   it("keeps the records in the reserve through a power loss", async () => {
     const disk = new SimulatedDisk();
     const boot = await Boot.start(disk);
-    const reserve = `${FOLDER}/log/reserve`;
+    const reserve = `${DIRECTORY}/log/reserve`;
     await boot.keep(accepted(1, 1, "first"));
     // The simulated disk needs no timers, so it has allocated the reserve by the next turn of the event loop.
     await new Promise((resolve) => setImmediate(resolve));
@@ -157,7 +157,7 @@ describe("a full disk", () => {
     for (const at of [1, 2, 3]) await boot.keep(filler(at));
     disk.capacityBytes += 1_000;
     await boot.storage.writeSnapshot(snapshotHandle(3), stream(new Uint8Array(10)));
-    const first = `${FOLDER}/log/0000000001.log`;
+    const first = `${DIRECTORY}/log/0000000001.log`;
     expect(disk.paths()).toContain(first);
     for (let round = 2; disk.paths().includes(first); round++) {
       expect(round).toBeLessThan(40);

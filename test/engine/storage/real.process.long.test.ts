@@ -8,17 +8,17 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 const PROGRAM = join(import.meta.dirname, "storage-process.ts");
 
-let folder = "";
+let directory = "";
 let children: ChildProcess[] = [];
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "synod-storage-"));
+  directory = await mkdtemp(join(tmpdir(), "synod-storage-"));
 });
 
 afterEach(async () => {
   for (const child of children) child.kill("SIGKILL");
   children = [];
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 class Program {
@@ -28,7 +28,9 @@ class Program {
   #onLine: () => void = () => {};
 
   constructor(...parameters: string[]) {
-    this.#child = spawn(process.execPath, [PROGRAM, folder, ...parameters], { stdio: ["ignore", "pipe", "inherit"] });
+    this.#child = spawn(process.execPath, [PROGRAM, directory, ...parameters], {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
     children.push(this.#child);
     this.#ended = once(this.#child, "close");
     if (this.#child.stdout === null) throw new Error("no output");
@@ -65,10 +67,10 @@ class Program {
 
 const opened = (line: string): boolean => line.startsWith("open ") || line.startsWith("error ");
 
-it("refuses a second process on the same folder until the first one was killed", async () => {
+it("refuses a second process on the same directory until the first one was killed", async () => {
   const first = new Program("real");
   await first.line((line) => line === "bootstrapped");
-  expect(await new Program("look").line(opened)).toMatch(/^error SYNOD_ERR_FOLDER_LOCKED/);
+  expect(await new Program("look").line(opened)).toMatch(/^error SYNOD_ERR_DIRECTORY_LOCKED/);
   await first.kill();
   expect(await new Program("look").line(opened)).toMatch(/^open /);
 });
@@ -102,9 +104,9 @@ describe.each(["real", "volatile"])("a process on the %s file system", (kind) =>
 describe("on the volatile file system a SIGKILL reveals a missing sync:", () => {
   it.each([
     ["of the log", "datasync:.log"],
-    ["of the log folder", "syncFolder:/log"],
+    ["of the log directory", "syncDirectory:/log"],
     ["of a snapshot", "datasync:.snap.tmp"],
-    ["of the snapshots folder", "syncFolder:/snapshots"],
+    ["of the snapshots directory", "syncDirectory:/snapshots"],
     ["of the identity", "datasync:identity.json.tmp"],
     ["of the bootstrap record", "datasync:bootstrap.json.tmp"],
   ])("%s", async (_name, ignored) => {

@@ -46,7 +46,7 @@ describe("the synced mark", () => {
     expect(await restart(disk)).toEqual(BOTH);
   });
 
-  it("is ignored in the folder of another member", async () => {
+  it("is ignored in the directory of another member", async () => {
     const { disk } = await running();
     const [other, path] = [new SimulatedDisk(), FILES["progress file"](disk)];
     other.plant(path, disk.contents(path));

@@ -5,11 +5,11 @@ import { VolatileFileSystem } from "../../../tools/harness/process/volatile-file
 import { accepted, BOOTSTRAP, snapshotHandle, stream } from "./fixtures.ts";
 
 /**
- * A process for tests. It opens `folder`, saves a bootstrap record, then appends slots 1, 2, 3, … and prints each one
- * that is durable. Now and then it writes a snapshot. `ignored` selects syncs that are skipped: `datasync:` or
- * `syncFolder:` and the end of a path.
+ * A process for tests. It opens `directory`, saves a bootstrap record, then appends slots 1, 2, 3, … and prints each
+ * one that is durable. Now and then it writes a snapshot. `ignored` selects syncs that are skipped: `datasync:` or
+ * `syncDirectory:` and the end of a path.
  */
-const [folder = "", kind = "real", ignored = ""] = process.argv.slice(2);
+const [directory = "", kind = "real", ignored = ""] = process.argv.slice(2);
 const [ignoredKind, ignoredPath = ""] = ignored.split(":");
 const ignore = (sync: string, path: string): boolean => sync === ignoredKind && path.endsWith(ignoredPath);
 const fileSystem = kind === "real" ? new NodeFileSystem() : new VolatileFileSystem(ignore);
@@ -22,7 +22,7 @@ try {
   let snapshot = 0;
   const storage = await openStorage({
     fileSystem,
-    folder,
+    directory,
     memberName: "one",
     options: { segmentBytes: 64 * 1024 },
     listener: {

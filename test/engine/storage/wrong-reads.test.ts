@@ -2,10 +2,10 @@ import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { replay } from "../../../src/engine/member/apply/replay.ts";
-import { saveFence } from "../../../src/engine/storage/folder/fence-file.ts";
-import { commitNewContents } from "../../../src/engine/storage/folder/folder-swap.ts";
-import { writeIdentity } from "../../../src/engine/storage/folder/identity-file.ts";
-import { loadNote, saveNote } from "../../../src/engine/storage/folder/restore-note.ts";
+import { saveFence } from "../../../src/engine/storage/directory/fence-file.ts";
+import { commitNewContents } from "../../../src/engine/storage/directory/directory-swap.ts";
+import { writeIdentity } from "../../../src/engine/storage/directory/identity-file.ts";
+import { loadNote, saveNote } from "../../../src/engine/storage/directory/restore-note.ts";
 import type { FileSystem } from "../../../src/engine/storage/interface.ts";
 import { SECTOR_BYTES } from "../../../src/engine/storage/log/sector.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
@@ -15,7 +15,7 @@ import { STORE } from "../../../src/store/store-state.ts";
 import { put } from "../../store/helpers.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { usedSegments } from "./damages.ts";
-import { A, accepted, ballot, Boot, chosen, FOLDER, Recorder, snapshotHandle, stream } from "./fixtures.ts";
+import { A, accepted, ballot, Boot, chosen, DIRECTORY, Recorder, snapshotHandle, stream } from "./fixtures.ts";
 
 const CLOCK = { nowMs: () => 0, defer: setImmediate };
 const SNAPSHOT_SLOT = 3;
@@ -50,19 +50,19 @@ function intercept(fileSystem: FileSystem, onRead: (path: string, bytes: Uint8Ar
   };
 }
 
-/** Reads the folder as a starting member does, and returns all that the member learns. */
+/** Reads the directory as a starting member does, and returns all that the member learns. */
 async function start(fileSystem: FileSystem) {
   const options = { segmentBytes: 8192, timers: new ManualClock() };
   const storage = await openStorage({
     fileSystem,
-    folder: FOLDER,
+    directory: DIRECTORY,
     memberName: "one",
     listener: new Recorder(),
     options,
   });
   try {
     const { identity, bootstrap, recovered, progress } = storage;
-    const note = await loadNote(fileSystem, FOLDER, storage);
+    const note = await loadNote(fileSystem, DIRECTORY, storage);
     const { slot, state } = await replay(storage, STORE, CLOCK);
     return { identity, bootstrap, recovered, peers: progress.peers, note, slot, checksum: state.checksum };
   } finally {
@@ -84,12 +84,12 @@ async function outcomeOf(original: SimulatedDisk, wrong = -1, spoil: Spoil = () 
   return { reads, result, files };
 }
 
-/** The folder of a member that crashed after it had synced slot `last`, which is above the synced mark. */
+/** The directory of a member that crashed after it had synced slot `last`, which is above the synced mark. */
 async function crashedAfter(last: number): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   const state = STORE.create();
-  await saveNote(disk.fileSystem(), FOLDER, { source: A, peers: [] });
+  await saveNote(disk.fileSystem(), DIRECTORY, { source: A, peers: [] });
   for (let at = 1; at <= last; at++) {
     const commands = [put(`k${at}`, "v".repeat(2000))];
     await boot.keep(accepted(at, 1, encodeValue({ kind: "commands", origin: ballot(1), commands })), chosen(at - 1));
@@ -108,16 +108,17 @@ async function crashedAfter(last: number): Promise<SimulatedDisk> {
 type Change = (disk: SimulatedDisk) => unknown;
 
 const awaitSwap: Change = async (disk) => {
-  for (const path of disk.paths()) await disk.fileSystem().rename(path, path.replace(FOLDER, `${FOLDER}/recovered`));
-  await commitNewContents(disk.fileSystem(), FOLDER);
+  for (const path of disk.paths())
+    await disk.fileSystem().rename(path, path.replace(DIRECTORY, `${DIRECTORY}/recovered`));
+  await commitNewContents(disk.fileSystem(), DIRECTORY);
 };
 const damageTail: Change = (disk) => {
   const path = usedSegments(disk).at(-1) as string;
   disk.damage(path, Uint8Array.of(1), lastUsed(disk.contents(path)) - 10);
 };
-const fenceAsCopy: Change = (disk) => saveFence(disk.fileSystem(), FOLDER, { kind: "copied", reason: "a copy" });
+const fenceAsCopy: Change = (disk) => saveFence(disk.fileSystem(), DIRECTORY, { kind: "copied", reason: "a copy" });
 const giveToOtherMachine: Change = (disk) =>
-  writeIdentity(disk.fileSystem(), FOLDER, { identity: { name: "one", id: A }, machine: "other", stateVersion: 1 });
+  writeIdentity(disk.fileSystem(), DIRECTORY, { identity: { name: "one", id: A }, machine: "other", stateVersion: 1 });
 
 const intact = (last: number) => ({ slot: last - 1, peers: ["two"], recovered: { entries: [{ slot: last }] } });
 
@@ -129,7 +130,7 @@ describe.each<[string, number, Change, object]>([
   ["with a damaged tail", 11, damageTail, { code: "SYNOD_ERR_CORRUPT" }],
   ["that is fenced", 11, fenceAsCopy, { code: "SYNOD_ERR_FENCED", kind: "copied" }],
   ["of another state machine", 11, giveToOtherMachine, { code: "SYNOD_ERR_OTHER_MACHINE" }],
-])("a start on a folder %s", (_name, last, change, expected) => {
+])("a start on a directory %s", (_name, last, change, expected) => {
   it.each(Object.entries(WRONG_READS))("has the same result and files if any one read gives %s", async (_, spoil) => {
     const disk = await crashedAfter(last);
     await change(disk);
@@ -144,7 +145,7 @@ describe.each<[string, number, Change, object]>([
 
 it("a start without a wrong read repeats no read to check it", async () => {
   const { reads } = await outcomeOf(await crashedAfter(11));
-  const counts = Object.entries(Object.groupBy(reads, (path) => path.slice(FOLDER.length + 1)));
+  const counts = Object.entries(Object.groupBy(reads, (path) => path.slice(DIRECTORY.length + 1)));
   expect(Object.fromEntries(counts.map(([name, all]) => [name, all?.length]))).toMatchInlineSnapshot(`
     {
       "bootstrap.json": 1,

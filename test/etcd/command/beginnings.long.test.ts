@@ -8,7 +8,7 @@ const KEY = { key: btoa("owner") };
 const ANNA = { kvs: [{ value: btoa("anna") }] };
 const three = () => Promise.all([patientMember("m0"), patientMember("m1"), patientMember("m2")]);
 
-test("a first member that lost its folder never serves beside the members that were added to it", async () => {
+test("a first member that lost its directory never serves beside the members that were added to it", async () => {
   const [m0, m1, m2] = await three();
   await m0.start().says(READY);
   await m0.call("kv/put", { ...KEY, value: btoa("anna") });
@@ -46,7 +46,7 @@ test("a first member that lost its folder never serves beside the members that w
   expect(await m0.call("kv/range", KEY)).toMatchObject({ kvs: [{ value: btoa("ben") }] });
 }, 240_000);
 
-test("a member starts on its folder under another name, and one import for each member restores its snapshot", async () => {
+test("a member starts on its directory under another name, and one import for each member restores its snapshot", async () => {
   const old = await patientMember("old");
   await old.start().says(READY);
   await old.call("kv/put", { ...KEY, value: btoa("anna"), lease: (await old.call("lease/grant", { TTL: 600 })).ID });

@@ -5,21 +5,21 @@ import { Machine, READY } from "./machine.ts";
 import { clusteringGuide } from "./start-commands.ts";
 
 const HAS_TOOLS = ["etcd", "etcdctl", "etcdutl"].every((name) => findTool(name));
-const FOLDERS = "--data-dir 'old data' --wal-dir wal";
+const DIRECTORIES = "--data-dir 'old data' --wal-dir wal";
 
-/** Returns the error of a command that must leave the folders as they are, with their times. */
+/** Returns the error of a command that must leave the directories as they are, with their times. */
 async function refusal(machine: Machine, command: string): Promise<string> {
   const fingerprint = (): Promise<string> => machine.run("tar -c --sort=name * | cksum");
   const before = await fingerprint();
-  const { output } = await machine.start(command).prints("give it an empty folder");
+  const { output } = await machine.start(command).prints("give it an empty directory");
   expect(await fingerprint()).toBe(before);
   return output;
 }
 
-describe.runIf(hasNetworks() && HAS_TOOLS)("the folder of a real etcd (needs root and etcd's programs)", () => {
+describe.runIf(hasNetworks() && HAS_TOOLS)("the directory of a real etcd (needs root and etcd's programs)", () => {
   test("is refused with commands that lead to a cluster with its keys", async () => {
     const [first, second] = (await Machine.create(2)) as [Machine, Machine];
-    const command = `${clusteringGuide(1)} ${FOLDERS}`;
+    const command = `${clusteringGuide(1)} ${DIRECTORIES}`;
     const real = command.replace("etcd", `${findTool("etcd")}`).replace(/,infra2\S+/, "");
     const killed = await first.start(real).prints(READY);
     await first.run("etcdctl put a b");
@@ -27,15 +27,15 @@ describe.runIf(hasNetworks() && HAS_TOOLS)("the folder of a real etcd (needs roo
 
     const message = await refusal(first, `${command} --auto-tls --log-outputs 'old data/log'`);
     await refusal(first, "etcd --wal-dir wal");
-    const [save = "", importIt = "", newFolder] = message.match(/^ {2}.*/gm) ?? [];
+    const [save = "", importIt = "", newDirectory] = message.match(/^ {2}.*/gm) ?? [];
     const etcd = await first.start(real).prints(READY);
     await first.run(save);
     await etcd.stop("SIGTERM");
     await first.run(importIt);
-    await first.start(command).prints(`Start with this data folder:\n${newFolder}`);
+    await first.start(command).prints(`Start with this data directory:\n${newDirectory}`);
     await first.run("rm -r 'old data/member' wal");
-    await first.start(command).prints(`Start with this data folder:\n${newFolder}`);
-    await first.start(`${command} ${newFolder}`).prints(READY);
+    await first.start(command).prints(`Start with this data directory:\n${newDirectory}`);
+    await first.start(`${command} ${newDirectory}`).prints(READY);
     const added = await first.run("etcdctl member add infra2 --peer-urls http://10.0.1.2:2380 | grep ^ETCD_");
     await second.start(`${added} etcd --listen-peer-urls http://10.0.1.2:2380`).prints(READY);
     expect(await second.run("etcdctl get a")).toBe("a\nb");

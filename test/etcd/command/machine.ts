@@ -10,10 +10,10 @@ import { MAIN, ROOT } from "../../../tools/harness/paths.ts";
 
 export const READY = "ready to serve client requests";
 
-export function temporaryFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "synod-etcd-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  return folder;
+export function temporaryDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), "synod-etcd-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
 }
 
 /** A process that ends with its test. */
@@ -42,9 +42,9 @@ class Started {
   }
 }
 
-/** A network and a folder of its own, so that commands keep their ports. Its `etcd` is synod. */
+/** A network and a directory of its own, so that commands keep their ports. Its `etcd` is synod. */
 export class Machine {
-  readonly folder = temporaryFolder();
+  readonly directory = temporaryDirectory();
   readonly #holder = new Started(inNetwork("true", ["unshare", "--mount", "sh", "-c", "echo up; exec cat"]));
 
   /** The machines are named etcd1, etcd2 and so on, and have the addresses 10.0.1.1, 10.0.1.2 and so on. */
@@ -63,15 +63,15 @@ export class Machine {
 
   async #prepare(hosts: string): Promise<void> {
     await this.#holder.prints("up");
-    mkdirSync(join(this.folder, "bin"));
-    symlinkSync(join(ROOT, "bin/etcd.mjs"), join(this.folder, "bin/etcd"));
-    symlinkSync(MAIN, join(this.folder, "bin/synod"));
+    mkdirSync(join(this.directory, "bin"));
+    symlinkSync(join(ROOT, "bin/etcd.mjs"), join(this.directory, "bin/etcd"));
+    symlinkSync(MAIN, join(this.directory, "bin/synod"));
     this.write("hosts", hosts);
     await this.run("mount --bind hosts /etc/hosts");
   }
 
   write(name: string, text: string): void {
-    writeFileSync(join(this.folder, name), text, { mode: 0o600 });
+    writeFileSync(join(this.directory, name), text, { mode: 0o600 });
   }
 
   /** The command can begin with variables, and span lines. */
@@ -84,7 +84,7 @@ export class Machine {
   }
 
   #enter(script: string): string[] {
-    const path = `PATH=${this.folder}/bin:${dirname(process.execPath)}:${process.env["PATH"]}`;
+    const path = `PATH=${this.directory}/bin:${dirname(process.execPath)}:${process.env["PATH"]}`;
     return [
       `-t${this.#holder.child.pid}`,
       "--net",
@@ -92,7 +92,7 @@ export class Machine {
       "env",
       "-i",
       "-C",
-      this.folder,
+      this.directory,
       path,
       "sh",
       "-c",

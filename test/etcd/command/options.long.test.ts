@@ -11,7 +11,7 @@ import { OPTIONS } from "../../../src/etcd/command/option-table.ts";
 import { readJwtOption } from "../../../src/etcd/users/jwt-option.ts";
 import type { NodeOptions } from "../../../src/etcd/process/start-node.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";
-import { temporaryFolder } from "./machine.ts";
+import { temporaryDirectory } from "./machine.ts";
 
 /** Words in capitals are variables. */
 function read(line: string): NodeOptions {
@@ -22,7 +22,7 @@ function read(line: string): NodeOptions {
 }
 
 function file(yaml: string): string {
-  const path = join(temporaryFolder(), "etcd.yaml");
+  const path = join(temporaryDirectory(), "etcd.yaml");
   writeFileSync(path, yaml);
   return `--config-file=${path}`;
 }
@@ -122,7 +122,7 @@ test("an error does not quote the second half of a password", () => {
 });
 
 test.for(["", "\n"])("the secret for JWTs cannot be %j", async (secret) => {
-  const path = join(temporaryFolder(), "secret");
+  const path = join(temporaryDirectory(), "secret");
   writeFileSync(path, secret);
   await expect(readJwtOption(["sign-method=HS256", `priv-key=${path}`])).rejects.toThrow("missing or empty");
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { importCommand } from "../../../src/cli/import-command.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
-import { temporaryFolder } from "./machine.ts";
+import { temporaryDirectory } from "./machine.ts";
 
 const refusal = (source: string, advice: string) =>
   expect.objectContaining({
@@ -34,7 +34,7 @@ test.for<[string, string, string?]>([
   const variable = `ETCD_${name.toUpperCase().replaceAll("-", "_")}`;
   expect(() => readOptions([`--${name}=${value}`], {})).toThrow(refusal(`--${name}`, "--initial-cluster"));
   expect(() => readOptions([], { [variable]: value })).toThrow(refusal(variable, "--initial-cluster"));
-  const file = join(temporaryFolder(), "etcd.yaml");
+  const file = join(temporaryDirectory(), "etcd.yaml");
   for (const key of nested === undefined ? [name] : [name, `discovery-config.${nested}`]) {
     writeFileSync(
       file,

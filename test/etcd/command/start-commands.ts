@@ -1,4 +1,4 @@
-// How other projects start etcd. Only the folders, names and addresses differ from theirs.
+// How other projects start etcd. Only the directories, names and addresses differ from theirs.
 
 export const MILVUS = `ETCD_AUTO_COMPACTION_MODE=revision ETCD_AUTO_COMPACTION_RETENTION=1000
   ETCD_QUOTA_BACKEND_BYTES=4294967296 ETCD_SNAPSHOT_COUNT=50000

@@ -12,8 +12,8 @@ import { etcdMember, READY } from "../members/processes.ts";
 import { etcdctl, startEtcd } from "../snapshot/migration.ts";
 import { connect, DENIED, FOREIGN, INVALID_TOKEN, logIn, NO_USER, OWN, protect } from "./users.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "synod-logins-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "synod-logins-"));
+afterAll(() => rmSync(directory, { recursive: true }));
 
 function start(command: readonly string[]): Program {
   const program = new Program(command);
@@ -60,8 +60,8 @@ describe.skipIf(findEtcd() === null)("beside etcd", () => {
     early.send({});
     await expect(early.next()).rejects.toThrow(NO_USER);
 
-    await etcdctl(url, "--user=root:root", "snapshot", "save", join(folder, "cost.db"));
-    expect(readSnapshotFile(join(folder, "cost.db")).auth.users[0]?.passwordHash).toMatch(/^\$2b\$05\$/);
+    await etcdctl(url, "--user=root:root", "snapshot", "save", join(directory, "cost.db"));
+    expect(readSnapshotFile(join(directory, "cost.db")).auth.users[0]?.passwordHash).toMatch(/^\$2b\$05\$/);
   });
 
   test("every method asks for the same rights", async () => {
@@ -94,8 +94,8 @@ describe.skipIf(findEtcd() === null)("beside etcd", () => {
   test("each accepts the other's JWTs, and synod refuses forged, expired and outdated ones", async () => {
     const newKey = () => generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
     const key = newKey();
-    writeFileSync(join(folder, "jwt.key"), key.export({ type: "sec1", format: "pem" }));
-    const option = `jwt,priv-key=${folder}/jwt.key,sign-method=ES256,ttl=1h`;
+    writeFileSync(join(directory, "jwt.key"), key.export({ type: "sec1", format: "pem" }));
+    const option = `jwt,priv-key=${directory}/jwt.key,sign-method=ES256,ttl=1h`;
     const urls = await Promise.all([
       startSynod([`--auth-token=${option}`]),
       startEtcd({ flags: { "auth-token": option } }),

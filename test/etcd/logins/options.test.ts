@@ -13,15 +13,17 @@ import { TokenTable } from "../../../src/store/etcd-users/token-table.ts";
 
 const ALICE = { user: "alice", revision: 3 };
 const call = { job: new Job(new Lane("client")), signal: new AbortController().signal } as CallContext;
-const folder = mkdtempSync(join(tmpdir(), "synod-jwt-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "synod-jwt-"));
+afterAll(() => rmSync(directory, { recursive: true }));
 const PAIRS = { rsa: generateKeyPairSync("rsa", { modulusLength: 2048 }), ed: generateKeyPairSync("ed25519") };
 for (const [name, { privateKey, publicKey }] of Object.entries(PAIRS)) {
-  writeFileSync(join(folder, name), privateKey.export({ type: "pkcs8", format: "pem" }));
-  writeFileSync(join(folder, `${name}.pub`), publicKey.export({ type: "spki", format: "pem" }));
+  writeFileSync(join(directory, name), privateKey.export({ type: "pkcs8", format: "pem" }));
+  writeFileSync(join(directory, `${name}.pub`), publicKey.export({ type: "spki", format: "pem" }));
 }
 
-const jwt = (fields: string): LoginOptions => ({ etcdAuthToken: `jwt,${fields.replaceAll("key=", `key=${folder}/`)}` });
+const jwt = (fields: string): LoginOptions => ({
+  etcdAuthToken: `jwt,${fields.replaceAll("key=", `key=${directory}/`)}`,
+});
 
 function setTime(ms: number): void {
   vi.setSystemTime(ms);

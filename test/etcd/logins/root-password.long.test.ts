@@ -13,10 +13,10 @@ const WRONG = "authentication failed";
 
 test("the port of a secure member is never open without its root password", async () => {
   const cluster = await SecureCluster.create(FILES);
-  const { members, keyFolder } = cluster;
+  const { members, keyDir } = cluster;
   onTestFinished(() => members.remove());
-  const file = join(keyFolder, "password");
-  const flags = ["--key-folder", keyFolder, "--etcd-listen", "https://127.0.0.1:0", "--etcd-root-password-file", file];
+  const file = join(keyDir, "password");
+  const flags = ["--key-dir", keyDir, "--etcd-listen", "https://127.0.0.1:0", "--etcd-root-password-file", file];
   const open = (url = ""): GrpcClient => connect(url, { ca: ca.cert, servername: "localhost" });
   const untilProblem = (text: RegExp) => cluster.untilAll(({ security }) => text.test(security.problems.join()));
   await members.start(["n1"], { flags });
@@ -72,8 +72,8 @@ test("the port of a secure member is never open without its root password", asyn
 
 test("the port does not report ready while its password file is missing", async () => {
   const member = new PortMember();
-  const url = `unix://${member.folder}/socket`;
-  const started = member.start({ "listen-client-urls": url, "root-password-file": join(member.folder, "password") });
+  const url = `unix://${member.directory}/socket`;
+  const started = member.start({ "listen-client-urls": url, "root-password-file": join(member.directory, "password") });
   await member.logged("serves nobody");
   const [http, grpc] = [new HttpClient(url, "http/1.1"), grpcAt(url)];
   const statuses = async (): Promise<number[]> => {
@@ -82,7 +82,7 @@ test("the port does not report ready while its password file is missing", async 
   };
   await expect.poll(async () => (await http.ask("GET /readyz")).body).toContain("root password is not set");
   expect(await statuses()).toEqual([200, 503, 503, 2]);
-  expect(await readFile(join(member.folder, "log"), "utf8")).not.toContain("ready to serve");
+  expect(await readFile(join(member.directory, "log"), "utf8")).not.toContain("ready to serve");
 
   member.file("password", "sesame");
   await started;

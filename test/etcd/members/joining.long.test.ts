@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, request, type ServerResponse } from "node:http";
 import { pipeline, Readable } from "node:stream";
 import { expect, it, onTestFinished } from "vitest";
-import { folder, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
+import { directory, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
 import { add, change, founder, joining, list, type Member, says, started } from "./in-process.ts";
 
 /** The leader's calls. It writes the id into the roster after the first, and adds the learner after the second. */
@@ -52,7 +52,7 @@ it.each(CALLS.slice(1))("a member that is removed before %s stays out, and uses 
   await says(a, "was removed from this cluster");
   await b.stop();
   heal();
-  await started(await start(url, { ...b.flags, "data-dir": folder() }));
+  await started(await start(url, { ...b.flags, "data-dir": directory() }));
   expect(await list(a)).toMatchObject([{ name: "a" }, { name: "b", ID: again }]);
 });
 

@@ -6,7 +6,7 @@ import { connect, createServer, type Server } from "node:net";
 import { pipeline } from "node:stream";
 import { expect, it, onTestFinished } from "vitest";
 import { CA, issue, revocationList, ROOT_CA } from "./authority.ts";
-import { certified, file, type Flags, folder, freeUrl, PATIENCE, start } from "./members.ts";
+import { certified, file, type Flags, directory, freeUrl, PATIENCE, start } from "./members.ts";
 
 const portOf = (url: string): number => Number(new URL(url).port);
 
@@ -90,16 +90,16 @@ it("neither a link nor a call goes to an impostor at a peer's address", async ()
   }
 });
 
-it("verified peers fence a member that returns with an old copy of its folder", async () => {
+it("verified peers fence a member that returns with an old copy of its directory", async () => {
   const { a, b } = await startPair(certified());
   await b.stop();
-  const copy = folder();
+  const copy = directory();
   cpSync(b.flags["data-dir"], copy, { recursive: true });
   const newer = await start(b.url, b.flags);
   await newer.ready();
   await a.etcd("kv/put", { key: btoa("key") });
   await newer.stop();
-  // The first report of this start tells the peer how many records the folder has.
+  // The first report of this start tells the peer how many records the directory has.
   const newest = await start(b.url, b.flags);
   await newest.ready();
   await newest.stop();

@@ -16,14 +16,14 @@ import { CA, PEER } from "./authority.ts";
 export type Flags = Readonly<Record<string, string>>;
 export const PATIENCE = { timeout: 30_000 };
 
-export function folder(): string {
+export function directory(): string {
   const path = mkdtempSync(join(tmpdir(), "synod-peer-port-"));
   onTestFinished(() => rmSync(path, { recursive: true }));
   return path;
 }
 
 export function file(content: string | Buffer): string {
-  const path = join(folder(), randomUUID());
+  const path = join(directory(), randomUUID());
   writeFileSync(path, content, { mode: 0o600 });
   return path;
 }
@@ -41,7 +41,7 @@ export async function start(peerUrl: string, flags: Flags, options: Partial<Node
   const clientUrl = flags["listen-client-urls"] ?? (await freeUrl("http"));
   const all = {
     name: "a",
-    "data-dir": folder(),
+    "data-dir": directory(),
     "listen-client-urls": clientUrl,
     "advertise-client-urls": clientUrl,
     "listen-peer-urls": peerUrl,

@@ -3,13 +3,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { Program } from "../../../tools/harness/program.ts";
 import { MAIN } from "../../../tools/harness/paths.ts";
 import { CA, issue } from "./authority.ts";
-import { certified, folder, PATIENCE, start } from "./members.ts";
+import { certified, directory, PATIENCE, start } from "./members.ts";
 
 test.for(["unix", "unixs"])(
-  "members found and grow a cluster over %s, and a recovery in another folder sees them",
+  "members found and grow a cluster over %s, and a recovery in another directory sees them",
   async (scheme) => {
     const before = process.cwd();
-    process.chdir(folder());
+    process.chdir(directory());
     onTestFinished(() => process.chdir(before));
     const [a, b, c] = [`${scheme}://localhost:1`, `${scheme}://peer:443`, `${scheme}://peer:80`];
     const tls = scheme === "unixs" ? certified(await issue(CA, { hosts: ["localhost", "peer"] })) : {};
@@ -17,7 +17,7 @@ test.for(["unix", "unixs"])(
     const founders = await Promise.all([start(a, flags), start(b, { ...flags, name: "b" })]);
     for (const { log } of founders) await expect.poll(log, PATIENCE).toContain("ready to serve");
     await founders[0].etcd("cluster/member/add", { peerURLs: [c] });
-    const data = folder();
+    const data = directory();
     const third = await start(c, { ...tls, "data-dir": data, name: "c", "initial-cluster-state": "existing" });
     await expect.poll(() => third.service.configuration.voters.length, PATIENCE).toBe(3);
     const { members } = (await third.etcd("cluster/member/list")) as { members: { peerURLs: string[] }[] };

@@ -29,7 +29,7 @@ async function servedAt(url: string, protocol: string): Promise<string> {
 test("every kind of URL serves everything over both protocols, also with and without TLS on one port", async () => {
   const member = new PortMember();
   const [plain, secure, both] = await freeAddresses(3);
-  const sockets = [`unix://${member.folder}/plain:1`, `unixs://${member.folder}/secure`];
+  const sockets = [`unix://${member.directory}/plain:1`, `unixs://${member.directory}/secure`];
   const urls = [`http://${plain}`, `https://${secure}`, `http://${both}`, `https://${both}`, ...sockets];
   await member.start({ ...member.tlsFlags, "listen-client-urls": urls.join(), "advertise-client-urls": urls.join() });
   for (const url of urls)
@@ -63,7 +63,11 @@ test("URLs for HTTP and for metrics serve only that, and the gateway can be turn
 
 test("a stale socket is replaced, but not a live one or another file", async () => {
   const member = new PortMember();
-  const [live, stale, file] = [`${member.folder}/live`, `${member.folder}/stale`, member.file("file", "precious")];
+  const [live, stale, file] = [
+    `${member.directory}/live`,
+    `${member.directory}/stale`,
+    member.file("file", "precious"),
+  ];
   const other = createServer((socket) => socket.destroy()).listen(live);
   await once(other, "listening");
   for (const path of [live, file])
@@ -79,7 +83,7 @@ test("a stale socket is replaced, but not a live one or another file", async () 
 
 test.each(PROTOCOLS)("the gateway streams in both directions over %s, until the member stops", async (protocol) => {
   const member = new PortMember();
-  const url = `unixs://${member.folder}/socket`;
+  const url = `unixs://${member.directory}/socket`;
   await member.start({ ...member.tlsFlags, "listen-client-urls": url });
   const client = new HttpClient(url, protocol);
   const { input, answer } = client.open("POST /v3/watch");
@@ -101,7 +105,7 @@ test.each(PROTOCOLS)("the gateway streams in both directions over %s, until the 
 
 test("--cors lets in the web pages that it names, and --host-whitelist limits requests without TLS", async () => {
   const member = new PortMember();
-  const [plain, secure] = [`unix://${member.folder}/socket`, `unixs://${member.folder}/socket`];
+  const [plain, secure] = [`unix://${member.directory}/socket`, `unixs://${member.directory}/socket`];
   const origin = "https://app.test";
   const rules = { cors: `https://other.test,${origin}`, "host-whitelist": "localhost,::1" };
   await member.start({ ...member.tlsFlags, ...rules, "listen-client-urls": `${plain},${secure}` });
@@ -136,8 +140,8 @@ test.each([
   [{ "tls-min-version": "TLS1.1" }, "unexpected TLS version"],
   [{ "tls-min-version": "TLS1.3", "tls-max-version": "TLS1.2" }, "greater than"],
   [{ "self-signed-cert-validity": 0 }, "years"],
-])("a member refuses %j before it creates its folder", async (flags, reason) => {
+])("a member refuses %j before it creates its directory", async (flags, reason) => {
   const member = new PortMember();
   await expect(member.start(flags)).rejects.toThrow(reason);
-  expect(existsSync(`${member.folder}/data`)).toBe(false);
+  expect(existsSync(`${member.directory}/data`)).toBe(false);
 });

@@ -23,8 +23,8 @@ export async function freeAddresses(count: number): Promise<string[]> {
 /** A member in this process that takes etcd's flags. It ends with the test. */
 export class PortMember {
   /** The path of a Unix socket must be short. */
-  readonly folder = mkdtempSync("/tmp/synod-port-");
-  readonly #log = openSync(join(this.folder, "log"), "a");
+  readonly directory = mkdtempSync("/tmp/synod-port-");
+  readonly #log = openSync(join(this.directory, "log"), "a");
   readonly tlsFlags = { "cert-file": this.file("tls.crt", server.cert), "key-file": this.file("tls.key", server.key) };
   #node: RunningNode | undefined;
   #peerUrl: string | undefined;
@@ -32,19 +32,19 @@ export class PortMember {
   constructor() {
     onTestFinished(async () => {
       await this.stop();
-      rmSync(this.folder, { recursive: true });
+      rmSync(this.directory, { recursive: true });
     });
   }
 
   file(name: string, content: string | Uint8Array): string {
-    writeFileSync(join(this.folder, name), content, { mode: 0o600 });
-    return join(this.folder, name);
+    writeFileSync(join(this.directory, name), content, { mode: 0o600 });
+    return join(this.directory, name);
   }
 
   async start(flags: Record<string, string | number | boolean>): Promise<void> {
     const peer = (this.#peerUrl ??= `http://${(await freeAddresses(1)).join()}`);
     const own = {
-      "data-dir": join(this.folder, "data"),
+      "data-dir": join(this.directory, "data"),
       "listen-peer-urls": peer,
       "initial-advertise-peer-urls": peer,
     };
@@ -55,7 +55,7 @@ export class PortMember {
   }
 
   async logged(part: string): Promise<void> {
-    await expect.poll(() => readFileSync(join(this.folder, "log"), "utf8"), { timeout: 30_000 }).toContain(part);
+    await expect.poll(() => readFileSync(join(this.directory, "log"), "utf8"), { timeout: 30_000 }).toContain(part);
   }
 
   async stop(): Promise<void> {

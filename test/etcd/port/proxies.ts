@@ -61,11 +61,11 @@ daemon off;
 master_process off;
 # Only root reads this. The default group of some builds does not exist on Debian.
 user root;
-pid ${member.folder}/nginx.pid;
+pid ${member.directory}/nginx.pid;
 events {}
 http {
   access_log off;
-  ${temporary.map((name) => `${name}_temp_path ${member.folder}/${name};`).join(" ")}
+  ${temporary.map((name) => `${name}_temp_path ${member.directory}/${name};`).join(" ")}
   server {
     listen ${front} ssl http2;
     ssl_certificate ${pem};

@@ -15,7 +15,7 @@ const app = await issue("app", "leaf", intermediate);
 
 function prepare() {
   const member = new PortMember();
-  const url = `unixs://${member.folder}/socket`;
+  const url = `unixs://${member.directory}/socket`;
   const ca = member.file("ca.crt", intermediate.cert);
   const put = (tls: ConnectionOptions) => grpcAt(url, tls).call("KV/Put", { key });
   return { member, url, put, flags: { ...member.tlsFlags, "listen-client-urls": url, "trusted-ca-file": ca } };
@@ -88,7 +88,7 @@ test.each([
   const { member, url, put } = prepare();
   const flags = { "listen-client-urls": url, "auto-tls": true, ...validity };
   await member.start(flags);
-  const ca = readFileSync(`${member.folder}/data/fixtures/client/cert.pem`);
+  const ca = readFileSync(`${member.directory}/data/fixtures/client/cert.pem`);
   expect((new X509Certificate(ca).validToDate.getTime() - Date.now()) / DAY_MS).toBeCloseTo(years * 365, 0);
   await member.stop();
   await member.start(flags);
@@ -111,6 +111,6 @@ test.each(["", "peer-", "peer-client-"])(
       [`${kind}key-file`]: member.file("old.key", old.key),
     });
     await member.logged("old.crt expires within 20 days");
-    expect(readFileSync(`${member.folder}/log`, "utf8")).not.toContain("tls.crt expires");
+    expect(readFileSync(`${member.directory}/log`, "utf8")).not.toContain("tls.crt expires");
   },
 );

@@ -47,10 +47,10 @@ async function contents(url: string): Promise<unknown[]> {
   return [hashed.hash, ...(await send(url, [...reads, watch(6), { type: "leases" }, ...leases]))];
 }
 
-async function savedEtcd(folder: string, list: readonly Request[]): Promise<string> {
+async function savedEtcd(directory: string, list: readonly Request[]): Promise<string> {
   const url = await startEtcd();
   await send(url, list);
-  await etcdctl(url, "snapshot", "save", join(folder, "etcd.db"));
+  await etcdctl(url, "snapshot", "save", join(directory, "etcd.db"));
   return url;
 }
 
@@ -67,22 +67,22 @@ async function startImported(members: SeparateMembers): Promise<string> {
 describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () => {
   it("keeps revisions, history and leases from etcd to synod and back", () =>
     SeparateMembers.use(async (members) => {
-      const old = await savedEtcd(members.folder, [...PAST, ...BULK]);
-      await expectEnd(startImport(members.folder), 0, "at revision 14, with 165 keys and 2 leases");
+      const old = await savedEtcd(members.directory, [...PAST, ...BULK]);
+      await expectEnd(startImport(members.directory), 0, "at revision 14, with 165 keys and 2 leases");
       const synod = await startImported(members);
       expect(await contents(synod)).toEqual(await contents(old));
       const writes = [run(put("z", "3")), revoke(LEASE), grant(9n), run(put("new", "1", 9n))];
       expect(await send(synod, writes)).toEqual(await send(old, writes));
 
-      const [file, folder] = [join(members.folder, "synod.db"), join(members.folder, "restored")];
+      const [file, directory] = [join(members.directory, "synod.db"), join(members.directory, "restored")];
       await etcdctl(synod, "snapshot", "save", file);
       // This also runs bbolt's own check of all pages.
       expect(JSON.parse(await tool("etcdutl", "snapshot", "status", file, "-w", "json"))).toMatchObject({
         revision: 17,
         version: "3.6.0",
       });
-      await tool("etcdutl", "snapshot", "restore", file, "--data-dir", folder);
-      const restored = await startEtcd({ flags: { "data-dir": folder } });
+      await tool("etcdutl", "snapshot", "restore", file, "--data-dir", directory);
+      const restored = await startEtcd({ flags: { "data-dir": directory } });
       expect(await contents(restored)).toEqual(await contents(old));
 
       for (const url of [restored, old]) {
@@ -93,9 +93,9 @@ describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () 
     }));
 
   it("refuses a key that is too long", () =>
-    SeparateMembers.use(async ({ folder }) => {
-      await savedEtcd(folder, [run(put("k".repeat(8_193)))]);
-      await expectEnd(startImport(folder), 1, 'SYNOD_ERR_KEY_LENGTH: The key "kkk');
+    SeparateMembers.use(async ({ directory }) => {
+      await savedEtcd(directory, [run(put("k".repeat(8_193)))]);
+      await expectEnd(startImport(directory), 1, 'SYNOD_ERR_KEY_LENGTH: The key "kkk');
     }));
 });
 
@@ -121,12 +121,12 @@ describe.skipIf(!HAS_TOOLS)("a migration with users", () => {
       const old = await startEtcd();
       for (const name of NAMES) await connect(old).call("Auth/UserAdd", { name, options: { no_password: true } });
       await protect(connect(old));
-      await etcdctl(old, "--user=root:root", "snapshot", "save", join(members.folder, "etcd.db"));
-      await expectEnd(startImport(members.folder), 0, "5 users and 2 roles. Authentication is enabled");
+      await etcdctl(old, "--user=root:root", "snapshot", "save", join(members.directory, "etcd.db"));
+      await expectEnd(startImport(members.directory), 0, "5 users and 2 roles. Authentication is enabled");
       const synod = await startImported(members);
       expect(await protectionOf(synod)).toEqual(await protectionOf(old));
 
-      const [file, data] = [join(members.folder, "synod.db"), join(members.folder, "back")];
+      const [file, data] = [join(members.directory, "synod.db"), join(members.directory, "back")];
       await etcdctl(synod, "--user=root:root", "user", "add", "bob:pässword");
       await etcdctl(synod, "--user=root:root", "snapshot", "save", file);
       await tool("etcdutl", "snapshot", "restore", file, "--data-dir", data);
@@ -136,11 +136,11 @@ describe.skipIf(!HAS_TOOLS)("a migration with users", () => {
     }));
 
   it("takes no copy of a database file in the controller's restore", () =>
-    SeparateMembers.use(async ({ folder }) => {
-      await savedEtcd(folder, []);
-      const file = join(folder, "etcd.db");
+    SeparateMembers.use(async ({ directory }) => {
+      await savedEtcd(directory, []);
+      const file = join(directory, "etcd.db");
       truncateSync(file, statSync(file).size - DIGEST_BYTES);
-      const member = { data: join(folder, "a"), name: "a", address: "127.0.0.1:7400" };
+      const member = { data: join(directory, "a"), name: "a", address: "127.0.0.1:7400" };
       const task = { step: "restore", location: file, point: {}, withRules: true, ...member } as const;
       await expect(runTask(task, SILENT)).rejects.toThrow("can lack acknowledged writes");
     }));

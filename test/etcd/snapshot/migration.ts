@@ -21,10 +21,10 @@ export async function startEtcd(options?: EtcdOptions): Promise<string> {
   return etcd.url;
 }
 
-/** Imports `etcd.db` in `folder` as the member `a`. */
-export function startImport(folder: string): Program {
-  const member = ["--data", join(folder, "a"), "--name", "a", "--address", "127.0.0.1:7400"];
-  const program = new Program([process.execPath, MAIN, "import", "--from-etcd", join(folder, "etcd.db"), ...member]);
+/** Imports `etcd.db` in `directory` as the member `a`. */
+export function startImport(directory: string): Program {
+  const member = ["--data", join(directory, "a"), "--name", "a", "--address", "127.0.0.1:7400"];
+  const program = new Program([process.execPath, MAIN, "import", "--from-etcd", join(directory, "etcd.db"), ...member]);
   onTestFinished(() => void program.child.kill("SIGKILL"));
   return program;
 }

@@ -25,7 +25,7 @@ const save = (state: StoreState): Buffer => Buffer.concat([...finish(writeSnapsh
 const read = (file: Buffer): EtcdSnapshot =>
   readSnapshot({ size: file.length, read: (at, length) => file.subarray(at, at + length) });
 
-/** The state that a member has when it starts on the imported folder. */
+/** The state that a member has when it starts on the imported directory. */
 function imported(file: Buffer): StoreState {
   const { keys, leases } = read(file);
   const restorer = new StateRestorer(STORE);

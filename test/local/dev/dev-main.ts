@@ -1,14 +1,14 @@
-// `synod dev` with fake nodes, as a separate process that tests can kill. Arguments: folder, number of nodes.
+// `synod dev` with fake nodes, as a separate process that tests can kill. Arguments: directory, number of nodes.
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { runDevSession } from "../../../src/local/dev/dev-session.ts";
 import { fakeEntry } from "./fake-entry.ts";
 
-const [folder = "", nodes = "3"] = process.argv.slice(2);
+const [directory = "", nodes = "3"] = process.argv.slice(2);
 const stop = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => stop.abort());
 try {
   await runDevSession({
-    folder,
+    directory,
     nodes: Number(nodes),
     entry: fakeEntry,
     env: { FAKE_LEADER: "n1" },

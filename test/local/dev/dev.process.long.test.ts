@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { requestTo } from "../../../src/console/server/link-token.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
-import { writeSealed } from "../../../src/engine/storage/folder/sealed-document.ts";
+import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
 import { synod } from "../../../tools/harness/process/separate-members.ts";
 import {
   type ClusterFile,
@@ -20,14 +20,14 @@ import { STEP_TIMEOUT_MS } from "../../../tools/harness/process/cluster.ts";
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
-async function startDev(folder: string, nodes = 3): Promise<Program> {
-  const program = runDev(folder, nodes);
+async function startDev(directory: string, nodes = 3): Promise<Program> {
+  const program = runDev(directory, nodes);
   await program.says(/Ctrl-C stops everything/);
   return program;
 }
 
-function runDev(folder: string, nodes: number): Program {
-  return cleanedUp(new Program([process.execPath, join(import.meta.dirname, "dev-main.ts"), folder, String(nodes)]));
+function runDev(directory: string, nodes: number): Program {
+  return cleanedUp(new Program([process.execPath, join(import.meta.dirname, "dev-main.ts"), directory, String(nodes)]));
 }
 
 function cleanedUp(program: Program): Program {
@@ -51,7 +51,7 @@ async function expectNothingLeft({ manager, nodes }: ClusterFile): Promise<void>
 
 describe("synod dev with fake members", () => {
   it("prints the election, the first steps, and a line for each node", async () => {
-    const dev = await startDev(scratch.folder());
+    const dev = await startDev(scratch.directory());
     await dev.says(/n3 {4}running/);
     expect(dev.output).toMatch(/n1\s+campaigns with ballot 1\.\d{4}/);
     expect(dev.output).toMatch(/curl -X PUT --data 'hello' http:\/\/127\.0\.0\.1:\d+\/v1\/kv\//);
@@ -61,9 +61,9 @@ describe("synod dev with fake members", () => {
   it.each(["SIGINT", "SIGTERM", "SIGHUP"] as const)(
     "ends after %s despite a paused node, and frees every process and port",
     async (signal) => {
-      const folder = scratch.folder();
-      const dev = await startDev(folder);
-      const before = clusterFile(folder);
+      const directory = scratch.directory();
+      const dev = await startDev(directory);
+      const before = clusterFile(directory);
       await pause(before, "n2");
       dev.child.kill(signal);
       expect(await dev.ended).toBe(0);
@@ -72,45 +72,45 @@ describe("synod dev with fake members", () => {
   );
 
   it("refuses a cluster of another format, keeps it, and names the flag that starts anew", async () => {
-    const folder = scratch.folder();
-    writeFileSync(join(folder, "dev.json"), JSON.stringify({ nodes: [{ name: "n1" }], bootstrapped: true }));
-    mkdirSync(join(folder, "n1"));
-    await writeSealed(new NodeFileSystem(), join(folder, "n1/identity.json"), { format: 1 });
-    expect(await synod(["dev", "--data", folder])).toEqual({
+    const directory = scratch.directory();
+    writeFileSync(join(directory, "dev.json"), JSON.stringify({ nodes: [{ name: "n1" }], bootstrapped: true }));
+    mkdirSync(join(directory, "n1"));
+    await writeSealed(new NodeFileSystem(), join(directory, "n1/identity.json"), { format: 1 });
+    expect(await synod(["dev", "--data", directory])).toEqual({
       code: 1,
       output: expect.stringMatching(/^SYNOD_ERR_VERSION: .* Add --fresh/) as string,
     });
-    expect(readdirSync(join(folder, "n1"))).toEqual(["identity.json"]);
+    expect(readdirSync(join(directory, "n1"))).toEqual(["identity.json"]);
   });
 
   it("can be stopped while it is starting", async () => {
-    const folder = scratch.folder();
-    const dev = runDev(folder, 5);
+    const directory = scratch.directory();
+    const dev = runDev(directory, 5);
     await dev.says(/5 nodes in/);
     dev.child.kill("SIGINT");
     expect(await dev.ended).toBe(0);
-    await expectNothingLeft(clusterFile(folder));
+    await expectNothingLeft(clusterFile(directory));
   });
 
-  it("refuses to start twice on one folder", async () => {
-    const folder = scratch.folder();
-    await startDev(folder);
-    const second = runDev(folder, 3);
+  it("refuses to start twice on one directory", async () => {
+    const directory = scratch.directory();
+    await startDev(directory);
+    const second = runDev(directory, 3);
     expect(await second.ended).toBe(1);
-    expect(second.output).toMatch(/SYNOD_ERR_FOLDER_LOCKED: .*running/);
+    expect(second.output).toMatch(/SYNOD_ERR_DIRECTORY_LOCKED: .*running/);
   });
 
   it("restarts after its manager was killed, and kills the paused node left behind", async () => {
-    const folder = scratch.folder();
-    const first = await startDev(folder);
-    const left = clusterFile(folder);
+    const directory = scratch.directory();
+    const first = await startDev(directory);
+    const left = clusterFile(directory);
     await pause(left, "n2");
     first.child.kill("SIGKILL");
     await first.ended;
-    const second = await startDev(folder);
+    const second = await startDev(directory);
     for (const { pid } of left.nodes) expect(isAlive(pid ?? -1)).toBe(false);
     expect(second.output).toMatch(new RegExp(`killed process ${left.nodes[1]?.pid}`));
-    expect(clusterFile(folder).nodes.map((node) => node.url)).toEqual(left.nodes.map((node) => node.url));
+    expect(clusterFile(directory).nodes.map((node) => node.url)).toEqual(left.nodes.map((node) => node.url));
   });
 });
 
@@ -133,14 +133,14 @@ async function findLeader(cwd: string): Promise<string> {
   return vi.waitUntil(ask, STEP_TIMEOUT_MS);
 }
 
-const devFolder = (cwd: string): string => join(cwd, ".synod", "dev");
+const devDirectory = (cwd: string): string => join(cwd, ".synod", "dev");
 
 describe("synod dev with real members", () => {
   it("finds the leader for each command, and brings nodes back without their names", async () => {
-    const cwd = scratch.folder();
+    const cwd = scratch.directory();
     await launchDev(process.execPath, cwd);
     const dev = (...args: string[]) => output(["dev", ...args], cwd);
-    const down = () => clusterFile(devFolder(cwd)).nodes.filter(({ state }) => state !== "running");
+    const down = () => clusterFile(devDirectory(cwd)).nodes.filter(({ state }) => state !== "running");
     for (const [action, state, undo] of [
       ["kill", "killed", "start"],
       ["stop", "stopped", "start"],
@@ -167,7 +167,7 @@ describe("synod dev with real members", () => {
   });
 
   it("survives a killed leader, adds and removes nodes, ends with a paused leader, and keeps all for the next run", async () => {
-    const cwd = scratch.folder();
+    const cwd = scratch.directory();
     const dev = await launchDev(process.execPath, cwd);
     expect(dev.output).toMatch(/campaigns with ballot/);
     expect(dev.output).toMatch(/promises ballot/);
@@ -187,26 +187,26 @@ describe("synod dev with real members", () => {
     const leader = await findLeader(cwd);
     expect(await output(["dev", "remove", "leader"], cwd)).not.toMatch(new RegExp(`^${leader} `, "m"));
     const killed =
-      clusterFile(devFolder(cwd))
+      clusterFile(devDirectory(cwd))
         .nodes.map(({ name }) => name)
         .filter((name) => name !== "n4")[0] ?? "";
     await output(["dev", "kill", killed], cwd);
     expect(await output(["dev", "remove", killed], cwd)).toMatch(/^n4 +running/m);
     expect(await output(["dev", "remove", "n7"], cwd)).toMatch(/^SYNOD_ERR_NO_SUCH_MEMBER/);
-    const left = clusterFile(devFolder(cwd)).nodes.map(({ name }) => name);
+    const left = clusterFile(devDirectory(cwd)).nodes.map(({ name }) => name);
     expect([left.length, left[1]]).toEqual([2, "n4"]);
     const members = await output(["member", "list"], cwd);
     expect(members.match(/^n\d+/gm)).toEqual(left);
     expect(members).toMatch(/^configuration \d+$/m);
 
     expect(await output(["dev", "pause", await findLeader(cwd)], cwd)).toMatch(/paused/);
-    const before = clusterFile(devFolder(cwd));
+    const before = clusterFile(devDirectory(cwd));
     dev.child.kill("SIGINT");
     expect(await dev.ended).toBe(0);
     await expectNothingLeft(before);
     const again = launch(process.execPath, ["dev", "--port=0"], cwd);
     await again.says(/Ctrl-C stops everything/);
-    expect(clusterFile(devFolder(cwd)).nodes.map(({ name }) => name)).toEqual(left);
+    expect(clusterFile(devDirectory(cwd)).nodes.map(({ name }) => name)).toEqual(left);
     expect(await output(["kv", "get", "greeting"], cwd)).toBe("hello");
     expect(await output(["kv", "list"], cwd)).toMatch(/greeting\s+2\s+1\s+5/);
     expect(await output(["dev", "add"], cwd)).toMatch(/^n5 +running/m);
@@ -217,25 +217,25 @@ describe.skipIf(oldNode === null)("the launcher, started by a Node.js that is to
   const old = oldNode ?? "";
 
   it("passes on arguments, output and exit codes", async () => {
-    const help = launch(old, ["--help"], scratch.folder());
+    const help = launch(old, ["--help"], scratch.directory());
     expect([await help.ended, help.output.startsWith("Usage: synod")]).toEqual([0, true]);
-    expect(await launch(old, ["explode"], scratch.folder()).ended).toBe(2);
-    expect(await launch(old, ["status"], scratch.folder()).ended).toBe(1);
+    expect(await launch(old, ["explode"], scratch.directory()).ended).toBe(2);
+    expect(await launch(old, ["status"], scratch.directory()).ended).toBe(1);
   });
 
   it.each(["SIGINT", "SIGTERM", "SIGHUP"] as const)("passes %s on, and leaves no process", async (signal) => {
-    const cwd = scratch.folder();
+    const cwd = scratch.directory();
     const dev = await launchDev(old, cwd, "1");
-    const before = clusterFile(devFolder(cwd));
+    const before = clusterFile(devDirectory(cwd));
     dev.child.kill(signal);
     expect(await dev.ended).toBe(0);
     await expectNothingLeft(before);
   });
 
   it("stops the cluster even if it is killed", async () => {
-    const cwd = scratch.folder();
+    const cwd = scratch.directory();
     const dev = await launchDev(old, cwd, "1");
-    const before = clusterFile(devFolder(cwd));
+    const before = clusterFile(devDirectory(cwd));
     dev.child.kill("SIGKILL");
     // Its child processes share its output pipes, so these close when the last process has ended.
     expect(await dev.ended).toBe("SIGKILL");

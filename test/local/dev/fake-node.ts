@@ -2,7 +2,7 @@
 //   FAKE_LEADER=name   this member claims to lead once it is bootstrapped
 //   FAKE_CRASH=name    this member exits at once
 //   FAKE_DEAF=name     this member ignores SIGTERM
-// The list of members is kept in files `member-NAME` next to the data folders. If there is a file `refusal`, every
+// The list of members is kept in files `member-NAME` next to the data directories. If there is a file `refusal`, every
 // change of members fails with the error code in it.
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -14,7 +14,7 @@ import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { acceptTls } from "../../support/accept-tls.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import { PROOF_PATH } from "../../../src/security/cluster-key/call-proof.ts";
-import { readKeyFolder } from "../../../src/security/cluster-key/key-folder.ts";
+import { readKeyDir } from "../../../src/security/cluster-key/key-directory.ts";
 import { runNodeProcess } from "../../../src/server/process/run.ts";
 import { answerProof } from "../../support/answer-proof.ts";
 
@@ -25,14 +25,14 @@ const { values } = parseArgs({
     data: { type: "string" },
     listen: { type: "string" },
     "peers-file": { type: "string" },
-    "key-folder": { type: "string" },
+    "key-dir": { type: "string" },
     "stop-with-parent": { type: "boolean" },
   },
 });
 const name = String(values["name"]);
 const data = String(values["data"]);
 const [host = "", port = ""] = String(values["listen"]).split(":");
-const keys = "key-folder" in values ? new KeyRing(await readKeyFolder(String(values["key-folder"]))) : null;
+const keys = "key-dir" in values ? new KeyRing(await readKeyDir(String(values["key-dir"]))) : null;
 const identityFile = join(data, "identity.json");
 
 interface Identity {

@@ -11,14 +11,17 @@ import { fakeEntry } from "./fake-entry.ts";
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
-function makeCluster(folder: string, options: Partial<LocalClusterOptions> = {}): LocalCluster {
-  const cluster = new LocalCluster({ folder, nodes: 3, entry: fakeEntry, env: { FAKE_LEADER: "n2" }, ...options });
+function makeCluster(directory: string, options: Partial<LocalClusterOptions> = {}): LocalCluster {
+  const cluster = new LocalCluster({ directory, nodes: 3, entry: fakeEntry, env: { FAKE_LEADER: "n2" }, ...options });
   scratch.onClean(() => cluster.shutdown());
   return cluster;
 }
 
-async function running(options: Partial<LocalClusterOptions> = {}, folder = scratch.folder()): Promise<LocalCluster> {
-  const cluster = makeCluster(folder, options);
+async function running(
+  options: Partial<LocalClusterOptions> = {},
+  directory = scratch.directory(),
+): Promise<LocalCluster> {
+  const cluster = makeCluster(directory, options);
   await cluster.startAll();
   return cluster;
 }
@@ -49,12 +52,12 @@ describe("the local cluster", () => {
     ]);
     expect(new Set(nodes.map((node) => node.url)).size).toBe(3);
     for (const node of nodes) expect(await isListening(node.url)).toBe(true);
-    expect(clusterFile(cluster.folder).nodes).toEqual(nodes);
+    expect(clusterFile(cluster.directory).nodes).toEqual(nodes);
   });
 
   it("tells the nodes each other's addresses and bootstraps one cluster", async () => {
     const cluster = await running();
-    const peers = JSON.parse(readFileSync(join(cluster.folder, "peers.json"), "utf8")) as Record<string, string>;
+    const peers = JSON.parse(readFileSync(join(cluster.directory, "peers.json"), "utf8")) as Record<string, string>;
     expect(Object.entries(peers).map(([name, address]) => [name, `http://${address}`])).toEqual(
       cluster.list().map((node) => [node.name, node.url]),
     );
@@ -99,7 +102,7 @@ describe("the local cluster", () => {
     const pid = pidOf(cluster, "n3");
     expect(await cluster.kill("n3")).toMatchObject({ pid: null, state: "killed" });
     expect(isAlive(pid)).toBe(false);
-    expect(clusterFile(cluster.folder).nodes[2]).toMatchObject({ pid: null, state: "killed" });
+    expect(clusterFile(cluster.directory).nodes[2]).toMatchObject({ pid: null, state: "killed" });
   });
 
   it("pauses and resumes a node", async () => {
@@ -125,7 +128,7 @@ describe("the local cluster", () => {
     );
     process.kill(pidOf(cluster, "n1"), "SIGKILL");
     await crashed;
-    expect(clusterFile(cluster.folder).nodes[0]).toMatchObject({ pid: null, state: "crashed" });
+    expect(clusterFile(cluster.directory).nodes[0]).toMatchObject({ pid: null, state: "crashed" });
     expect(await cluster.start("n1")).toMatchObject({ state: "running" });
   });
 
@@ -141,7 +144,7 @@ describe("the local cluster", () => {
   });
 
   it("quotes the output of a node that fails to start, and leaves no process", async () => {
-    const cluster = makeCluster(scratch.folder(), { env: { FAKE_CRASH: "n2" } });
+    const cluster = makeCluster(scratch.directory(), { env: { FAKE_CRASH: "n2" } });
     await expect(cluster.startAll()).rejects.toThrow(
       /n2 ended \(exit code 3\) before it started listening.*I was told to crash/s,
     );
@@ -158,27 +161,27 @@ describe("the local cluster", () => {
       expect(isAlive(pid ?? -1)).toBe(false);
       expect(await isListening(url)).toBe(false);
     }
-    expect(clusterFile(cluster.folder).manager).toBeNull();
+    expect(clusterFile(cluster.directory).manager).toBeNull();
     await expect(cluster.start("n2")).rejects.toMatchObject({ code: "SYNOD_ERR_STOPPING" });
   });
 
   it("can be shut down while it is starting", async () => {
-    const cluster = makeCluster(scratch.folder());
+    const cluster = makeCluster(scratch.directory());
     const starting = cluster.startAll();
     const opened = new Promise<void>((resolve) => cluster.once("change", resolve));
     await opened;
     await cluster.shutdown();
     await expect(starting).rejects.toThrow();
     expect(cluster.list().every((node) => node.pid === null)).toBe(true);
-    await running({}, cluster.folder);
+    await running({}, cluster.directory);
   });
 });
 
 const names = (cluster: LocalCluster): string[] => cluster.list().map((node) => node.name);
 
 /** The names in the fake list of members. */
-const membersIn = (folder: string): string[] =>
-  readdirSync(folder)
+const membersIn = (directory: string): string[] =>
+  readdirSync(directory)
     .filter((file) => file.startsWith("member-"))
     .map((file) => file.slice("member-".length))
     .sort();
@@ -188,21 +191,21 @@ describe("adding and removing nodes", () => {
     const cluster = await running();
     const added = await cluster.add();
     expect(added).toMatchObject({ name: "n4", state: "running" });
-    expect(JSON.parse(readFileSync(join(cluster.folder, "member-n4"), "utf8"))).toMatchObject({
+    expect(JSON.parse(readFileSync(join(cluster.directory, "member-n4"), "utf8"))).toMatchObject({
       role: "voter",
       address: new URL(added.url).host,
     });
-    expect(clusterFile(cluster.folder).nodes).toEqual(cluster.list());
+    expect(clusterFile(cluster.directory).nodes).toEqual(cluster.list());
     const pid = pidOf(cluster, "n2");
     expect((await cluster.remove("n2")).map((node) => node.name)).toEqual(["n1", "n3", "n4"]);
-    expect(membersIn(cluster.folder)).toEqual(["n1", "n3", "n4"]);
-    expect([isAlive(pid), existsSync(join(cluster.folder, "n2")), existsSync(join(cluster.folder, "n2.log"))]).toEqual([
-      false,
-      false,
-      true,
-    ]);
-    expect(clusterFile(cluster.folder).nodes).toEqual(cluster.list());
-    expect(Object.keys(JSON.parse(readFileSync(join(cluster.folder, "peers.json"), "utf8")) as object)).toEqual([
+    expect(membersIn(cluster.directory)).toEqual(["n1", "n3", "n4"]);
+    expect([
+      isAlive(pid),
+      existsSync(join(cluster.directory, "n2")),
+      existsSync(join(cluster.directory, "n2.log")),
+    ]).toEqual([false, false, true]);
+    expect(clusterFile(cluster.directory).nodes).toEqual(cluster.list());
+    expect(Object.keys(JSON.parse(readFileSync(join(cluster.directory, "peers.json"), "utf8")) as object)).toEqual([
       "n1",
       "n3",
       "n4",
@@ -224,7 +227,7 @@ describe("adding and removing nodes", () => {
     await first.remove("n1");
     const before = first.list().map(({ name, url }) => [name, url]);
     await first.shutdown();
-    const second = await running({ nodes: undefined }, first.folder);
+    const second = await running({ nodes: undefined }, first.directory);
     expect(second.list().map(({ name, url }) => [name, url])).toEqual(before);
     expect((await second.add()).name).toBe("n5");
   });
@@ -235,13 +238,13 @@ describe("adding and removing nodes", () => {
     await cluster.pause("n2");
     await cluster.stop("n3");
     for (const name of ["n1", "n2", "n3"]) await cluster.remove(name);
-    expect([names(cluster), membersIn(cluster.folder)]).toEqual([["n4"], ["n4"]]);
+    expect([names(cluster), membersIn(cluster.directory)]).toEqual([["n4"], ["n4"]]);
   });
 
   it("leaves nothing of a node that fails to start", async () => {
     const cluster = await running({ env: { FAKE_LEADER: "n2", FAKE_CRASH: "n4" } });
     await expect(cluster.add()).rejects.toThrow(/n4 ended \(exit code 3\) before it started listening/);
-    expect([names(cluster), membersIn(cluster.folder), existsSync(join(cluster.folder, "n4"))]).toEqual([
+    expect([names(cluster), membersIn(cluster.directory), existsSync(join(cluster.directory, "n4"))]).toEqual([
       ["n1", "n2", "n3"],
       ["n1", "n2", "n3"],
       false,
@@ -250,7 +253,7 @@ describe("adding and removing nodes", () => {
 
   it("changes nothing when the cluster refuses, and completes the add later", async () => {
     const cluster = await running();
-    writeFileSync(join(cluster.folder, "refusal"), "SYNOD_ERR_NO_LIVE_QUORUM");
+    writeFileSync(join(cluster.directory, "refusal"), "SYNOD_ERR_NO_LIVE_QUORUM");
     await expect(cluster.remove("n2")).rejects.toMatchObject({
       code: "SYNOD_ERR_NO_LIVE_QUORUM",
       message: "refused by a fake",
@@ -262,18 +265,18 @@ describe("adding and removing nodes", () => {
         /^n4 is running but has not joined the cluster\. refused by a fake\. To complete it: `synod dev add n4`/,
       ) as string,
     });
-    expect([names(cluster), membersIn(cluster.folder)]).toEqual([
+    expect([names(cluster), membersIn(cluster.directory)]).toEqual([
       ["n1", "n2", "n3", "n4"],
       ["n1", "n2", "n3"],
     ]);
-    rmSync(join(cluster.folder, "refusal"));
+    rmSync(join(cluster.directory, "refusal"));
     expect(await cluster.join("n4")).toMatchObject({ name: "n4", state: "running" });
-    expect(membersIn(cluster.folder)).toEqual(["n1", "n2", "n3", "n4"]);
+    expect(membersIn(cluster.directory)).toEqual(["n1", "n2", "n3", "n4"]);
   });
 
   it("reports an incomplete add as an unknown outcome, safe to repeat only when the node is named", async () => {
     const cluster = await running();
-    writeFileSync(join(cluster.folder, "refusal"), "SYNOD_ERR_LEARNER_LAGS");
+    writeFileSync(join(cluster.directory, "refusal"), "SYNOD_ERR_LEARNER_LAGS");
     await expect(cluster.add()).rejects.toMatchObject({ code: "SYNOD_ERR_OUTCOME_UNKNOWN" });
     await expect(cluster.join("n4")).rejects.toMatchObject({ code: "SYNOD_ERR_CHANGE_UNKNOWN" });
   });
@@ -304,7 +307,7 @@ describe("adding and removing nodes", () => {
 
   it("shuts down within 2 s while a node is being added", async () => {
     const cluster = await running();
-    writeFileSync(join(cluster.folder, "refusal"), "SYNOD_ERR_CHANGE_PENDING");
+    writeFileSync(join(cluster.directory, "refusal"), "SYNOD_ERR_CHANGE_PENDING");
     const adding = cluster.add();
     adding.catch(() => {});
     await new Promise<void>((resolve) =>
@@ -316,15 +319,15 @@ describe("adding and removing nodes", () => {
   });
 });
 
-describe("the folder of an earlier run", () => {
+describe("the directory of an earlier run", () => {
   it("keeps the addresses, members and cluster", async () => {
     const first = await running();
     const before = first.list().map((node) => node.url);
-    const bootstrap = readFileSync(join(first.folder, "n1", "identity.json"), "utf8");
+    const bootstrap = readFileSync(join(first.directory, "n1", "identity.json"), "utf8");
     await first.shutdown();
-    const second = await running({ nodes: undefined }, first.folder);
+    const second = await running({ nodes: undefined }, first.directory);
     expect(second.list().map((node) => node.url)).toEqual(before);
-    expect(readFileSync(join(first.folder, "n1", "identity.json"), "utf8")).toBe(bootstrap);
+    expect(readFileSync(join(first.directory, "n1", "identity.json"), "utf8")).toBe(bootstrap);
   });
 
   it("assigns a new port if the old one is taken, and tells the other nodes", async () => {
@@ -336,14 +339,14 @@ describe("the folder of an earlier run", () => {
     scratch.onClean(() => new Promise((resolve) => thief.close(resolve)));
     const moved = await cluster.start("n1");
     expect(moved.url).not.toBe(node?.url);
-    const peers = JSON.parse(readFileSync(join(cluster.folder, "peers.json"), "utf8")) as Record<string, string>;
+    const peers = JSON.parse(readFileSync(join(cluster.directory, "peers.json"), "utf8")) as Record<string, string>;
     expect(`http://${peers["n1"]}`).toBe(moved.url);
   });
 
   it("refuses a different number of nodes and suggests --fresh", async () => {
     const first = await running();
     await first.shutdown();
-    const second = makeCluster(first.folder, { nodes: 5 });
+    const second = makeCluster(first.directory, { nodes: 5 });
     await expect(second.startAll()).rejects.toMatchObject({
       code: "SYNOD_ERR_NODES_DIFFER",
       message: expect.stringContaining("--fresh") as string,
@@ -353,39 +356,41 @@ describe("the folder of an earlier run", () => {
   it("is replaced with `fresh`, which deletes no other files", async () => {
     const first = await running();
     await first.shutdown();
-    writeFileSync(join(first.folder, "mine.txt"), "keep");
-    const bootstrap = readFileSync(join(first.folder, "n1", "identity.json"), "utf8");
-    const second = await running({ nodes: 2, fresh: true }, first.folder);
-    expect(readFileSync(join(first.folder, "n1", "identity.json"), "utf8")).not.toBe(bootstrap);
-    expect(existsSync(join(first.folder, "n3"))).toBe(false);
-    expect(existsSync(join(first.folder, "mine.txt"))).toBe(true);
+    writeFileSync(join(first.directory, "mine.txt"), "keep");
+    const bootstrap = readFileSync(join(first.directory, "n1", "identity.json"), "utf8");
+    const second = await running({ nodes: 2, fresh: true }, first.directory);
+    expect(readFileSync(join(first.directory, "n1", "identity.json"), "utf8")).not.toBe(bootstrap);
+    expect(existsSync(join(first.directory, "n3"))).toBe(false);
+    expect(existsSync(join(first.directory, "mine.txt"))).toBe(true);
     expect(second.list()).toHaveLength(2);
   });
 
-  it("keeps files that the cluster did not create, in every folder that it deletes", async () => {
+  it("keeps files that the cluster did not create, in every directory that it deletes", async () => {
     const first = await running();
     await first.shutdown();
-    const mine = ["n1/notes.txt", "n1/log/app.log", "n7/notes.txt", "n7.log"].map((file) => join(first.folder, file));
+    const mine = ["n1/notes.txt", "n1/log/app.log", "n7/notes.txt", "n7.log"].map((file) =>
+      join(first.directory, file),
+    );
     for (const file of mine) {
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, "keep");
     }
-    const second = await running({ fresh: true }, first.folder);
+    const second = await running({ fresh: true }, first.directory);
     await second.remove("n1");
     expect(mine.map((file) => readFileSync(file, "utf8"))).toEqual(mine.map(() => "keep"));
   });
 
   it.each(["n1/identity.json", "n2.log", "cluster.json", "dev.json"])(
-    "refuses a folder where somebody else has %s, and leaves it as it is, even for `fresh`",
+    "refuses a directory where somebody else has %s, and leaves it as it is, even for `fresh`",
     async (name) => {
-      const folder = scratch.folder();
-      const file = join(folder, name);
+      const directory = scratch.directory();
+      const file = join(directory, name);
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, "keep");
       for (const fresh of [false, true]) {
-        await expect(makeCluster(folder, { fresh }).startAll()).rejects.toMatchObject({
+        await expect(makeCluster(directory, { fresh }).startAll()).rejects.toMatchObject({
           code: "SYNOD_ERR_BAD_REQUEST",
-          message: expect.stringMatching(/already has .*another folder with --data/) as string,
+          message: expect.stringMatching(/already has .*another directory with --data/) as string,
         });
       }
       expect(readFileSync(file, "utf8")).toBe("keep");
@@ -394,9 +399,9 @@ describe("the folder of an earlier run", () => {
 
   it("adds no node where somebody else has a file", async () => {
     const cluster = await running();
-    writeFileSync(join(cluster.folder, "n4.log"), "keep");
+    writeFileSync(join(cluster.directory, "n4.log"), "keep");
     await expect(cluster.add()).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
-    expect([names(cluster), readFileSync(join(cluster.folder, "n4.log"), "utf8")]).toEqual([
+    expect([names(cluster), readFileSync(join(cluster.directory, "n4.log"), "utf8")]).toEqual([
       ["n1", "n2", "n3"],
       "keep",
     ]);
@@ -405,9 +410,9 @@ describe("the folder of an earlier run", () => {
   it("is locked while a manager is running, even for `fresh`", async () => {
     const first = await running();
     for (const fresh of [false, true]) {
-      const second = makeCluster(first.folder, { fresh });
+      const second = makeCluster(first.directory, { fresh });
       await expect(second.startAll()).rejects.toMatchObject({
-        code: "SYNOD_ERR_FOLDER_LOCKED",
+        code: "SYNOD_ERR_DIRECTORY_LOCKED",
         message: expect.stringContaining("running") as string,
       });
     }
@@ -422,7 +427,7 @@ describe("the manager's HTTP API", () => {
   }> => {
     const cluster = await running();
     scratch.onClean(await serveManager(cluster));
-    const link = clusterFile(cluster.folder).manager ?? "";
+    const link = clusterFile(cluster.directory).manager ?? "";
     const ask = (path: string, init: RequestInit = {}): Promise<Response> => {
       const { url, headers } = requestTo(link, path);
       return fetch(url, { ...init, headers: { ...headers, ...(init.headers as Record<string, string>) } });

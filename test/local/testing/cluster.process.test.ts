@@ -85,16 +85,16 @@ describe("a test that does not close its cluster", () => {
     ],
     ["just ends", `await (await startCluster()).client.put("a", "b");`, 0],
   ])("leaves no process and no file if it %s", async (_, code, ending) => {
-    const folder = scratch.folder();
+    const directory = scratch.directory();
     const source = `import { startCluster } from ${JSON.stringify(join(ROOT, "src/local/testing/index.ts"))}; ${code}`;
     const test = new Program([process.execPath, "--input-type=module", "-e", source], {
-      TMPDIR: folder,
+      TMPDIR: directory,
       SYNOD_CREDENTIALS: "/of/another/cluster",
     });
     // The supervisor shares the test's standard error, so this waits for it too.
     expect(await test.ended).toBe(ending);
     expect(test.output).toBe("");
-    expect(readdirSync(folder)).toEqual([]);
-    expect(execFileSync("ps", ["-Awwo", "args"], { encoding: "utf8" })).not.toContain(folder);
+    expect(readdirSync(directory)).toEqual([]);
+    expect(execFileSync("ps", ["-Awwo", "args"], { encoding: "utf8" })).not.toContain(directory);
   });
 });

@@ -54,9 +54,9 @@ async function overWebSocket(url: string): Promise<OpenWatches> {
 }
 
 it.each(["gRPC", "a WebSocket"])("a watch over %s is charged at least what it takes, and less than twice that", (api) =>
-  SeparateMembers.use(async ({ folder }) => {
+  SeparateMembers.use(async ({ directory }) => {
     const addresses = { listen: "127.0.0.1:0", etcdListen: "127.0.0.1:0" };
-    const node = await startNode({ name: "a", data: join(folder, "a"), logLevel: "silent", ...addresses });
+    const node = await startNode({ name: "a", data: join(directory, "a"), logLevel: "silent", ...addresses });
     try {
       await bootstrapAlone(node);
       const url = node.service.status().etcd ?? "";

@@ -5,7 +5,7 @@ import { SynodClient } from "../../../src/index.ts";
 import type { LocalNode } from "../../../src/local/local-node.ts";
 import { findPorts, HOST } from "../../../src/local/ports.ts";
 import { Program } from "../../../tools/harness/program.ts";
-import { temporaryFolder } from "../../etcd/command/machine.ts";
+import { temporaryDirectory } from "../../etcd/command/machine.ts";
 import { until } from "../../../tools/harness/process/cluster.ts";
 import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
 
@@ -16,9 +16,9 @@ export interface EtcdAnswer {
   readonly [field: string]: unknown;
 }
 
-/** A folder and some addresses, at which one cluster follows another. Everything ends with the test. */
+/** A directory and some addresses, at which one cluster follows another. Everything ends with the test. */
 export class Site {
-  readonly folder = temporaryFolder();
+  readonly directory = temporaryDirectory();
   /** The addresses of the members a, b and c, and of etcd's API on a. */
   readonly at: Record<"a" | "b" | "c" | "etcd", string>;
   /** The token of the last login. */
@@ -36,7 +36,7 @@ export class Site {
 
   start(line: string): Program {
     const words = line.split(/\s+/).flatMap((word) => (word === "synod" ? SYNOD : word));
-    const program = new Program(words, { SYNOD_ENDPOINT: `http://${this.at.a}` }, this.folder);
+    const program = new Program(words, { SYNOD_ENDPOINT: `http://${this.at.a}` }, this.directory);
     onTestFinished(async () => {
       program.child.kill("SIGKILL");
       await program.ended;
@@ -65,7 +65,9 @@ export class Site {
     const manager = this.start(line);
     this.#members.push(manager);
     await manager.says(/etcdctl --endpoints/);
-    const { nodes } = JSON.parse(readFileSync(join(this.folder, "a/cluster.json"), "utf8")) as { nodes: LocalNode[] };
+    const { nodes } = JSON.parse(readFileSync(join(this.directory, "a/cluster.json"), "utf8")) as {
+      nodes: LocalNode[];
+    };
     this.#nodes.push(...nodes.flatMap(({ pid }) => pid ?? []));
     onTestFinished(() => this.kill());
     this.at.etcd = new URL(nodes[0]?.etcd ?? "").host;
@@ -103,7 +105,7 @@ export class Site {
   }
 
   loseData(): void {
-    for (const name of ["a", "b", "c"]) rmSync(join(this.folder, name), { recursive: true, force: true });
+    for (const name of ["a", "b", "c"]) rmSync(join(this.directory, name), { recursive: true, force: true });
   }
 
   client(): SynodClient {

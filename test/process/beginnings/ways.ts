@@ -18,7 +18,7 @@ export interface Way {
   readonly needsEtcd?: true;
   /** Runs while the old cluster serves. */
   readonly save?: (site: Site) => Promise<unknown>;
-  readonly keepsFolder?: true;
+  readonly keepsDirectory?: true;
   /** Runs when the old cluster is gone. If it begins an empty cluster, it begins the old one too. */
   readonly begin: (site: Site, member: string) => Promise<void>;
 }
@@ -78,16 +78,22 @@ export const WAYS: readonly Way[] = [
   { name: "synod node --peers", start: "empty", member: node, begin: again },
   { name: "synod dev", start: "empty", member: dev, begin: (site, member) => site.serveDev(member) },
   { name: "the operator's record", start: "empty", member: unlisted, begin: bootstrapThree },
-  { name: "synod etcd on an empty folder", start: "empty", member: synodEtcd, begin: again },
-  { name: "real etcd on an empty folder", start: "empty", member: etcd, needsEtcd: true, begin: again },
+  { name: "synod etcd on an empty directory", start: "empty", member: synodEtcd, begin: again },
+  { name: "real etcd on an empty directory", start: "empty", member: etcd, needsEtcd: true, begin: again },
   {
     name: "synod recover",
     start: "inherited",
     member: node,
-    keepsFolder: true,
+    keepsDirectory: true,
     begin: after(() => "synod recover --data a --yes"),
   },
-  { name: "synod etcd --force-new-cluster", start: "inherited", member: synodEtcd, keepsFolder: true, begin: forced },
+  {
+    name: "synod etcd --force-new-cluster",
+    start: "inherited",
+    member: synodEtcd,
+    keepsDirectory: true,
+    begin: forced,
+  },
   {
     name: "real etcd --force-new-cluster",
     // etcd keeps tokens in memory, but replays a login that its database has not committed yet. It commits every
@@ -96,7 +102,7 @@ export const WAYS: readonly Way[] = [
     start: "continued",
     member: etcd,
     needsEtcd: true,
-    keepsFolder: true,
+    keepsDirectory: true,
     begin: forced,
   },
   {

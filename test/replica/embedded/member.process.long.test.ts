@@ -11,7 +11,7 @@ import { type Member, type MemberOptions, startMember } from "../../../src/repli
 import { parseKeys } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
-import { LOCK_FILE } from "../../../src/engine/storage/folder/folder-layout.ts";
+import { LOCK_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
 import { Program, Scratch } from "../../../tools/harness/program.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";
 import { recordSpans } from "../../support/spans.ts";
@@ -24,13 +24,13 @@ afterAll(() => scratch.clean());
 
 /** The options and the address of each member of a new cluster. */
 async function plan(...names: string[]) {
-  const folder = scratch.folder();
+  const directory = scratch.directory();
   const ports = await freePorts(names.length);
   const addressOf = (name: string): string => `127.0.0.1:${ports[names.indexOf(name)]}`;
   const peers = names.map((name) => `${name}=${addressOf(name)}`).join(",");
   const optionsOf = (name: string): MemberOptions => ({
     name,
-    data: join(folder, name),
+    data: join(directory, name),
     peers,
     key,
     logLevel: "silent",
@@ -70,8 +70,8 @@ describe("three embedded members", () => {
   });
 
   it.each<[string, Partial<MemberOptions>]>([
-    ["uses this port", { data: scratch.folder() }],
-    ["This process already uses the data folder", {}],
+    ["uses this port", { data: scratch.directory() }],
+    ["This process already uses the data directory", {}],
     ["options.key must be 64 hex digits", { key: "secret" }],
     ["must include this member, d", { name: "d" }],
     ["at least 192 MiB", { memoryMib: 1 }],
@@ -94,20 +94,20 @@ describe("three embedded members", () => {
     expect(await direct.get("color", PATIENT)).toMatchObject({ value: "red" });
   });
 
-  it("report a lost data folder", async () => {
+  it("report a lost data directory", async () => {
     rmSync(join(cluster.optionsOf("c").data, LOCK_FILE));
     expect(await c.failed).toMatchObject({ code: "SYNOD_ERR_FENCED" });
     await c.client.put("color", "blue", PATIENT);
   });
 
-  it("take that member back with an empty folder", async () => {
+  it("take that member back with an empty directory", async () => {
     await c.close();
-    c = await startMember({ ...cluster.optionsOf("c"), data: scratch.folder(), existing: true });
+    c = await startMember({ ...cluster.optionsOf("c"), data: scratch.directory(), existing: true });
     await using direct = new SynodClient({ endpoints: [cluster.addressOf("c")], credentials: { key } });
     expect(await direct.get("color", PATIENT)).toMatchObject({ value: "blue" });
   });
 
-  it("report that its old folder was replaced, and take it back after a reset", async () => {
+  it("report that its old directory was replaced, and take it back after a reset", async () => {
     const fetch = fetchWith({ keys: new KeyRing(parseKeys(key, "the test")) });
     const direct = new MemberClient(`http://${cluster.addressOf("c")}`, { fetch, ...PATIENT });
     const patience = { timeout: PATIENT.timeoutMs, interval: 200 };

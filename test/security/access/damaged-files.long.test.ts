@@ -14,14 +14,14 @@ import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts"
 import { twoStepWriter } from "../../../src/engine/storage/disk/two-step-writer.ts";
 import { STEP_TIMEOUT_MS, until } from "../../../tools/harness/process/cluster.ts";
 import { ACCESS, ca, KEY, keys, TLS_PEM } from "./secure-cluster.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const server = await issueServerCertificate(ca, ["localhost"]);
 const client = await issueClientCertificate(ca, "client");
 const otherCa = await createCa("other");
 const forged = await issueClientCertificate(otherCa, "client");
 
-/** The files of a member, by their path in its folder. */
+/** The files of a member, by their path in its directory. */
 type Files = Readonly<Record<string, string>>;
 
 const KEYS: Files = { "key/current": KEY, "key/previous": "5b".repeat(32) };
@@ -45,7 +45,7 @@ const DAMAGES: Readonly<Record<string, (path: string, text: string) => Promise<u
   empty: (path) => writeFile(path, ""),
   "cut in half": (path, text) => writeFile(path, text.slice(0, text.length / 2)),
   garbage: (path) => writeFile(path, Buffer.alloc(300, "\xff\x00{-", "latin1")),
-  "a folder": (path) => mkdir(path),
+  "a directory": (path) => mkdir(path),
   "a dangling link": (path) => symlink(`${path}.gone`, path),
   "a link to itself": (path) => symlink(path, path),
   // Root reads a file whatever its mode.
@@ -95,7 +95,7 @@ class Member {
             etcdKeyFile: this.#path("etcd.key"),
             etcdTrustedCaFile: this.#path("etcd-ca.crt"),
           }
-        : { keyFolder: this.#path("key") };
+        : { keyDir: this.#path("key") };
     const ports = { listen: "127.0.0.1:0", etcdListen: "127.0.0.1:0" };
     this.#node = await startNode({ name: this.name, data: this.#path("data"), ...ports, ...security, ...SMALL_DISK });
     return this.#node.url;
@@ -114,7 +114,7 @@ class Member {
   /** The number of warnings about security files. */
   get warnings(): number {
     const own = logged.filter((line) => line.includes(`"memberName":"${this.name}"`));
-    return own.filter((line) => /"level":40.*(key folder|TLS files)/.test(line)).length;
+    return own.filter((line) => /"level":40.*(key directory|TLS files)/.test(line)).length;
   }
 
   /** The callers that the member serves. */

@@ -175,25 +175,27 @@ describe("the cluster key", () => {
   });
 
   it("lets the CLI in a member's pod do everything, and lets members add a member", async () => {
-    const env = { SYNOD_KEY_FOLDER: cluster.keyFolder, SYNOD_ENDPOINT: cluster.url };
+    const env = { SYNOD_KEY_DIR: cluster.keyDir, SYNOD_ENDPOINT: cluster.url };
     await cluster.start(["c"]);
     for (const args of [
       ["kv", "put", "cli", "needle-cli"],
       ["lease", "list"],
       ["member", "add", new URL(cluster.members.urls[2] as string).host],
-      ["backup", "save", join(cluster.members.folder, "backup")],
+      ["backup", "save", join(cluster.members.directory, "backup")],
     ])
       expect(await synod(args, env)).toEqual({ code: 0, output: expect.any(String) as string });
   });
 });
 
-it("the CLI takes the CA, the token and the endpoint from a credentials folder", async () => {
-  const folder = join(cluster.members.folder, "credentials");
-  await mkdir(folder);
+it("the CLI takes the CA, the token and the endpoint from a credentials directory", async () => {
+  const directory = join(cluster.members.directory, "credentials");
+  await mkdir(directory);
   const files = { "ca.crt": ca.cert, token: `${secret("locks")}\n`, url: cluster.url.replace("http:", "https:") };
-  for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content);
-  expect(await synod(["kv", "put", "locks/cli", "needle"], { SYNOD_CREDENTIALS: folder })).toMatchObject({ code: 0 });
-  const refused = await synod(["kv", "put", "other", "needle", "--credentials", folder]);
+  for (const [name, content] of Object.entries(files)) await writeFile(join(directory, name), content);
+  expect(await synod(["kv", "put", "locks/cli", "needle"], { SYNOD_CREDENTIALS: directory })).toMatchObject({
+    code: 0,
+  });
+  const refused = await synod(["kv", "put", "other", "needle", "--credentials", directory]);
   expect(refused.output).toContain('token:locks may not write "other"');
 });
 

@@ -200,10 +200,13 @@ describe("a client with the prefix locks/", () => {
   it("shows up in `synod usage` with its prefix and its load", async () => {
     const jobs = cluster.client(secret("jobs"));
     for (const key of ["jobs/big/1", "jobs/big/2", "jobs/small/1"]) await jobs.put(key, "x".repeat(1_000));
-    const folder = await mkdtemp(join(tmpdir(), "synod-usage-"));
-    onTestFinished(() => rm(folder, { recursive: true }));
-    await Promise.all([writeFile(join(folder, "ca.crt"), ca.cert), writeFile(join(folder, "token"), secret("all"))]);
-    const args = [MAIN, "usage", "jobs/", "--endpoint", cluster.members.urls.join(), "--credentials", folder];
+    const directory = await mkdtemp(join(tmpdir(), "synod-usage-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    await Promise.all([
+      writeFile(join(directory, "ca.crt"), ca.cert),
+      writeFile(join(directory, "token"), secret("all")),
+    ]);
+    const args = [MAIN, "usage", "jobs/", "--endpoint", cluster.members.urls.join(), "--credentials", directory];
     const ended = new AbortController();
     const usage = promisify(execFile)(process.execPath, args).finally(() => ended.abort());
     while (!ended.signal.aborted) await jobs.put("jobs/busy", "");

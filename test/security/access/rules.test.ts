@@ -79,24 +79,24 @@ it.each([
 });
 
 it("a broken access.json at the start admits no client, and a broken tls.pem replaces nothing", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "synod-access-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(join(tmpdir(), "synod-access-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
   const good = selfSigned();
-  await writeFile(join(folder, "access.json"), "{");
-  await writeFile(join(folder, "tls.pem"), joinPem(good));
-  const files = await SecurityFiles.read(folder);
+  await writeFile(join(directory, "access.json"), "{");
+  await writeFile(join(directory, "tls.pem"), joinPem(good));
+  const files = await SecurityFiles.read(directory);
   expect(files.access).toEqual({ clients: "Require", rules: [] });
   for (const text of [joinPem({ ...good, key: selfSigned().key }), good.key, "", joinPem(good).padEnd(10_000_000)]) {
-    await writeFile(join(folder, "tls.pem"), text);
+    await writeFile(join(directory, "tls.pem"), text);
     await files.refresh();
     expect([files.tls?.key, files.status().problems[1]]).toEqual([good.key, expect.stringContaining("tls.pem")]);
   }
 });
 
 it("a security file that is damaged when it first appears closes what it protects, until it is good", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "synod-rules-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const files = await SecurityFiles.read(folder);
+  const directory = await mkdtemp(join(tmpdir(), "synod-rules-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const files = await SecurityFiles.read(directory);
   const after = async (change: Promise<void>): Promise<unknown> => {
     await change;
     await files.refresh();
@@ -104,13 +104,13 @@ it("a security file that is damaged when it first appears closes what it protect
   };
   const { cert } = selfSigned();
   expect(await after(Promise.resolve())).toEqual([undefined, false]);
-  expect(await after(writeFile(join(folder, "access.json"), "{"))).toEqual(["Require", false]);
-  expect(await after(rm(join(folder, "access.json")))).toEqual(["Require", false]);
+  expect(await after(writeFile(join(directory, "access.json"), "{"))).toEqual(["Require", false]);
+  expect(await after(rm(join(directory, "access.json")))).toEqual(["Require", false]);
   // A CA asks for client certificates, and those need TLS.
-  expect(await after(writeFile(join(folder, "ca.crt"), cert))).toEqual(["Require", true]);
-  expect(await after(writeFile(join(folder, "tls.pem"), joinPem(selfSigned())))).toEqual(["Require", false]);
+  expect(await after(writeFile(join(directory, "ca.crt"), cert))).toEqual(["Require", true]);
+  expect(await after(writeFile(join(directory, "tls.pem"), joinPem(selfSigned())))).toEqual(["Require", false]);
   const good = JSON.stringify({ clients: "Accept", rules: [] });
-  expect(await after(writeFile(join(folder, "access.json"), good))).toEqual(["Accept", false]);
+  expect(await after(writeFile(join(directory, "access.json"), good))).toEqual(["Accept", false]);
 });
 
 it("a client refuses an empty CA instead of trusting the public ones", async () => {

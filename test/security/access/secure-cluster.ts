@@ -47,20 +47,20 @@ export const ACCESS: AccessFile = {
 /** No test here is about failover, and a busy machine must not cause an election. */
 const PATIENT = ["--election-timeout-ms", "1500"];
 
-/** Member processes that share one key folder, as pods share a Secret. */
+/** Member processes that share one key directory, as pods share a Secret. */
 export class SecureCluster {
   readonly members: SeparateMembers;
-  readonly keyFolder: string;
+  readonly keyDir: string;
 
   private constructor(members: SeparateMembers) {
     this.members = members;
-    this.keyFolder = join(members.folder, "key");
+    this.keyDir = join(members.directory, "key");
   }
 
-  /** Writes the key folder. Call `members.remove` when you are done. */
+  /** Writes the key directory. Call `members.remove` when you are done. */
   static async create(files: Readonly<Record<string, string>>): Promise<SecureCluster> {
     const cluster = new SecureCluster(await SeparateMembers.create());
-    await mkdir(cluster.keyFolder);
+    await mkdir(cluster.keyDir);
     for (const [name, text] of Object.entries({ current: KEY, ...files })) await cluster.write(name, text);
     return cluster;
   }
@@ -75,7 +75,7 @@ export class SecureCluster {
     ports?: readonly number[],
   ): Promise<void> {
     await this.members.start(names, {
-      flags: ["--key-folder", this.keyFolder, ...PATIENT],
+      flags: ["--key-dir", this.keyDir, ...PATIENT],
       env,
       ...(ports && { ports }),
     });
@@ -87,8 +87,8 @@ export class SecureCluster {
   }
 
   async write(name: string, text: string): Promise<void> {
-    await writeFile(join(this.keyFolder, "next"), text);
-    await rename(join(this.keyFolder, "next"), join(this.keyFolder, name));
+    await writeFile(join(this.keyDir, "next"), text);
+    await rename(join(this.keyDir, "next"), join(this.keyDir, name));
   }
 
   /** Resolves when all members use `ACCESS` with these changes. */

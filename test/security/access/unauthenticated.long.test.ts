@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => cluster.members.remove());
 
 it("a burst of requests for metrics costs one scrape", async () => {
-  const data = join(cluster.members.folder, "scraped");
+  const data = join(cluster.members.directory, "scraped");
   const node = await startNode({ name: "scraped", data, listen: "127.0.0.1:0", logLevel: "silent" });
   onTestFinished(() => node.stop());
   const scrape = vi.spyOn(node.service.memberMetrics, "scrape");

@@ -16,12 +16,12 @@ import { cousin, intermediate, server } from "../../support/chain.ts";
 
 const SRC = join(import.meta.dirname, "../../../src");
 const ca = intermediate.cert;
-const folder = mkdtempSync(join(tmpdir(), "synod-anchors-"));
-const caFile = join(folder, "ca.crt");
+const directory = mkdtempSync(join(tmpdir(), "synod-anchors-"));
+const caFile = join(directory, "ca.crt");
 writeFileSync(caFile, ca);
 afterAll(() => {
   vi.unstubAllEnvs();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 async function kubeConfig(url: string) {
@@ -31,8 +31,8 @@ async function kubeConfig(url: string) {
     contexts: [{ name: "a", context: { cluster: "a", user: "a" } }],
     "current-context": "a",
   };
-  writeFileSync(join(folder, "kubeconfig"), JSON.stringify(config));
-  vi.stubEnv("KUBECONFIG", join(folder, "kubeconfig"));
+  writeFileSync(join(directory, "kubeconfig"), JSON.stringify(config));
+  vi.stubEnv("KUBECONFIG", join(directory, "kubeconfig"));
   return (await connectionFromEnvironment()).config;
 }
 

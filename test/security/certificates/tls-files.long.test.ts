@@ -4,20 +4,20 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { revokedSerials } from "../../../src/security/certificates/revocation-list.ts";
 import { readTlsFiles } from "../../../src/security/certificates/tls-settings.ts";
-import { temporaryFolder } from "../../etcd/command/machine.ts";
+import { temporaryDirectory } from "../../etcd/command/machine.ts";
 import { cousin, intermediate, revoke, server } from "../../support/chain.ts";
 
-function folderWith(files: Record<string, string>): string {
-  const folder = temporaryFolder();
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  return folder;
+function directoryWith(files: Record<string, string>): string {
+  const directory = temporaryDirectory();
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
+  return directory;
 }
 
 test.for([0, 6_000])("reads OpenSSL's revocation list with %i entries", (length) => {
   const serials = Array.from({ length }, (_, index) => 2n ** 127n - 100n + BigInt(index));
   const index = serials.map((each) => `R\t400101000000Z\t260101000000Z,superseded\t${each.toString(16)}\t-\t/CN=a\n`);
   const config = "[a]\ndatabase=index\ndefault_md=sha256\n";
-  const cwd = folderWith({ config, index: index.join(""), ca: intermediate.cert, key: intermediate.key });
+  const cwd = directoryWith({ config, index: index.join(""), ca: intermediate.cert, key: intermediate.key });
   const args = "ca -config config -name a -gencrl -crldays 1 -cert ca -keyfile key".split(" ");
   expect([...revokedSerials(execFileSync("openssl", args, { cwd, stdio: "pipe" }))]).toEqual(serials);
 });
@@ -37,7 +37,11 @@ test("reads all lists of a file, and refuses a list that is cut anywhere", async
 });
 
 test.for(["cert", "key", "ca", "crl"])("the error names the wrong file for %s", async (option) => {
-  const folder = folderWith({ cert: server.cert, key: server.key, wrong: option === "key" ? server.cert : server.key });
-  const paths = { cert: join(folder, "cert"), key: join(folder, "key"), [option]: join(folder, "wrong") };
+  const directory = directoryWith({
+    cert: server.cert,
+    key: server.key,
+    wrong: option === "key" ? server.cert : server.key,
+  });
+  const paths = { cert: join(directory, "cert"), key: join(directory, "key"), [option]: join(directory, "wrong") };
   await expect(readTlsFiles(paths, null)).rejects.toThrow("wrong has no ");
 });

@@ -84,11 +84,11 @@ describe.each([
 });
 
 it("a listener without the key gets nothing from the command line that a member accepts", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "synod-impostor-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  await writeFile(join(folder, "current"), keyText(1), { mode: 0o600 });
+  const directory = await mkdtemp(join(tmpdir(), "synod-impostor-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  await writeFile(join(directory, "current"), keyText(1), { mode: 0o600 });
   const { url, heard } = await startImpostor(true, 404);
-  const added = await synod(["member", "add", "h:1", "--endpoint", url, "--key-folder", folder], {});
+  const added = await synod(["member", "add", "h:1", "--endpoint", url, "--key-dir", directory], {});
   expect(added).toMatchObject({ code: 1, output: expect.stringContaining("did not prove") });
   expect(heard.map(({ path }) => path)).toEqual([PROOF_PATH]);
   const member = await startKeyedApi(keys);

@@ -11,12 +11,12 @@ import { FakeService } from "../http/fake-service.ts";
 const ignore = (): void => {};
 
 it.each(["read", "backup"])("an export with the right %s is logged, and ends with that right", async (may) => {
-  const folder = await mkdtemp(join(tmpdir(), "synod-access-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(join(tmpdir(), "synod-access-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
   const setRules = (rules: object[]): Promise<void> =>
-    writeFile(join(folder, "access.json"), JSON.stringify({ clients: "Require", rules }));
+    writeFile(join(directory, "access.json"), JSON.stringify({ clients: "Require", rules }));
   await setRules([{ commonName: "archiver", may }]);
-  const files = await SecurityFiles.read(folder);
+  const files = await SecurityFiles.read(directory);
   const logged: object[] = [];
   const log = { info: (fields: object) => void logged.push(fields), warn: ignore };
   const metrics = { refused: ignore, servedPlain: ignore };

@@ -23,14 +23,14 @@ class Watched extends FakeService {
 }
 
 it("the watches of a caller that loses a rule end over several turns, and get no change meanwhile", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "synod-access-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(join(tmpdir(), "synod-access-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
   const allow = (...prefixes: string[]): Promise<void> => {
     const rules = prefixes.map((prefix) => ({ commonName: "app", prefix, may: "read" }));
-    return writeFile(join(folder, "access.json"), JSON.stringify({ clients: "Require", rules }));
+    return writeFile(join(directory, "access.json"), JSON.stringify({ clients: "Require", rules }));
   };
   await allow("a/", "b/");
-  const [service, files] = [new Watched(), await SecurityFiles.read(folder)];
+  const [service, files] = [new Watched(), await SecurityFiles.read(directory)];
   const output = { log: { info: ignore, warn: ignore }, metrics: { refused: ignore, servedPlain: ignore } };
   const caller = new Gate({ service, keys: null, files, nowMs: Date.now, ...output }).forCommonName("app");
   const counts = { taken: 0, ended: 0 };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { MEMBER_ID } from "./fake-service.ts";
 import { errorOf, json, startApi } from "./fixture.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const CLUSTER = "f".repeat(32);
 const MEMBER = { id: MEMBER_ID, name: "m1", address: "127.0.0.1:7001" };

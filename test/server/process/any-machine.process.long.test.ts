@@ -19,7 +19,7 @@ import { parseKeys } from "../../../src/security/cluster-key/key.ts";
 const PATIENCE = { timeout: 60_000 };
 const CODE = "SYNOD_ERR_OTHER_MACHINE";
 
-function folder(): string {
+function directory(): string {
   const path = mkdtempSync(join(tmpdir(), "synod-machine-"));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));
   return path;
@@ -32,7 +32,7 @@ async function peersOf(...names: string[]): Promise<string> {
 
 async function start(name: string, options: Partial<MemberOptions> = {}, machine?: string): Promise<CountingMember> {
   const listen = options.peers === undefined && { listen: `${HOST}:0` };
-  const member = await startCounter({ name, data: folder(), ...listen, ...options }, machine);
+  const member = await startCounter({ name, data: directory(), ...listen, ...options }, machine);
   onTestFinished(() => member.stop());
   return member;
 }
@@ -63,8 +63,8 @@ async function run(args: string[], env: Record<string, string> = {}) {
 const synod = async (...args: string[]) => (await run([MAIN, ...args])).output;
 const metricsOf = async ({ url }: CountingMember) => (await fetch(`${url}/metrics`)).text();
 
-function keyFolder(): string {
-  const path = folder();
+function keyDir(): string {
+  const path = directory();
   writeFileSync(join(path, "current"), KEY, { mode: 0o600 });
   return path;
 }
@@ -86,7 +86,7 @@ it("counters in one thread found a cluster, replace a lost disk, and obey synod'
   const empty = await start("c", { peers });
   await ready(empty);
   expect(await count(empty)).toMatchObject({ count: 4 });
-  await synod("member", "remove", "b", "--endpoint", a.url, "--key-folder", keyFolder());
+  await synod("member", "remove", "b", "--endpoint", a.url, "--key-dir", keyDir());
   expect((await synod("member", "list", "--endpoint", a.url)).match(/^[abc](?= )/gm)).toEqual(["a", "c"]);
 });
 
@@ -104,12 +104,12 @@ it("a cluster does not add a member of another machine", async () => {
   expect(a.service.configuration.learners).toEqual([]);
 });
 
-it("only its own machine can start or recover a folder", async () => {
-  const data = folder();
+it("only its own machine can start or recover a directory", async () => {
+  const data = directory();
   const first = await alone({ data });
   await count(first);
   await expect(start("a", { data })).rejects.toMatchObject({
-    code: "SYNOD_ERR_FOLDER_LOCKED",
+    code: "SYNOD_ERR_DIRECTORY_LOCKED",
     message: expect.stringContaining("This process already"),
   });
   await first.stop();
@@ -136,7 +136,7 @@ it("every call of the store is refused, and reaches no log", async () => {
       code: CODE,
     });
   }
-  const backup = ["backup", "save", join(folder(), "backup"), "--key-folder", keyFolder()];
+  const backup = ["backup", "save", join(directory(), "backup"), "--key-dir", keyDir()];
   for (const args of [["kv", "put", "k", "v"], ["kv", "get", "k"], backup])
     expect(await synod(...args, "--endpoint", member.url), args[0]).toContain(CODE);
   const client = new SynodClient({ endpoints: [member.url] });
@@ -167,7 +167,7 @@ it("members leave their application's process as it was, and let it end", async 
     globalThis.gc = () => collections++;
     const traits = () => String([collections, cachedDataVersionTag(), process.eventNames().map(String), process.cwd()]);
     const before = traits();
-    const start = (name, peers) => startCounter({ name, peers, data: "${folder()}/" + name, memoryMib: 192 });
+    const start = (name, peers) => startCounter({ name, peers, data: "${directory()}/" + name, memoryMib: 192 });
     const pair = await Promise.all(["a", "b"].map((name) => start(name, "${await peersOf("a", "b")}")));
     const waiting = await start("c", "${await peersOf("c", "d")}");
     await start("e", "e=" + new URL(waiting.url).host).catch(() => {});
@@ -179,7 +179,7 @@ it("members leave their application's process as it was, and let it end", async 
     const isSame = traits() === before;
     await Promise.all([...pair, waiting].map((member) => member.stop()));
     console.log(String(isSame));`;
-  const agent = join(folder(), "agent.cjs");
+  const agent = join(directory(), "agent.cjs");
   writeFileSync(agent, 'require("node:fs").writeSync(1, "agent\\n");');
   const ended = await run(["--disable-warning=ExperimentalWarning", "--input-type=module", "--eval", program], {
     NODE_OPTIONS: `--require=${agent}`,

@@ -1,14 +1,14 @@
 import { expect, it, onTestFinished } from "vitest";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
-import { FOLDER } from "../../engine/storage/fixtures.ts";
+import { DIRECTORY } from "../../engine/storage/fixtures.ts";
 import { call, get, put } from "../../../tools/harness/process/http.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 async function start(disk: SimulatedDisk, name = "one") {
   const node = await startNode({
     name,
-    data: FOLDER,
+    data: DIRECTORY,
     listen: "127.0.0.1:0",
     logLevel: "silent",
     fileSystem: disk.fileSystem(),
@@ -18,7 +18,7 @@ async function start(disk: SimulatedDisk, name = "one") {
   return node;
 }
 
-async function folderOfOne(): Promise<SimulatedDisk> {
+async function directoryOfOne(): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const node = await start(disk);
   await bootstrapAlone(node);
@@ -30,8 +30,8 @@ async function folderOfOne(): Promise<SimulatedDisk> {
 const statusOf = async (url: string) => JSON.parse((await call(`${url}/v1/status`)).body) as Record<string, unknown>;
 
 it("a member with a damaged log starts and reports why it does not serve, and stays fenced after the damage is gone", async () => {
-  const disk = await folderOfOne();
-  const log = `${FOLDER}/log/0000000001.log`;
+  const disk = await directoryOfOne();
+  const log = `${DIRECTORY}/log/0000000001.log`;
   const right = disk.contents(log);
   disk.plant(log, right.with(600, (right[600] as number) ^ 4));
   for (let boot = 0; boot < 2; boot++) {
@@ -54,15 +54,15 @@ it("a member with a damaged log starts and reports why it does not serve, and st
 });
 
 it("a member with an unreadable identity starts fenced, without a member id", async () => {
-  const disk = await folderOfOne();
-  disk.plant(`${FOLDER}/identity.json`, new Uint8Array(20));
+  const disk = await directoryOfOne();
+  disk.plant(`${DIRECTORY}/identity.json`, new Uint8Array(20));
   const node = await start(disk);
   expect(await statusOf(node.url)).toMatchObject({ name: "one", id: "0".repeat(32), role: "fenced" });
 });
 
 it("a damaged fence file still fences the member", async () => {
-  const disk = await folderOfOne();
-  disk.plant(`${FOLDER}/fenced.json`, new Uint8Array(20));
+  const disk = await directoryOfOne();
+  disk.plant(`${DIRECTORY}/fenced.json`, new Uint8Array(20));
   const node = await start(disk);
   expect(await statusOf(node.url)).toMatchObject({
     role: "fenced",
@@ -73,7 +73,7 @@ it("a damaged fence file still fences the member", async () => {
 it.each(["EIO", "EROFS"] as const)(
   "a member whose disk fails while it runs (%s) is fenced until it restarts on a working disk",
   async (code) => {
-    const disk = await folderOfOne();
+    const disk = await directoryOfOne();
     const node = await start(disk);
     await expect.poll(() => put(node.url, "k", "before")).toMatchObject({ status: 200 });
     disk.failCode = code;
@@ -85,7 +85,7 @@ it.each(["EIO", "EROFS"] as const)(
     });
     expect((await call(`${node.url}/metrics`)).body).toContain('synod_fenced{reason="disk"} 1');
     expect(await node.restart).toBe("disk");
-    expect(disk.paths()).not.toContain(`${FOLDER}/fenced.json`);
+    expect(disk.paths()).not.toContain(`${DIRECTORY}/fenced.json`);
     await node.stop();
     disk.fail = () => false;
     const again = await start(disk);
@@ -94,8 +94,8 @@ it.each(["EIO", "EROFS"] as const)(
 );
 
 it("a corrupt sole member is reset only by force and under its own id, and comes back as a new member", async () => {
-  const disk = await folderOfOne();
-  const log = `${FOLDER}/log/0000000001.log`;
+  const disk = await directoryOfOne();
+  const log = `${DIRECTORY}/log/0000000001.log`;
   const right = disk.contents(log);
   disk.plant(log, right.with(600, (right[600] as number) ^ 4));
   const node = await start(disk);
@@ -120,7 +120,7 @@ it("a corrupt sole member is reset only by force and under its own id, and comes
 });
 
 it("a member that votes cannot be reset and keeps its data", async () => {
-  const disk = await folderOfOne();
+  const disk = await directoryOfOne();
   const node = await start(disk);
   const { id: memberId } = await statusOf(node.url);
   const refused = await call(`${node.url}/v1/reset`, {
@@ -149,7 +149,7 @@ it("a corrupt founder asks the members that joined later, and is reset only whil
     await expect.poll(() => one.service.membership.promote(added, {}), patience).toMatchObject({ pending: false });
   }
   await one.stop();
-  disk.plant(`${FOLDER}/bootstrap.json`, new Uint8Array(20));
+  disk.plant(`${DIRECTORY}/bootstrap.json`, new Uint8Array(20));
   const { service } = await start(disk);
   expect(service.fence?.kind).toBe("corrupt");
   await expect.poll(() => service.checkUnneeded().then(() => true), patience).toBe(true);

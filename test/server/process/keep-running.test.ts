@@ -9,7 +9,7 @@ import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 async function loneMember() {
   const scratch = new Scratch();
   onTestFinished(() => scratch.clean());
-  const data = join(scratch.folder(), "data");
+  const data = join(scratch.directory(), "data");
   const lost = Promise.withResolvers<Error>();
   const options = { name: "one", data, listen: "127.0.0.1:0", logLevel: "silent", storage: { segmentBytes: 16_384 } };
   async function start(again: Reopening) {
@@ -22,7 +22,7 @@ async function loneMember() {
   return { data, first, start, lost: lost.promise, failDisk: () => first.service.member?.syncFailed(new Error("EIO")) };
 }
 
-it("a member inside a program waits for its own folder, and creates none", async () => {
+it("a member inside a program waits for its own directory, and creates none", async () => {
   const { data, first, start, failDisk } = await loneMember();
   failDisk();
   await first.restart;
@@ -39,15 +39,15 @@ it("a member inside a program waits for its own folder, and creates none", async
       return member;
     },
     warn() {
-      seen.push(existsSync(data) ? readdirSync(data) : "no folder");
+      seen.push(existsSync(data) ? readdirSync(data) : "no directory");
       if (seen.length === 1) mkdirSync(data);
       else renameSync(`${data}-away`, data);
     },
   });
-  expect(seen).toEqual(["no folder", [], first.service.identity().id]);
+  expect(seen).toEqual(["no directory", [], first.service.identity().id]);
 });
 
-it("a member asks for no restart if its folder went with its disk", async () => {
+it("a member asks for no restart if its directory went with its disk", async () => {
   const { data, first, lost, failDisk } = await loneMember();
   renameSync(data, `${data}-away`);
   failDisk();

@@ -6,11 +6,11 @@ import { etcdPlugin } from "../../../src/etcd/process/etcd-plugin.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { startStore } from "../../../src/server/process/start-store.ts";
 import type { StoreService } from "../../../src/server/service/store-service.ts";
-import { temporaryFolder } from "../../etcd/command/machine.ts";
+import { temporaryDirectory } from "../../etcd/command/machine.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 async function startOn(listen: string): Promise<unknown> {
-  return startNode({ name: "a", data: temporaryFolder(), listen, logLevel: "silent" });
+  return startNode({ name: "a", data: temporaryDirectory(), listen, logLevel: "silent" });
 }
 
 it("a member that finds its port taken says which port, and what to do", async () => {
@@ -37,7 +37,7 @@ it.each([
 it.each(["has ended", "is under way"])("a start that fails stops a member whose bootstrap %s", async (bootstrap) => {
   const options = {
     name: "a",
-    data: temporaryFolder(),
+    data: temporaryDirectory(),
     listen: "127.0.0.1:0",
     etcdListen: "192.0.2.77:2379",
     logLevel: "silent",

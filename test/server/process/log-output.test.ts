@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { LogOutput } from "../../../src/server/process/log-output.ts";
 
-let folder = "";
+let directory = "";
 const fds: number[] = [];
 
-beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "synod-log-"))));
+beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), "synod-log-"))));
 afterEach(() => {
   for (const fd of fds.splice(0)) closeSync(fd);
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 function opened(path: string, flags: string): number {
@@ -21,13 +21,13 @@ function opened(path: string, flags: string): number {
 }
 
 it("writes every line, in order, before flush resolves", async () => {
-  const output = new LogOutput({ fd: opened(join(folder, "log"), "w") });
+  const output = new LogOutput({ fd: opened(join(directory, "log"), "w") });
   const lines = Array.from({ length: 1_000 }, (_, index) => `line ${index}\n`);
   for (const line of lines.slice(0, 500)) output.write(line);
   expect(await output.flush(5_000)).toBe(true);
   for (const line of lines.slice(500)) output.write(line);
   expect(await output.flush(5_000)).toBe(true);
-  expect(readFileSync(join(folder, "log"), "utf8")).toBe(lines.join(""));
+  expect(readFileSync(join(directory, "log"), "utf8")).toBe(lines.join(""));
   expect(output.dropped).toBe(0);
 });
 
@@ -41,7 +41,7 @@ it.runIf(existsSync("/dev/full"))("drops what cannot be written, and continues",
 });
 
 it("reports a failed flush while nobody reads, limits its memory, and continues when somebody reads again", async () => {
-  const path = join(folder, "pipe");
+  const path = join(directory, "pipe");
   expect(spawnSync("mkfifo", [path]).status).toBe(0);
   const reader = opened(path, "r+");
   const output = new LogOutput({ fd: opened(path, "w"), maxBytes: 200_000 });

@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
-import { type Fence, saveFence } from "../../../src/engine/storage/folder/fence-file.ts";
+import { type Fence, saveFence } from "../../../src/engine/storage/directory/fence-file.ts";
 import { memberId } from "../../../src/paxos/ids.ts";
 import { Probation } from "../../../src/server/process/probation.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
-import { FOLDER } from "../../engine/storage/fixtures.ts";
+import { DIRECTORY } from "../../engine/storage/fixtures.ts";
 
 const fence: Fence = { kind: "usurper", reason: "a call" };
 const member = (name: string) => ({ id: memberId(name.repeat(32)), name, address: `${name}:1` });
@@ -23,8 +23,8 @@ it.each([
   ["has a second member", false, 1_000, { configuration: { ...alone, learners: [member("b")] } }],
 ])("a stopped founder that restarted and %s asks again: %s", async (_, asks, ms, changes) => {
   const fileSystem = new SimulatedDisk().fileSystem();
-  await saveFence(fileSystem, FOLDER, fence);
-  const probation = new Probation(fileSystem, FOLDER);
+  await saveFence(fileSystem, DIRECTORY, fence);
+  const probation = new Probation(fileSystem, DIRECTORY);
   await probation.load();
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());

@@ -15,7 +15,7 @@ const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
 async function start(command: readonly string[], env: Record<string, string> = {}) {
-  const program = new Program(command, env, scratch.folder());
+  const program = new Program(command, env, scratch.directory());
   scratch.onClean(async () => program.child.kill() && program.ended);
   await program.says(/"synod":"listening".*\n/);
   return program;
@@ -61,7 +61,7 @@ describe("a member sizes its own heap", () => {
   });
 
   it("it keeps the channel to a process manager", async () => {
-    const child = fork(MAIN, MEMBER, { cwd: scratch.folder(), execArgv: [], silent: true });
+    const child = fork(MAIN, MEMBER, { cwd: scratch.directory(), execArgv: [], silent: true });
     scratch.onClean(async () => child.kill() && once(child, "exit"));
     await once(child.stdout ?? child, "data");
     expect(child.connected).toBe(true);

@@ -4,7 +4,7 @@ import type { Member } from "../../../src/engine/member/member.ts";
 import { handOver } from "../../../src/engine/member/shutdown.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { Transport } from "../../../src/engine/transport/transport.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { put } from "../../store/helpers.ts";
@@ -31,7 +31,7 @@ it("a process that is stopping refuses a bootstrap", async () => {
   await stopped;
 });
 
-it("a process that stops during a bootstrap leaves no member running on its closed folder", async () => {
+it("a process that stops during a bootstrap leaves no member running on its closed directory", async () => {
   const { node, bootstrap } = await start();
   await Promise.all([bootstrap(), node.stop()]);
   expect(node.service.health().reason).toMatch(/shutting down/);

@@ -5,24 +5,24 @@ import { playScenario } from "../../../src/simulation/scenario/player.ts";
 import { parseScript } from "../../../src/simulation/scenario/script.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";
 
-const FOLDER = join(ROOT, "docs/scenarios");
+const DIRECTORY = join(ROOT, "docs/scenarios");
 const UPDATE = process.env["SYNOD_UPDATE_TRACES"] === "1";
-const files = readdirSync(FOLDER);
+const files = readdirSync(DIRECTORY);
 const scripts = files.filter((file) => file.endsWith(".txt")).sort();
 
 describe("a scenario", () => {
   it.each(scripts)("%s gives the recorded trace", (file) => {
-    const text = readFileSync(`${FOLDER}/${file}`, "utf8");
+    const text = readFileSync(`${DIRECTORY}/${file}`, "utf8");
     const { trace, failure } = playScenario(text);
     expect(failure?.message ?? null, trace.slice(-40).join("\n")).toBeNull();
-    const path = `${FOLDER}/${basename(file, ".txt")}.trace`;
+    const path = `${DIRECTORY}/${basename(file, ".txt")}.trace`;
     const played = `${trace.join("\n")}\n`;
     if (UPDATE) writeFileSync(path, played);
     expect(played).toBe(readFileSync(path, "utf8"));
   });
 
   it.each(scripts)("%s starts with an explanation", (file) => {
-    const { about } = parseScript(readFileSync(`${FOLDER}/${file}`, "utf8"));
+    const { about } = parseScript(readFileSync(`${DIRECTORY}/${file}`, "utf8"));
     expect(about.join(" ").length).toBeGreaterThan(60);
   });
 

@@ -13,7 +13,7 @@ import { World } from "../../../src/simulation/simulator/world.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { del, put } from "../../store/helpers.ts";
-import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { type StoreComputer, storeProgram } from "../../../src/simulation/simulator/store-program.ts";
 
 const QUIET = { latencyMs: 0.2, jitterMs: 0.2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };

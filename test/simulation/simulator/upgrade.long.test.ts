@@ -73,7 +73,7 @@ describe("a rolling update to a release with the next version of the state", () 
     const reports = await updates(PEER_CODEC, { ...PEER_CODEC, newest: NEXT_VERSION });
     // A member that is gone for good blocks the new state version until it is removed.
     expect(reports.filter(({ stateVersion }) => stateVersion === NEXT_VERSION).length).toBeGreaterThan(SEEDS / 2);
-    expect(reports.some(({ reached }) => reached.has("effect refusedFolder"))).toBe(true);
+    expect(reports.some(({ reached }) => reached.has("effect refusedDirectory"))).toBe(true);
     expect(reports.some(({ reached }) => reached.has("command upgradeStateVersion"))).toBe(true);
   });
 });

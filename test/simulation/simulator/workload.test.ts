@@ -6,7 +6,7 @@ import { simulateStore } from "../../../src/simulation/simulator/simulation.ts";
 
 /** It needs a second release, so only `upgrade.long.test.ts` has it. */
 const IN_UPGRADES = "upgradeStateVersion";
-/** It needs a copied folder, so only the simulation of a lifetime has it. */
+/** It needs a copied directory, so only the simulation of a lifetime has it. */
 const IN_LIFETIMES = "setForkAlarm";
 
 it("a run with all kinds of clients chooses every command of the table", async () => {

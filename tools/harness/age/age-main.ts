@@ -9,11 +9,11 @@ import { type Acknowledged, LIVES } from "./lives.ts";
 import type { AgePlan, Hour, OldCluster } from "./old-cluster.ts";
 
 const HOUR_MS = 3_600_000;
-/** Scrubs and saves of the progress would take most of the time. They add nothing to a folder, so they can be rare. */
+/** Scrubs and saves of the progress would take most of the time. They add nothing to a directory, so they can be rare. */
 const RARER: Readonly<Record<string, number>> = { scrubRestTicks: 100, ticksPerProgressSave: 100 };
 
 const plan = { slowdown: 1, untilSlot: 0, ...JSON.parse(process.argv[2] ?? "") } as Required<AgePlan>;
-const { folder, lives, hours, slowdown, untilSlot } = plan;
+const { directory, lives, hours, slowdown, untilSlot } = plan;
 const clock = new FastClock();
 // Logins read the date.
 Date.now = clock.wallMs;
@@ -44,7 +44,7 @@ async function runUntil(what: string, mostHours: number, holds: () => boolean): 
 }
 
 function record(line: Hour | Omit<OldCluster, "hours">): void {
-  appendFileSync(join(folder, "age.jsonl"), `${JSON.stringify(line)}\n`);
+  appendFileSync(join(directory, "age.jsonl"), `${JSON.stringify(line)}\n`);
 }
 
 function memoryBytes(): number {
@@ -55,7 +55,7 @@ function memoryBytes(): number {
 
 async function measure({ storage, service }: FastMember): Promise<Hour["members"][number]> {
   const { snapshotBytes, bytesSinceSnapshot, recordsSinceSnapshot } = storage.stats();
-  const files = readdirSync(join(folder, storage.identity.name), { recursive: true, withFileTypes: true });
+  const files = readdirSync(join(directory, storage.identity.name), { recursive: true, withFileTypes: true });
   return {
     diskBytes: files.reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0),
     restartBytes: snapshotBytes + bytesSinceSnapshot,

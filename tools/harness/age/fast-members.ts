@@ -37,7 +37,7 @@ export interface FastMember {
   readonly service: StoreService;
 }
 
-/** Founds a cluster in the plan's folder. Its members have the real storage, service and metrics, but no ports. */
+/** Founds a cluster in the plan's directory. Its members have the real storage, service and metrics, but no ports. */
 export async function startMembers(clock: FastClock, plan: Required<AgePlan>): Promise<FastMember[]> {
   // Log time may lead the log by only a few ticks, so it would run slow between rare ones.
   Object.assign(WAITS.logAhead, { leastMs: WAITS.logAhead.leastMs * plan.slowdown });
@@ -60,11 +60,11 @@ export async function startMembers(clock: FastClock, plan: Required<AgePlan>): P
 
 async function openMember(
   clock: FastClock,
-  { folder, slowdown }: Required<AgePlan>,
+  { directory, slowdown }: Required<AgePlan>,
   memberName: string,
   all: ReadonlyMap<string, StoreService>,
 ): Promise<FastMember> {
-  const files = { fileSystem: instantFiles(clock), folder: join(folder, memberName) };
+  const files = { fileSystem: instantFiles(clock), directory: join(directory, memberName) };
   const listener = new DiskRelay();
   const storage = await openStorage({ ...files, memberName, listener, options: { timers: clock } });
   const links: PeerLinks = {

@@ -10,13 +10,13 @@ const nothing = async (): Promise<void> => {};
 /** Real files without syncs and locks. Each call blocks, or hours would pass on a fast clock until it returns. */
 export function instantFiles(clock: Timers): FileSystem {
   return {
-    makeFolder: async (path) => void fs.mkdirSync(path, { recursive: true, mode: 0o700 }),
+    makeDirectory: async (path) => void fs.mkdirSync(path, { recursive: true, mode: 0o700 }),
     list: async (path) => fs.readdirSync(path),
     readFile: async (path) => (fs.existsSync(path) ? fs.readFileSync(path) : null),
     open: async (path, mode) => handleOf(fs.openSync(path, FLAGS[mode], 0o600)),
     rename: async (from, to) => fs.renameSync(from, to),
     remove: async (path) => fs.rmSync(path, { force: true }),
-    syncFolder: nothing,
+    syncDirectory: nothing,
     lock: async () => nothing,
     durableWriter: () => ({
       write(file, bytes, position, onDone) {

@@ -10,11 +10,11 @@ const { cluster } = load(readFileSync(join(ROOT, "helm/synod/values.yaml"), "utf
 };
 /** The chart's memory limit for a member. */
 export const LIMIT_MIB = Number(cluster.resources.limits.memory.replace(/Mi$/, ""));
-/** The names of the members and of their folders. The chart's pods have the same. */
+/** The names of the members and of their directories. The chart's pods have the same. */
 export const NAMES = ["synod-0", "synod-1", "synod-2"] as const;
 
 export interface AgePlan {
-  readonly folder: string;
+  readonly directory: string;
   /** Where the members will find each other later. */
   readonly addresses: readonly string[];
   readonly lives: readonly (keyof typeof LIVES)[];
@@ -46,8 +46,8 @@ export interface OldCluster {
 }
 
 /**
- * Writes the folders of a cluster that has run for `hours`, and then until each member has asked for a snapshot, which
- * it does not get. A restart has the most work then. Rejects if a call fails or a member warns.
+ * Writes the directories of a cluster that has run for `hours`, and then until each member has asked for a snapshot,
+ * which it does not get. A restart has the most work then. Rejects if a call fails or a member warns.
  */
 export async function writeOldCluster(plan: AgePlan): Promise<OldCluster> {
   const main = join(import.meta.dirname, "age-main.ts");
@@ -60,7 +60,7 @@ export async function writeOldCluster(plan: AgePlan): Promise<OldCluster> {
   ]);
   const code = await program.ended;
   if (code !== 0 || program.output !== "") throw new Error(`The cluster failed to age (${code}):\n${program.output}`);
-  const lines = readFileSync(join(plan.folder, "age.jsonl"), "utf8").trim().split("\n");
+  const lines = readFileSync(join(plan.directory, "age.jsonl"), "utf8").trim().split("\n");
   const records = lines.map((line) => JSON.parse(line) as unknown);
   return { ...(records.pop() as OldCluster), hours: records as Hour[] };
 }

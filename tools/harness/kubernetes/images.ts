@@ -1,6 +1,6 @@
 import { cp, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { inTemporaryFolder } from "../../../tools/programs.ts";
+import { inTemporaryDirectory } from "../../../tools/programs.ts";
 import { ROOT } from "../paths.ts";
 import { testCluster } from "./cluster/chosen.ts";
 
@@ -19,11 +19,11 @@ export function buildImage(): Promise<void> {
   return testCluster.buildImage(SECOND_IMAGE, ROOT);
 }
 
-/** Builds the steps of a Dockerfile. They can copy the file or folder `source` by its base name. */
+/** Builds the steps of a Dockerfile. They can copy the file or directory `source` by its base name. */
 export function buildSmallImage(image: string, source: string, steps: readonly string[]): Promise<void> {
-  return inTemporaryFolder(async (folder) => {
-    await cp(source, join(folder, basename(source)), { recursive: true, dereference: true });
-    await writeFile(join(folder, "Dockerfile"), steps.join("\n"));
-    await testCluster.buildImage(image, folder);
+  return inTemporaryDirectory(async (directory) => {
+    await cp(source, join(directory, basename(source)), { recursive: true, dereference: true });
+    await writeFile(join(directory, "Dockerfile"), steps.join("\n"));
+    await testCluster.buildImage(image, directory);
   });
 }

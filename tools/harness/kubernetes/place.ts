@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { HISTORY_FOLDER } from "../paths.ts";
+import { HISTORY_DIRECTORY } from "../paths.ts";
 import { Api } from "./api.ts";
 import { PREFIX } from "./images.ts";
 import { apply, kubectl } from "./kubectl.ts";
@@ -54,8 +54,8 @@ export class Place {
 
   /** Saves objects, events and logs for later analysis. Resolves with the file's path. */
   async keepEvidence(): Promise<string> {
-    mkdirSync(HISTORY_FOLDER, { recursive: true });
-    const path = join(HISTORY_FOLDER, `${this.namespace}-${new Date().toISOString().replaceAll(/[:.]/g, "-")}.txt`);
+    mkdirSync(HISTORY_DIRECTORY, { recursive: true });
+    const path = join(HISTORY_DIRECTORY, `${this.namespace}-${new Date().toISOString().replaceAll(/[:.]/g, "-")}.txt`);
     const questions = [
       ["get", "paxosclusters.synod.dev,pods,statefulsets,pvc,services,configmaps,leases,jobs", "-o", "wide"],
       ["get", "paxosclusters.synod.dev,configmaps", "-o", "yaml"],

@@ -10,7 +10,7 @@ export interface ReleaseOptions {
   readonly name?: string;
   /** Default: the image under test. */
   readonly image?: string;
-  /** Folder of the chart. Default: the repository's chart. */
+  /** Directory of the chart. Default: the repository's chart. */
   readonly chart?: string;
   readonly values?: Readonly<Record<string, unknown>>;
   /** Extra options for `helm install`. */

@@ -9,7 +9,7 @@ import type { Status } from "../../../src/api/types.ts";
 import { get } from "./http.ts";
 import { withSettings } from "./member-hook.ts";
 import type { Sync } from "./syncs.ts";
-import { HISTORY_FOLDER, MAIN, PLANTED_MAIN } from "../paths.ts";
+import { HISTORY_DIRECTORY, MAIN, PLANTED_MAIN } from "../paths.ts";
 
 /** Timeout for each step of a test, in milliseconds. It is generous because the machine can be busy. */
 export const STEP_TIMEOUT_MS = 45_000;
@@ -32,7 +32,7 @@ export interface ClusterOptions {
   readonly memoryMib?: number;
   /** A long timeout keeps a leader in office without a quorum for as long as the test needs. */
   readonly electionTimeoutMs?: number;
-  /** A program with arguments that runs the command of a node. SYNOD_TEST_FOLDER has the folder of the cluster. */
+  /** A program with arguments that runs the command of a node. SYNOD_TEST_DIR has the directory of the cluster. */
   readonly wrapper?: readonly string[];
   /** The name of a planted bug that every node runs with. */
   readonly plant?: string;
@@ -48,7 +48,7 @@ export interface ClusterOptions {
 
 let clusters = 0;
 
-/** A bootstrapped cluster of real processes, in its own folder. */
+/** A bootstrapped cluster of real processes, in its own directory. */
 export class TestCluster extends LocalCluster {
   constructor(options: ClusterOptions) {
     const { nodes, disk, omitSync, electionTimeoutMs, memoryMib, wrapper = [], keyed = false, ...sizes } = options;
@@ -60,10 +60,10 @@ export class TestCluster extends LocalCluster {
       volatile: disk === "volatile",
       omitSync,
     });
-    const folder = join(HISTORY_FOLDER, `cluster-${process.pid}-${++clusters}`);
+    const directory = join(HISTORY_DIRECTORY, `cluster-${process.pid}-${++clusters}`);
     super({
       nodes,
-      folder,
+      directory,
       fresh: true,
       keyless: !keyed,
       etcd: options.etcd === true,
@@ -71,7 +71,7 @@ export class TestCluster extends LocalCluster {
       readyTimeoutMs: STEP_TIMEOUT_MS,
       entry: [...wrapper, process.execPath, options.plant === undefined ? MAIN : PLANTED_MAIN, "node"],
       env: {
-        SYNOD_TEST_FOLDER: folder,
+        SYNOD_TEST_DIR: directory,
         ...(options.plant && { SYNOD_PLANT: options.plant }),
         ...settings,
         ...options.env,
@@ -159,7 +159,7 @@ export async function until(what: string, findMissing: () => Promise<string | nu
 }
 
 /**
- * Runs `body` on a new cluster with a leader. If the body fails, the folder stays and the error names the log files.
+ * Runs `body` on a new cluster with a leader. If the body fails, the directory stays and the error names the log files.
  */
 export async function withCluster(
   options: ClusterOptions,
@@ -175,7 +175,7 @@ export async function withCluster(
   } finally {
     await cluster.shutdown();
   }
-  await rm(cluster.folder, { recursive: true, force: true });
+  await rm(cluster.directory, { recursive: true, force: true });
 }
 
 function withLogs(error: unknown, cluster: TestCluster): unknown {

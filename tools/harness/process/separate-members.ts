@@ -43,17 +43,22 @@ interface StartOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-type GroupOptions = Omit<NodeProcessesOptions, "folder">;
+type GroupOptions = Omit<NodeProcessesOptions, "directory">;
 
-/** Members in a temporary folder, as people start them on their own machines: no manager knows their addresses. */
+/** Members in a temporary directory, as people start them on their own machines: no manager knows their addresses. */
 export class SeparateMembers extends NodeProcesses {
   /** Call `remove` when you are done. */
   static async create(options: GroupOptions = {}): Promise<SeparateMembers> {
-    const folder = await mkdtemp(join(tmpdir(), "synod-separate-"));
-    return new SeparateMembers({ folder, entry: [...SYNOD, "node"], readyTimeoutMs: 4 * STEP_TIMEOUT_MS, ...options });
+    const directory = await mkdtemp(join(tmpdir(), "synod-separate-"));
+    return new SeparateMembers({
+      directory,
+      entry: [...SYNOD, "node"],
+      readyTimeoutMs: 4 * STEP_TIMEOUT_MS,
+      ...options,
+    });
   }
 
-  /** Runs `body` with members in a new folder, and ends them afterwards. */
+  /** Runs `body` with members in a new directory, and ends them afterwards. */
   static async use(body: (members: SeparateMembers) => Promise<void>, options?: GroupOptions): Promise<void> {
     const members = await SeparateMembers.create(options);
     try {
@@ -63,10 +68,10 @@ export class SeparateMembers extends NodeProcesses {
     }
   }
 
-  /** Ends all members and deletes their folder. */
+  /** Ends all members and deletes their directory. */
   async remove(): Promise<void> {
     await this.shutdown(0);
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.directory, { recursive: true, force: true });
   }
 
   /** The current URL of each running member, in the order of their first start. */
@@ -165,14 +170,14 @@ export async function withNewcomers<const Names extends readonly string[]>(
   names: Names,
   body: (...newcomers: { [Name in keyof Names]: SeparateMember }) => Promise<void>,
 ): Promise<void> {
-  // In the cluster's folder, their logs stay after a failure.
+  // In the cluster's directory, their logs stay after a failure.
   const members = new SeparateMembers({
-    folder: cluster.folder,
+    directory: cluster.directory,
     entry: [...SYNOD, "node"],
     readyTimeoutMs: STEP_TIMEOUT_MS,
   });
   try {
-    const flags = ["--peers-file", join(cluster.folder, "peers.json")];
+    const flags = ["--peers-file", join(cluster.directory, "peers.json")];
     const newcomers = await Promise.all(names.map((name) => members.add(name, flags)));
     await body(...(newcomers as { [Name in keyof Names]: SeparateMember }));
   } finally {

@@ -1,17 +1,17 @@
 /** The kinds of syncs that a node under test can skip, to show that the tests detect it. */
 export const SYNCS = [
   "log-batch",
-  "log-folder",
+  "log-directory",
   "snapshot-file",
-  "snapshot-folder",
+  "snapshot-directory",
   "identity-file",
   "bootstrap-file",
-  "data-folder",
+  "data-directory",
 ] as const;
 export type Sync = (typeof SYNCS)[number];
 
 /** Returns a function that recognises the calls of the given sync. It counts calls, so use a new one for each node. */
-export function callsOf(sync: Sync, dataFolder: string): (kind: "datasync" | "syncFolder", path: string) => boolean {
+export function callsOf(sync: Sync, dataDir: string): (kind: "datasync" | "syncDirectory", path: string) => boolean {
   const counts = new Map<string, number>();
   const count = (path: string): number => {
     const next = (counts.get(path) ?? 0) + 1;
@@ -19,26 +19,26 @@ export function callsOf(sync: Sync, dataFolder: string): (kind: "datasync" | "sy
     return next;
   };
   return (kind, path) => {
-    const file = kind === "datasync" ? path.slice(dataFolder.length + 1) : "";
-    const folder = kind === "syncFolder" ? path.slice(dataFolder.length) : null;
+    const file = kind === "datasync" ? path.slice(dataDir.length + 1) : "";
+    const directory = kind === "syncDirectory" ? path.slice(dataDir.length) : null;
     switch (sync) {
       case "log-batch":
         // Keep the first two syncs, of the blank segment and its header, so that the loss leaves no trace in the
-        // folder. The synced mark would be such a trace.
+        // directory. The synced mark would be such a trace.
         if (file === "progress.json.tmp") return true;
         return /^log\/\d+\.log$/.test(file) && count(file) > 2;
-      case "log-folder":
-        return folder === "/log";
+      case "log-directory":
+        return directory === "/log";
       case "snapshot-file":
         return /^snapshots\/\d+\.snap\.tmp$/.test(file);
-      case "snapshot-folder":
-        return folder === "/snapshots";
+      case "snapshot-directory":
+        return directory === "/snapshots";
       case "identity-file":
         return file === "identity.json.tmp";
       case "bootstrap-file":
         return file === "bootstrap.json.tmp";
-      case "data-folder":
-        return folder === "";
+      case "data-directory":
+        return directory === "";
     }
   };
 }

@@ -53,8 +53,8 @@ type Change =
   | { readonly kind: "place"; readonly name: string; readonly file: VolatileFile }
   | { readonly kind: "remove"; readonly name: string; readonly file: VolatileFile };
 
-/** A folder as this process sees it: the real names, plus the changes that are not synced. */
-interface VolatileFolder {
+/** A directory as this process sees it: the real names, plus the changes that are not synced. */
+interface VolatileDirectory {
   readonly names: Map<string, VolatileFile>;
   changes: Change[];
 }
@@ -66,23 +66,23 @@ interface VolatileFolder {
  */
 export class VolatileFileSystem implements FileSystem {
   readonly #real: FileSystem;
-  readonly #folders = new Map<string, Promise<VolatileFolder>>();
-  readonly #ignoreSync: (kind: "datasync" | "syncFolder", path: string) => boolean;
+  readonly #directories = new Map<string, Promise<VolatileDirectory>>();
+  readonly #ignoreSync: (kind: "datasync" | "syncDirectory", path: string) => boolean;
 
   constructor(
-    ignoreSync: (kind: "datasync" | "syncFolder", path: string) => boolean = () => false,
+    ignoreSync: (kind: "datasync" | "syncDirectory", path: string) => boolean = () => false,
     real = new NodeFileSystem(),
   ) {
     this.#real = real;
     this.#ignoreSync = ignoreSync;
   }
 
-  makeFolder(path: string): Promise<void> {
-    return this.#real.makeFolder(path);
+  makeDirectory(path: string): Promise<void> {
+    return this.#real.makeDirectory(path);
   }
 
   async list(path: string): Promise<string[]> {
-    return [...(await this.#folder(path)).names.keys()];
+    return [...(await this.#directory(path)).names.keys()];
   }
 
   async readFile(path: string): Promise<Uint8Array | null> {
@@ -111,10 +111,10 @@ export class VolatileFileSystem implements FileSystem {
   async rename(from: string, to: string): Promise<void> {
     const file = await this.#find(from);
     if (file === undefined) throw Object.assign(new Error(`ENOENT: ${from}`), { code: "ENOENT" });
-    const folder = await this.#folder(dirname(from));
-    folder.names.delete(basename(from));
-    folder.names.set(basename(to), file);
-    folder.changes.push({ kind: "place", name: basename(to), file });
+    const directory = await this.#directory(dirname(from));
+    directory.names.delete(basename(from));
+    directory.names.set(basename(to), file);
+    directory.changes.push({ kind: "place", name: basename(to), file });
   }
 
   async remove(path: string): Promise<void> {
@@ -122,11 +122,11 @@ export class VolatileFileSystem implements FileSystem {
     if (file !== undefined) await this.#change(path, { kind: "remove", name: basename(path), file });
   }
 
-  async syncFolder(path: string): Promise<void> {
-    if (this.#ignoreSync("syncFolder", path)) return;
-    const folder = await this.#folder(path);
-    const changes = folder.changes;
-    folder.changes = [];
+  async syncDirectory(path: string): Promise<void> {
+    if (this.#ignoreSync("syncDirectory", path)) return;
+    const directory = await this.#directory(path);
+    const changes = directory.changes;
+    directory.changes = [];
     for (const { kind, name, file } of changes) {
       if (kind === "remove") {
         await this.#real.remove(file.realPath);
@@ -135,7 +135,7 @@ export class VolatileFileSystem implements FileSystem {
         file.realPath = join(path, name);
       }
     }
-    await this.#real.syncFolder(path);
+    await this.#real.syncDirectory(path);
   }
 
   durableWriter(): DurableWriter {
@@ -148,32 +148,32 @@ export class VolatileFileSystem implements FileSystem {
 
   async #find(path: string): Promise<VolatileFile | undefined> {
     try {
-      return (await this.#folder(dirname(path))).names.get(basename(path));
+      return (await this.#directory(dirname(path))).names.get(basename(path));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-      // The folder is missing too. It may be created later.
-      this.#folders.delete(dirname(path));
+      // The directory is missing too. It may be created later.
+      this.#directories.delete(dirname(path));
       return undefined;
     }
   }
 
   async #change(path: string, change: Change): Promise<void> {
-    const folder = await this.#folder(dirname(path));
-    if (change.kind === "place") folder.names.set(change.name, change.file);
-    else folder.names.delete(change.name);
-    folder.changes.push(change);
+    const directory = await this.#directory(dirname(path));
+    if (change.kind === "place") directory.names.set(change.name, change.file);
+    else directory.names.delete(change.name);
+    directory.changes.push(change);
   }
 
-  #folder(path: string): Promise<VolatileFolder> {
-    let folder = this.#folders.get(path);
-    if (folder === undefined) {
-      folder = this.#load(path);
-      this.#folders.set(path, folder);
+  #directory(path: string): Promise<VolatileDirectory> {
+    let directory = this.#directories.get(path);
+    if (directory === undefined) {
+      directory = this.#load(path);
+      this.#directories.set(path, directory);
     }
-    return folder;
+    return directory;
   }
 
-  async #load(path: string): Promise<VolatileFolder> {
+  async #load(path: string): Promise<VolatileDirectory> {
     const names = (await this.#real.list(path)).filter((name) => !name.startsWith(STAGED_PREFIX));
     return { names: new Map(names.map((name) => [name, new VolatileFile(join(path, name))])), changes: [] };
   }

@@ -15,15 +15,15 @@ export async function carryOut(target: Target, recovery: Recovery, progress: Pro
   const { first } = recovery;
   await progress("stopping the members", (report) => target.until(report, (now) => stop(target, now, recovery)));
   await progress("preparing the claims", (report) => target.until(report, (now) => renewClaims(target, now, recovery)));
-  // The state comes first. If that fails, all data folders are still as they were.
+  // The state comes first. If that fails, all data directories are still as they were.
   await progress(`writing the state to ${podName(target.name, first)}`, (report) =>
     replaceVolume(target, recovery, "build", first, report),
   );
   const others = (await target.claims()).filter(({ ordinal }) => ordinal !== first);
-  await progress("setting the other folders aside", (report) =>
+  await progress("setting the other directories aside", (report) =>
     allDone(others.map(({ ordinal }) => replaceVolume(target, recovery, "write", ordinal, report))),
   );
-  // Only now may the new state replace the last old folder. So wherever this ends, two clusters cannot start.
+  // Only now may the new state replace the last old directory. So wherever this ends, two clusters cannot start.
   await progress("switching to the new state", (report) => replaceVolume(target, recovery, "write", first, report));
   await target.record({ ...recovery, written: true });
 }

@@ -9,7 +9,7 @@ import { podName } from "../../resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../../resource/paxos-cluster.ts";
 import { type Recovery, recoveryOf } from "../../resource/recovery.ts";
 import { majorityOf } from "../../../paxos/configuration.ts";
-import type { ArchiveReport, FolderReport } from "../../backup-jobs/tasks.ts";
+import type { ArchiveReport, DirectoryReport } from "../../backup-jobs/tasks.ts";
 import type { Answer, Survey, SurveyedClaim } from "./survey.ts";
 import { repeatCommand, restoreAdvice } from "../../plan/disaster-commands.ts";
 import { sourceText } from "../../manifests/restore-job.ts";
@@ -39,7 +39,7 @@ export interface Volumes {
   readonly nodesOff: readonly string[];
 }
 
-export interface Survivor extends FolderReport, Pick<Volume, "member" | "ordinal"> {}
+export interface Survivor extends DirectoryReport, Pick<Volume, "member" | "ordinal"> {}
 
 export function commandFor({ verb, from, source, point }: Request): string {
   const options = Object.entries({ from, source, ...point }).filter(([, value]) => value !== undefined);
@@ -167,7 +167,7 @@ export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff
     );
 }
 
-/** The folder that holds the most of the cluster's history. */
+/** The directory that holds the most of the cluster's history. */
 export function bestSurvivor(found: Survey, all: readonly Survivor[], from?: string): Survivor {
   const named = all.filter(({ member }) => from === undefined || member === from);
   const present = named.filter((each) => each.cluster === presentCluster(found));

@@ -1,7 +1,7 @@
 import type { V1Pod } from "@kubernetes/client-node";
 import type { ArchiveReport, VolumeReport } from "../../backup-jobs/tasks.ts";
 import type { Report } from "../../../base/text/progress.ts";
-import { DATA_FOLDER } from "../../manifests/member-container.ts";
+import { DATA_DIR } from "../../manifests/member-container.ts";
 import { pointIn } from "../../manifests/task-job.ts";
 import { declaredAccess } from "../../resource/access.ts";
 import { memberAddress, podName } from "../../resource/names.ts";
@@ -15,7 +15,7 @@ export async function inspectVolume(target: Target, id: string, { ordinal, membe
   // A volume can be mounted on only one node.
   const node = (await target.client.get<V1Pod>(target.at("Pod", member)))?.spec?.nodeName;
   const advice = `If the volume is lost, add --without ${member}.`;
-  return runJob<VolumeReport>(target, { id, task: { step: "read", data: DATA_FOLDER }, ordinal, node, advice }, report);
+  return runJob<VolumeReport>(target, { id, task: { step: "read", data: DATA_DIR }, ordinal, node, advice }, report);
 }
 
 /** Replays the archive in a pod with a member's memory. */
@@ -34,7 +34,7 @@ export async function replaceVolume(
 ): Promise<void> {
   const { cluster: id, kept, archive, replaces, compared } = recovery;
   const cluster = await target.read();
-  const task = { step, data: DATA_FOLDER, cluster: id, kept } as const;
+  const task = { step, data: DATA_DIR, cluster: id, kept } as const;
   // The controller corrects the address if it knows another DNS domain.
   const self = { name: podName(target.name, ordinal), address: memberAddress(cluster, ordinal) };
   const first = { ...self, replaces, compared, ...(archive && { archive: pointIn(cluster, archive) }) };

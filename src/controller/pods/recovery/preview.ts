@@ -1,5 +1,5 @@
 import { withoutClusterOption } from "../../../backup/archive/choose-history.ts";
-import { KEPT_FOLDERS } from "../../../base/defaults.ts";
+import { KEPT_DIRECTORIES } from "../../../base/defaults.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { count } from "../../../base/text/printable.ts";
 import type { Narrator } from "../../../base/text/progress.ts";
@@ -55,7 +55,9 @@ export async function preview(parts: Preview): Promise<Recovery> {
     say(`- Somebody has deleted the claim ${name}. Its volume goes with its pod.`);
   say("- Clients lose their locks and watches. Each lease runs for one more TTL.");
   say("Kept:");
-  say(`- Each old data folder moves to ${DATA_MOUNT.mountPath}/${kept}. A volume keeps its last ${KEPT_FOLDERS}.`);
+  say(
+    `- Each old data directory moves to ${DATA_MOUNT.mountPath}/${kept}. A volume keeps its last ${KEPT_DIRECTORIES}.`,
+  );
   for (const { name, member } of lost.filter(({ bound, terminating }) => bound && !terminating))
     say(`- ${member} gets a new volume. The old one was not read, and moves to the claim ${name}-${kept}.`);
   const { uid } = found.cluster.metadata;

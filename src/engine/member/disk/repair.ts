@@ -16,8 +16,8 @@ const FORGET_MS = 60 * 60_000;
 const MAX_FAILURES = 5;
 
 /**
- * Rewrites a damaged data folder from memory (rule 14, corrupt disk). The running member has forgotten nothing, so it
- * goes on voting. Damage seldom comes alone, so each repair replaces every file.
+ * Rewrites a damaged data directory from memory (rule 14, corrupt disk). The running member has forgotten nothing, so
+ * it goes on voting. Damage seldom comes alone, so each repair replaces every file.
  */
 export class Repair {
   readonly #context: Needs;
@@ -54,11 +54,11 @@ export class Repair {
     return this.#damage !== null && (this.#damage as NodeJS.ErrnoException).code !== "EIO";
   }
 
-  /** Every reader of the data folder reports its errors here. */
+  /** Every reader of the data directory reports its errors here. */
   found(error: unknown): void {
     const { parts, clock, status } = this.#context;
     if (!status.votes) return;
-    if (!isDamage(error)) return parts.observer.warning("the data folder could not be read", error);
+    if (!isDamage(error)) return parts.observer.warning("the data directory could not be read", error);
     if (this.#damage !== null) return;
     this.#damage = error;
     parts.observer.damaged?.(error);
@@ -112,7 +112,7 @@ export class Repair {
   }
 
   #failed(error: unknown): void {
-    this.#context.parts.observer.warning("the data folder could not be repaired", error);
+    this.#context.parts.observer.warning("the data directory could not be repaired", error);
     this.#pause();
     if (!isNoSpace(error)) this.#failures += 1;
     if (this.#failures >= MAX_FAILURES && this.#health.isDispensable) this.#giveUp();

@@ -15,7 +15,7 @@ export const TICKS_PER_IDLE_SAVE = 30;
 /** The peers report their records within this many ticks. */
 const REPORT_TICKS = 2;
 
-/** Rereads the data folder again and again, so that damage is found while the memory can still repair it. */
+/** Rereads the data directory again and again, so that damage is found while the memory can still repair it. */
 export class Scrubber {
   readonly #context: Needs;
   readonly #repair: Repair;

@@ -15,7 +15,7 @@ export function mergeBoots(boots: readonly Boot[], members: readonly MemberId[])
   );
 }
 
-/** The boots that wrote a record which another boot wrote too. Each proves that a folder went back in time. */
+/** The boots that wrote a record which another boot wrote too. Each proves that a directory went back in time. */
 export function overlapping(boots: readonly Boot[]): Boot[] {
   return boots.filter((a) =>
     boots.some(
@@ -30,7 +30,7 @@ export function newsIn(boots: readonly Boot[]): Boot[] {
   return [...new Set([...newest, ...overlapping(boots)])];
 }
 
-/** The proof that the folder of the `running` boot went back in time, in words; null if there is none. */
+/** The proof that the directory of the `running` boot went back in time, in words; null if there is none. */
 export function findRollback(running: Boot, boots: readonly Boot[]): string | null {
   const own = boots.filter(({ member }) => member === running.member);
   for (const { nonce, through } of own) {

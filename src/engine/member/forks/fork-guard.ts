@@ -4,7 +4,7 @@ import { isQuorum } from "../../../paxos/configuration.ts";
 import type { Epoch } from "../../../paxos/epochs.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import { encodeEngineCommand, type Fork } from "../../state/commands.ts";
-import type { Fence } from "../../storage/folder/fence-file.ts";
+import type { Fence } from "../../storage/directory/fence-file.ts";
 import type { Context } from "../context.ts";
 import type { MemberStatus } from "../status.ts";
 import type { WriteAdmission } from "../writes/write-admission.ts";
@@ -190,12 +190,12 @@ export class ForkGuard {
     const chosen = this.#context.applier.timeline.through;
     const reason =
       `copied or restored volume: ${proof}. Its log reaches slot ${chosen}, and that of ${name} slot ${through}. ` +
-      "If no quorum is left, keep all folders: `synod status` names the one for `synod recover`.";
+      "If no quorum is left, keep all directories: `synod status` names the one for `synod recover`.";
     this.#fence({ kind: "copied", reason, chosen });
   }
 
   #giveWay({ name }: HistoryReport, slot: Slot): void {
-    const reason = `its history differs from that of ${name} at slot ${slot}. Its folder may hold the last copy of acknowledged writes. See: synod fork --help`;
+    const reason = `its history differs from that of ${name} at slot ${slot}. Its directory may hold the last copy of acknowledged writes. See: synod fork --help`;
     this.#fence({ kind: "forked", reason });
   }
 

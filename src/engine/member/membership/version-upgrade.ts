@@ -12,7 +12,7 @@ type Needs = Pick<Context, "parts" | "machine" | "core" | "peers" | "newestVersi
  *
  * 1. The leader waits until it has a link to every other member, learners included, and all of them understand the
  *    version.
- * 2. It asks each member to lock older releases out of its data folder. From here on, no member can roll back.
+ * 2. It asks each member to lock older releases out of its data directory. From here on, no member can roll back.
  * 3. When all have done so, it proposes the upgrade. The state changes at that entry of the log, on every member.
  *
  * A member that joins later is asked to do the same.
@@ -21,7 +21,7 @@ export class VersionUpgrade {
   readonly #context: Needs;
   readonly #writes: WriteAdmission;
   readonly #states: StateHashCheck | null;
-  /** The state version that each linked peer has confirmed its data folder allows. */
+  /** The state version that each linked peer has confirmed its data directory allows. */
   readonly #allowed = new Map<MemberId, number>();
   #allowing = false;
   #proposing = false;
@@ -49,7 +49,7 @@ export class VersionUpgrade {
     return Math.max(this.#context.state.version, Math.min(this.#context.newestVersion, ...understood));
   }
 
-  /** The linked peers that understand `version`, but have not confirmed that their data folders allow it. */
+  /** The linked peers that understand `version`, but have not confirmed that their data directories allow it. */
   #undecided(version: number): readonly MemberInfo[] {
     return this.#context.others.filter(
       ({ id }) =>
@@ -84,7 +84,7 @@ export class VersionUpgrade {
       done();
     } catch (error) {
       this.#context.parts.observer.warning(
-        "the data folder could not be prepared for a new version of the state",
+        "the data directory could not be prepared for a new version of the state",
         error,
       );
     } finally {

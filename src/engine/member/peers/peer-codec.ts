@@ -20,7 +20,7 @@ export interface PeerCodec {
 /**
  * Returns a codec that makes this member act like a release that supports versions only up to `held`. This keeps the
  * state version from being raised, so all members can roll back to that release. The cap is never lower than `current`,
- * the version that the data folder already allows. If `held` is undefined, there is no cap.
+ * the version that the data directory already allows. If `held` is undefined, there is no cap.
  */
 export function codecUpTo(machine: StateMachine, held: number | undefined, current: number): PeerCodec {
   const newest = Math.min(machine.versions.newest, Math.max(held ?? Infinity, current));

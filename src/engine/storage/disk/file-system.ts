@@ -6,7 +6,7 @@ import { dirname } from "node:path";
 import { assert } from "../../../base/codec/assert.ts";
 import { DiskThread } from "./disk-thread.ts";
 import { twoStepWriter } from "./two-step-writer.ts";
-import { lockFolder } from "./folder-lock.ts";
+import { lockDirectory } from "./directory-lock.ts";
 import { privateMode } from "./private-mode.ts";
 import type { DurableWriter, FileHandle, FileSystem, OpenMode } from "../interface.ts";
 
@@ -21,18 +21,18 @@ export class NodeFileSystem implements FileSystem {
     this.#waiting = waiting;
   }
 
-  async makeFolder(path: string): Promise<void> {
+  async makeDirectory(path: string): Promise<void> {
     try {
-      await mkdir(path, await privateMode("folder", path));
+      await mkdir(path, await privateMode("directory", path));
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "EEXIST" && (await stat(path)).isDirectory()) return;
       if (code !== "ENOENT" || dirname(path) === path) throw error;
       // Do not use `recursive`: mkdir then loops forever on file systems that report ENOENT although the parent exists.
-      await this.makeFolder(dirname(path));
-      await mkdir(path, await privateMode("folder", path));
+      await this.makeDirectory(dirname(path));
+      await mkdir(path, await privateMode("directory", path));
     }
-    await this.syncFolder(dirname(path));
+    await this.syncDirectory(dirname(path));
   }
 
   list(path: string): Promise<string[]> {
@@ -61,12 +61,12 @@ export class NodeFileSystem implements FileSystem {
     return rm(path, { force: true });
   }
 
-  async syncFolder(path: string): Promise<void> {
-    const folder = await whenFilesAreFree(() => openFile(path, "r"), this.#waiting);
+  async syncDirectory(path: string): Promise<void> {
+    const directory = await whenFilesAreFree(() => openFile(path, "r"), this.#waiting);
     try {
-      await folder.sync();
+      await directory.sync();
     } finally {
-      await folder.close();
+      await directory.close();
     }
   }
 
@@ -83,7 +83,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async lock(path: string): Promise<() => Promise<void>> {
-    const release = lockFolder(path);
+    const release = lockDirectory(path);
     return async () => release();
   }
 }

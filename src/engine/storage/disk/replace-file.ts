@@ -1,10 +1,10 @@
 import { dirname } from "node:path";
-import { TEMPORARY_SUFFIX } from "../folder/folder-layout.ts";
+import { TEMPORARY_SUFFIX } from "../directory/directory-layout.ts";
 import type { FileHandle, FileSystem } from "../interface.ts";
 
 /**
  * Replaces a file atomically: after a crash `path` has either its old contents or what `fill` wrote. Writes a temporary
- * file, syncs it, renames it and syncs the folder. `check` can verify the temporary file before the rename.
+ * file, syncs it, renames it and syncs the directory. `check` can verify the temporary file before the rename.
  */
 export async function replaceFile(
   fileSystem: FileSystem,
@@ -29,5 +29,5 @@ export async function replaceFile(
     throw error;
   }
   await fileSystem.rename(temporary, path);
-  await fileSystem.syncFolder(dirname(path));
+  await fileSystem.syncDirectory(dirname(path));
 }

@@ -42,11 +42,11 @@ export interface BatchPlace extends LogPosition {
 
 /** The unit of group commit: one write and one fdatasync make all its records durable, or none. */
 export interface Batch {
-  /** The batch's sequence number within this data folder, starting at 1. */
+  /** The batch's sequence number within this data directory, starting at 1. */
   readonly sequence: number;
   /** Whether this is the first batch of a segment. Its payload then begins with the segment header. */
   readonly opensSegment: boolean;
-  /** The number of its first record. Records are counted from 1 since the folder was created. */
+  /** The number of its first record. Records are counted from 1 since the directory was created. */
   readonly firstRecord: number;
   readonly recordCount: number;
   /**
@@ -74,7 +74,7 @@ export function batchBytes(payloadBytes: number): number {
 /**
  * Encodes a batch as sectors. They are in `buffer` and stay valid until its next use.
  *
- * The checksums include the member id, because it is unique to the folder and exists before the first segment. The
+ * The checksums include the member id, because it is unique to the directory and exists before the first segment. The
  * cluster id may be set only later, and would not add anything.
  */
 export function encodeBatch(batch: Batch, place: BatchPlace, buffer = new SectorBuffer()): Uint8Array {

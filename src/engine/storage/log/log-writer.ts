@@ -4,10 +4,10 @@ import { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { LogRecord } from "../../../paxos/records.ts";
 import { type Batch, batchBytes, encodeBatch, type LogPosition } from "./batch-codec.ts";
-import { join, segmentName } from "../folder/folder-layout.ts";
+import { join, segmentName } from "../directory/directory-layout.ts";
 import type { DurableWriter, FileHandle, StorageListener, WriteDone } from "../interface.ts";
 import type { LogSummary } from "./log-summary.ts";
-import type { LogFolder } from "./read-run.ts";
+import type { LogDirectory } from "./read-run.ts";
 import { type EncodedRecords, encodeRecords, RecordQueue } from "./record-queue.ts";
 import { SEGMENT_HEADER_BYTES, writeSegmentHeader } from "./segment-header.ts";
 import { isNoSpace } from "../errors.ts";
@@ -21,7 +21,7 @@ const SCARCE_SHARE = 0.25;
 /** How often to retry a batch for which the disk has no space at all. */
 const SPACE_RETRY_MS = 500;
 
-export interface LogWriterOptions extends LogFolder {
+export interface LogWriterOptions extends LogDirectory {
   readonly listener: StorageListener;
   readonly timers: Timers;
   readonly segmentBytes: number;
@@ -378,9 +378,9 @@ export class LogWriter {
 
   /** Deletes segments whose first write failed. Recovery ignores any that remain, and the next start deletes them. */
   async #removeUnsynced(after: number, before: number): Promise<void> {
-    const { fileSystem, folder } = this.#options;
+    const { fileSystem, directory } = this.#options;
     for (let segment = after + 1; segment < before; segment++) {
-      await fileSystem.remove(join(folder, segmentName(segment))).catch(() => {});
+      await fileSystem.remove(join(directory, segmentName(segment))).catch(() => {});
     }
   }
 

@@ -2,7 +2,7 @@ import { ByteReader } from "../../../base/codec/byte-reader.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { LogRecord } from "../../../paxos/records.ts";
 import { corrupt, decodeOrCorrupt } from "../errors.ts";
-import { join, segmentName } from "../folder/folder-layout.ts";
+import { join, segmentName } from "../directory/directory-layout.ts";
 import type { FileHandle, FileSystem, OpenMode } from "../interface.ts";
 import { type Batch, readBatch } from "./batch-codec.ts";
 import { readRecords } from "./record-codec.ts";
@@ -10,10 +10,10 @@ import { readSegmentHeader, type SegmentHeader } from "./segment-header.ts";
 import type { SlotRun } from "./segment-index.ts";
 
 /** The log of one member. */
-export interface LogFolder {
+export interface LogDirectory {
   readonly fileSystem: FileSystem;
-  /** The folder that contains the segments. */
-  readonly folder: string;
+  /** The directory that contains the segments. */
+  readonly directory: string;
   readonly memberId: MemberId;
 }
 
@@ -21,8 +21,8 @@ export interface LogFolder {
  * Reads the values of a run, in slot order. Stops before `maxBytes` is exceeded, but returns at least one. These bytes
  * were synced, so anything invalid in them throws `SYNOD_ERR_CORRUPT` (rule 14, corrupt disk).
  */
-export async function readRun(log: LogFolder, run: SlotRun, maxBytes: number): Promise<Uint8Array[]> {
-  const file = join(log.folder, segmentName(run.segment));
+export async function readRun(log: LogDirectory, run: SlotRun, maxBytes: number): Promise<Uint8Array[]> {
+  const file = join(log.directory, segmentName(run.segment));
   const bytes = await withSegment(log, run.segment, "read", (handle) => handle.read(run.offset, run.end - run.offset));
   const newest = new Map<number, Uint8Array>();
   for (let at = 0; at < run.end - run.offset;) {
@@ -47,12 +47,12 @@ export async function readRun(log: LogFolder, run: SlotRun, maxBytes: number): P
 
 /** Opens the file of a segment for `use`, and closes it afterwards. */
 export async function withSegment<T>(
-  { fileSystem, folder }: LogFolder,
+  { fileSystem, directory }: LogDirectory,
   segment: number,
   mode: OpenMode,
   use: (handle: FileHandle) => Promise<T>,
 ): Promise<T> {
-  const handle = await fileSystem.open(join(folder, segmentName(segment)), mode);
+  const handle = await fileSystem.open(join(directory, segmentName(segment)), mode);
   try {
     return await use(handle);
   } finally {

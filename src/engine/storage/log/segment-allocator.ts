@@ -1,5 +1,5 @@
 import type { Timers } from "../../../base/time/clock.ts";
-import { join, RESERVE_FILE, segmentName } from "../folder/folder-layout.ts";
+import { join, RESERVE_FILE, segmentName } from "../directory/directory-layout.ts";
 import type { FileHandle, FileSystem } from "../interface.ts";
 import { isNoSpace } from "../errors.ts";
 import { isZero, SECTOR_BYTES } from "./sector.ts";
@@ -19,7 +19,7 @@ export interface BlankSegment {
   readonly sizeBytes: number;
 }
 
-/** A part of a file in the log folder that must hold only zeros. `from` grows as the log is written. */
+/** A part of a file in the log directory that must hold only zeros. `from` grows as the log is written. */
 export interface BlankRange {
   readonly name: string;
   from: number;
@@ -28,7 +28,7 @@ export interface BlankRange {
 
 export interface SegmentAllocatorOptions {
   readonly fileSystem: FileSystem;
-  readonly folder: string;
+  readonly directory: string;
   readonly segmentBytes: number;
   readonly timers: Timers;
   /** Called with true when the disk has no space for another segment, and with false when it has space again. */
@@ -60,7 +60,7 @@ export class SegmentAllocator {
   constructor(options: SegmentAllocatorOptions) {
     this.#options = options;
     this.#segmentBytes = Math.ceil(options.segmentBytes / SECTOR_BYTES) * SECTOR_BYTES;
-    this.#reservePath = join(options.folder, RESERVE_FILE);
+    this.#reservePath = join(options.directory, RESERVE_FILE);
   }
 
   get full(): boolean {
@@ -88,7 +88,7 @@ export class SegmentAllocator {
       next.allocated = this.#inTurn(async () => {
         this.#nextReady = false;
         await (await old)?.file.close().catch(() => {});
-        await fileSystem.remove(join(this.#options.folder, segmentName(next.segment))).catch(() => {});
+        await fileSystem.remove(join(this.#options.directory, segmentName(next.segment))).catch(() => {});
         return this.#allocateNext(next.segment);
       });
     }
@@ -124,7 +124,7 @@ export class SegmentAllocator {
   }
 
   async #allocateNow(segment: number, minimumBytes: number): Promise<BlankSegment> {
-    const path = join(this.#options.folder, segmentName(segment));
+    const path = join(this.#options.directory, segmentName(segment));
     await this.#options.fileSystem.remove(path);
     try {
       return { segment, ...(await this.#allocate(path, Math.max(this.#segmentBytes, minimumBytes))) };
@@ -160,7 +160,7 @@ export class SegmentAllocator {
   async #allocateNext(segment: number): Promise<BlankSegment | null> {
     if (this.#closed) return null;
     try {
-      const blank = await this.#allocate(join(this.#options.folder, segmentName(segment)), this.#segmentBytes);
+      const blank = await this.#allocate(join(this.#options.directory, segmentName(segment)), this.#segmentBytes);
       this.#nextReady = this.#next?.segment === segment;
       return { segment, ...blank };
     } catch (error) {
@@ -182,8 +182,8 @@ export class SegmentAllocator {
 
   /** Opens the reserve left over from an earlier boot, and syncs it. Deletes it and returns null if it is not blank. */
   async #openReserve(): Promise<FileHandle | null> {
-    const { fileSystem, folder } = this.#options;
-    if (!(await fileSystem.list(folder)).includes(RESERVE_FILE)) return null;
+    const { fileSystem, directory } = this.#options;
+    if (!(await fileSystem.list(directory)).includes(RESERVE_FILE)) return null;
     const file = await fileSystem.open(this.#reservePath, "write");
     const bytes =
       (await file.size()) === this.#segmentBytes ? await file.read(0, this.#segmentBytes).catch(() => null) : null;
@@ -197,22 +197,22 @@ export class SegmentAllocator {
   }
 
   async #useReserve(path: string): Promise<{ readonly file: FileHandle; readonly sizeBytes: number } | null> {
-    const { fileSystem, folder } = this.#options;
+    const { fileSystem, directory } = this.#options;
     const file = await this.#openReserve();
     if (file === null) return null;
     this.#reserveReady = false;
     await fileSystem.rename(this.#reservePath, path);
-    await fileSystem.syncFolder(folder);
+    await fileSystem.syncDirectory(directory);
     return { file, sizeBytes: this.#segmentBytes };
   }
 
   /** Deletes the file when the allocation fails, because a partial segment would only use up the remaining space. */
   async #allocate(path: string, sizeBytes: number): Promise<{ readonly file: FileHandle; readonly sizeBytes: number }> {
-    const { fileSystem, folder } = this.#options;
+    const { fileSystem, directory } = this.#options;
     const file = await fileSystem.open(path, "create");
     try {
       await this.#fillWithZeros(file, sizeBytes);
-      await fileSystem.syncFolder(folder);
+      await fileSystem.syncDirectory(directory);
     } catch (error) {
       await file.close();
       await fileSystem.remove(path).catch(() => {});

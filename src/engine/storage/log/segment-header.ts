@@ -19,8 +19,8 @@ export interface SegmentHeader {
   readonly ownRound: number;
   readonly chosenThrough: Slot;
   /**
-   * The slot of the newest snapshot when this header was written. From then on the folder must have this snapshot or a
-   * newer one.
+   * The slot of the newest snapshot when this header was written. From then on the directory must have this snapshot or
+   * a newer one.
    */
   readonly snapshotSlot: Slot;
   /** Earlier segments are needed only for entries up to this slot. A snapshot that covers it replaces them. */

@@ -1,5 +1,5 @@
 import { assert } from "../../../base/codec/assert.ts";
-import { join, segmentName } from "../folder/folder-layout.ts";
+import { join, segmentName } from "../directory/directory-layout.ts";
 import type { FileSystem } from "../interface.ts";
 import type { SegmentIndex, SlotRun } from "./segment-index.ts";
 
@@ -13,7 +13,7 @@ export interface SegmentEntry {
 /** The segments of the log, oldest first. */
 export class SegmentList {
   readonly #fileSystem: FileSystem;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #segments: SegmentEntry[];
   /** Settles when the last truncation has ended. They run one at a time. */
   #truncating: Promise<void> = Promise.resolve();
@@ -25,9 +25,9 @@ export class SegmentList {
   /** No truncation deletes an entry above this slot, except after a repair. */
   keptAbove = Infinity;
 
-  constructor(fileSystem: FileSystem, folder: string, segments: readonly SegmentEntry[]) {
+  constructor(fileSystem: FileSystem, directory: string, segments: readonly SegmentEntry[]) {
     this.#fileSystem = fileSystem;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#segments = [...segments];
   }
 
@@ -71,7 +71,7 @@ export class SegmentList {
     for (const [place, entry] of this.#segments.slice(0, -1).entries()) {
       const { segment, sizeBytes, index } = entry;
       if (sizeBytes === index.end) continue;
-      const file = await this.#fileSystem.open(join(this.#folder, segmentName(segment)), "write");
+      const file = await this.#fileSystem.open(join(this.#directory, segmentName(segment)), "write");
       await file
         .truncate(index.end)
         .then(() => file.datasync())
@@ -134,8 +134,8 @@ export class SegmentList {
       const oldest = this.#segments[0];
       if (oldest === undefined || oldest.segment >= before || oldest.index.highestSlot > slot) return;
       this.#deletedSegment = oldest.segment;
-      await this.#fileSystem.remove(join(this.#folder, segmentName(oldest.segment)));
-      await this.#fileSystem.syncFolder(this.#folder);
+      await this.#fileSystem.remove(join(this.#directory, segmentName(oldest.segment)));
+      await this.#fileSystem.syncDirectory(this.#directory);
       this.#segments.shift();
     }
   }

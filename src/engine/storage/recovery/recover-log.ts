@@ -2,10 +2,10 @@ import { crc32 } from "node:zlib";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
 import type { LogPosition } from "../log/batch-codec.ts";
 import { corrupt, reread } from "../errors.ts";
-import { join, segmentName, segmentNumbers } from "../folder/folder-layout.ts";
+import { join, segmentName, segmentNumbers } from "../directory/directory-layout.ts";
 import type { LogSize } from "../interface.ts";
 import type { SegmentHeader } from "../log/segment-header.ts";
-import { type LogFolder, withSegment } from "../log/read-run.ts";
+import { type LogDirectory, withSegment } from "../log/read-run.ts";
 import type { LogSummary } from "../log/log-summary.ts";
 import { SegmentIndex } from "../log/segment-index.ts";
 import { RecoveredStateBuilder } from "./recovered-state.ts";
@@ -57,7 +57,7 @@ interface OpenedSegment {
 }
 
 /** All segments are read into the same memory, so only the one that was read last is valid. */
-interface LogScan extends LogFolder {
+interface LogScan extends LogDirectory {
   memory: Uint8Array;
   /**
    * The checksums of the first read of the newest segments. Wrong zeros there would pass for a torn tail or an unopened
@@ -79,7 +79,7 @@ interface LogScan extends LogFolder {
  * prove nothing. So the tail is written again, with the same batch number, at the start of the next segment. The header
  * of that segment says that the log before it ends where the tail began.
  */
-export async function recoverLog(log: LogFolder, evidence: LogEvidence): Promise<RecoveredLog> {
+export async function recoverLog(log: LogDirectory, evidence: LogEvidence): Promise<RecoveredLog> {
   const recovered = await reread(() => readLog(log, evidence, new Map()));
   for (const { segment } of recovered.segments) await withSegment(log, segment, "write", (file) => file.datasync());
   return recovered;
@@ -87,14 +87,14 @@ export async function recoverLog(log: LogFolder, evidence: LogEvidence): Promise
 
 /** Like `recoverLog`, but it only reads, and makes one attempt. */
 export async function readLog(
-  log: LogFolder,
+  log: LogDirectory,
   evidence: LogEvidence,
   checksums?: Map<number, number>,
 ): Promise<RecoveredLog> {
-  const { fileSystem, folder } = log;
+  const { fileSystem, directory } = log;
   const { snapshot, bootstrapped, mark } = evidence;
   const scan = { ...log, memory: new Uint8Array(), checksums };
-  const numbers = segmentNumbers(await fileSystem.list(folder));
+  const numbers = segmentNumbers(await fileSystem.list(directory));
   const nextSegment = (numbers.at(-1) ?? 0) + 1;
   const builder = new RecoveredStateBuilder(snapshot);
   const { summary, aboveSnapshot } = builder;
@@ -102,7 +102,7 @@ export async function readLog(
   const last = chain.at(-1);
   if (last === undefined) {
     if (snapshot !== null || bootstrapped || mark > 1)
-      throw corrupt(folder, 0, "there is no log, but the member has data");
+      throw corrupt(directory, 0, "there is no log, but the member has data");
     for (const segment of unopened) checkUnopenedSegment(await readSegment(scan, segment), 0);
     const empty = {
       segments: [],
@@ -121,9 +121,9 @@ export async function readLog(
   checkSize(last);
   checkMark(last, tail, mark);
   if (!bootstrapped && (snapshot !== null || recordAfter(tail) > 1))
-    throw corrupt(folder, 0, "there are records, but the bootstrap record is missing");
+    throw corrupt(directory, 0, "there are records, but the bootstrap record is missing");
   const state = builder.finish();
-  checkChosen(folder, summary, state);
+  checkChosen(directory, summary, state);
   checkOldest(chain, snapshot);
   const kept = tail.offset === 0 ? segments.slice(0, -1) : segments;
   return {
@@ -176,7 +176,7 @@ async function readChain(scan: LogScan, numbers: readonly number[], snapshotSlot
 }
 
 function readSegment(scan: LogScan, segment: number): Promise<SegmentBytes> {
-  const file = join(scan.folder, segmentName(segment));
+  const file = join(scan.directory, segmentName(segment));
   return withSegment(scan, segment, "read", async (handle) => {
     const size = await handle.size();
     if (size > scan.memory.length) scan.memory = new Uint8Array(size);
@@ -253,10 +253,10 @@ function checkOldest(chain: readonly OpenedSegment[], snapshot: SnapshotHandle |
  * when it holds the entry. So a gap means that a segment at the start of the log is missing and the snapshot does not
  * cover it.
  */
-function checkChosen(folder: string, { chosenThrough }: LogSummary, held: RecoveredState): void {
+function checkChosen(directory: string, { chosenThrough }: LogSummary, held: RecoveredState): void {
   if (chosenThrough <= held.chosenThrough) return;
   throw corrupt(
-    folder,
+    directory,
     0,
     `slot ${held.chosenThrough + 1} is missing from the log and the snapshot, but all slots up to ${chosenThrough} are chosen`,
   );

@@ -1,8 +1,8 @@
 import type { MemberId } from "../../../paxos/ids.ts";
 import { isDamage } from "../errors.ts";
-import { segmentNumbers } from "../folder/folder-layout.ts";
+import { segmentNumbers } from "../directory/directory-layout.ts";
 import { readBatch } from "../log/batch-codec.ts";
-import { contentsOf, type LogFolder, withSegment } from "../log/read-run.ts";
+import { contentsOf, type LogDirectory, withSegment } from "../log/read-run.ts";
 import { SECTOR_BYTES } from "../log/sector.ts";
 import type { FileHandle } from "../interface.ts";
 import { LogSummary } from "../log/log-summary.ts";
@@ -22,11 +22,11 @@ export interface SalvagedLog {
 }
 
 /** Finds every batch that still matches its checksum. Votes may be missing, so no member may vote with the result. */
-export async function salvageLog(log: LogFolder): Promise<SalvagedLog> {
+export async function salvageLog(log: LogDirectory): Promise<SalvagedLog> {
   const summary = new LogSummary();
   const entries: SegmentEntry[] = [];
   let [heldSlot, snapshotSlot, firstSequence] = [0, 0, Infinity];
-  for (const segment of segmentNumbers(await log.fileSystem.list(log.folder).catch(orElse([]))).toReversed()) {
+  for (const segment of segmentNumbers(await log.fileSystem.list(log.directory).catch(orElse([]))).toReversed()) {
     const bytes = await withSegment(log, segment, "read", readWhole).catch(orElse(new Uint8Array(0)));
     const index = new SegmentIndex(segment);
     // A batch that was written again replaces its earlier attempt, which may have had other records.
@@ -42,7 +42,7 @@ export async function salvageLog(log: LogFolder): Promise<SalvagedLog> {
     }
     entries.unshift({ segment, sizeBytes: bytes.length, index });
   }
-  return { segments: new SegmentList(log.fileSystem, log.folder, entries), summary, heldSlot, snapshotSlot };
+  return { segments: new SegmentList(log.fileSystem, log.directory, entries), summary, heldSlot, snapshotSlot };
 }
 
 function* validBatches(bytes: Uint8Array, memberId: MemberId, segment: number) {

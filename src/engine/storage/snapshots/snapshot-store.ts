@@ -1,19 +1,19 @@
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { reread } from "../errors.ts";
-import { join, SNAPSHOT_FOLDER, snapshotName, snapshotSlots } from "../folder/folder-layout.ts";
+import { join, SNAPSHOT_DIRECTORY, snapshotName, snapshotSlots } from "../directory/directory-layout.ts";
 import type { FileSystem, SnapshotReader } from "../interface.ts";
 import { replaceFile } from "../disk/replace-file.ts";
 import { SnapshotFile, writeSnapshotFile } from "./snapshot-file.ts";
 
-/** The snapshots of a data folder: the newest one, and older ones until `removeOlder` deletes them. */
+/** The snapshots of a data directory: the newest one, and older ones until `removeOlder` deletes them. */
 export class SnapshotStore {
   readonly #fileSystem: FileSystem;
-  readonly #folder: string;
+  readonly #directory: string;
   #newest: SnapshotFile | null;
 
-  private constructor(fileSystem: FileSystem, folder: string, newest: SnapshotFile | null) {
+  private constructor(fileSystem: FileSystem, directory: string, newest: SnapshotFile | null) {
     this.#fileSystem = fileSystem;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#newest = newest;
   }
 
@@ -21,12 +21,12 @@ export class SnapshotStore {
    * Opens the newest snapshot and verifies it. Throws `SYNOD_ERR_CORRUPT` when it is damaged. An older snapshot cannot
    * replace it, because the log may have been truncated up to the newest one.
    */
-  static async open(fileSystem: FileSystem, dataFolder: string): Promise<SnapshotStore> {
-    const folder = join(dataFolder, SNAPSHOT_FOLDER);
-    const slot = snapshotSlots(await fileSystem.list(folder)).at(-1);
-    if (slot === undefined) return new SnapshotStore(fileSystem, folder, null);
-    const newest = await reread(() => SnapshotFile.open(fileSystem, join(folder, snapshotName(slot)), slot));
-    return new SnapshotStore(fileSystem, folder, newest);
+  static async open(fileSystem: FileSystem, dataDir: string): Promise<SnapshotStore> {
+    const directory = join(dataDir, SNAPSHOT_DIRECTORY);
+    const slot = snapshotSlots(await fileSystem.list(directory)).at(-1);
+    if (slot === undefined) return new SnapshotStore(fileSystem, directory, null);
+    const newest = await reread(() => SnapshotFile.open(fileSystem, join(directory, snapshotName(slot)), slot));
+    return new SnapshotStore(fileSystem, directory, newest);
   }
 
   get newest(): SnapshotHandle | null {
@@ -40,7 +40,7 @@ export class SnapshotStore {
 
   /** Writes a snapshot, syncs it and reads it back before it becomes the newest. Does not delete older ones. */
   async write(handle: SnapshotHandle, state: AsyncIterable<Uint8Array>): Promise<void> {
-    const path = join(this.#folder, snapshotName(handle.slot));
+    const path = join(this.#directory, snapshotName(handle.slot));
     let verified: SnapshotFile | null = null;
     try {
       await replaceFile(
@@ -63,11 +63,11 @@ export class SnapshotStore {
 
   /** Deletes all snapshots except the newest, which must be durable. */
   async removeOlder(): Promise<void> {
-    const older = snapshotSlots(await this.#fileSystem.list(this.#folder)).filter(
+    const older = snapshotSlots(await this.#fileSystem.list(this.#directory)).filter(
       (slot) => slot < (this.#newest?.handle.slot ?? 0),
     );
-    for (const slot of older) await this.#fileSystem.remove(join(this.#folder, snapshotName(slot)));
-    if (older.length > 0) await this.#fileSystem.syncFolder(this.#folder);
+    for (const slot of older) await this.#fileSystem.remove(join(this.#directory, snapshotName(slot)));
+    if (older.length > 0) await this.#fileSystem.syncDirectory(this.#directory);
   }
 
   /** A reader of the newest snapshot. It keeps working after a newer snapshot has replaced this one. */

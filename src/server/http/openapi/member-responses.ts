@@ -24,7 +24,7 @@ import {
   orNull,
   matching,
 } from "../../../base/input/checks.ts";
-import { readOrigin, readMemberId } from "../../../engine/storage/folder/origin.ts";
+import { readOrigin, readMemberId } from "../../../engine/storage/directory/origin.ts";
 
 // Responses are described with the same checks as requests, so the compiler compares them with their types.
 
@@ -120,7 +120,7 @@ export const status = shape<Status>(
     ),
     restoring: about("Internal.", text),
     waiting: about("Why it is not a voter yet, or why its restore is not complete.", text),
-    mismatch: about("How its list of peers differs from the cluster in its folder.", text),
+    mismatch: about("How its list of peers differs from the cluster in its directory.", text),
     etcd: about("The URL of its etcd port.", text),
     version: text,
     stateVersion: integer,

@@ -4,10 +4,10 @@ import type { Cluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Site } from "./site.ts";
 
-/** What can happen to the folder of a member that is down. */
+/** What can happen to the directory of a member that is down. */
 const MISHAPS = {
-  none: "keeps its folder",
-  rollback: "gets an older copy of its folder",
+  none: "keeps its directory",
+  rollback: "gets an older copy of its directory",
   shortLog: "loses the end of its log",
   damage: "gets a damaged file",
 };
@@ -24,10 +24,10 @@ export async function absence(site: Site, cluster: Cluster, mishap: Mishap): Pro
   const { victim, laggards, witnesses } = drawRoles(site);
   const { configurationSlot } = victim.member.membersView();
   const copied = random.pick(["long ago", "before", "after", "after"]);
-  if (copied === "before" || victim.copy === null) victim.copyFolder();
+  if (copied === "before" || victim.copy === null) victim.copyDirectory();
   await site.passSomeTime();
   const laggardsReturn = await sendAway(site, laggards);
-  if (copied === "after") victim.copyFolder();
+  if (copied === "after") victim.copyDirectory();
   await work(site, cluster);
   await strike(site, cluster, victim, mishap);
   const downMs = site.world.nowMs;
@@ -79,8 +79,8 @@ async function strike(site: Site, cluster: Cluster, victim: Host, mishap: Mishap
 
 /** Unless its saved progress proves the rollback, a witness cannot tell a lost write from an ordinary overruled vote. */
 async function knownChosen(witnesses: readonly Host[]): Promise<number> {
-  const folders = await Promise.all(witnesses.map((host) => host.readFolder()));
-  return Math.max(...folders.map((folder) => folder?.knownChosen ?? 0));
+  const directories = await Promise.all(witnesses.map((host) => host.readDirectory()));
+  return Math.max(...directories.map((directory) => directory?.knownChosen ?? 0));
 }
 
 /** Removes a member that is away, if the cluster agrees. It returns later anyway. */

@@ -1,12 +1,12 @@
-import { recoverFolder } from "../../../backup/restore/recover.ts";
+import { recoverDirectory } from "../../../backup/restore/recover.ts";
 import { restoreBackup } from "../../../backup/restore/restore-backup.ts";
 import { takeBackup } from "../../../server/service/take-backup.ts";
 import type { StoreState } from "../../../store/store-state.ts";
 import { BackupReader, type ReadBackup } from "../../../backup/files/backup-reader.ts";
-import { loadBootstrap } from "../../../engine/storage/folder/bootstrap-file.ts";
-import { loadNote } from "../../../engine/storage/folder/restore-note.ts";
+import { loadBootstrap } from "../../../engine/storage/directory/bootstrap-file.ts";
+import { loadNote } from "../../../engine/storage/directory/restore-note.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
-import { FOLDER } from "../computer.ts";
+import { DIRECTORY } from "../computer.ts";
 import { SimulatedDisk } from "../simulated-disk.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import { turmoil } from "./episodes.ts";
@@ -14,7 +14,7 @@ import { Holders } from "./holders.ts";
 import type { Host } from "./host.ts";
 import type { Site } from "./site.ts";
 
-/** A command on a folder takes no simulated time. */
+/** A command on a directory takes no simulated time. */
 const NO_TIMERS = { nowMs: () => 0, schedule: () => () => {} };
 /** Revisions follow the clock, and a person needs this long between two beginnings. */
 const COMMAND_MS = 1_000;
@@ -65,12 +65,12 @@ export class Beginnings {
     const old = site.world.random.pickIfAny(site.current?.hosts ?? []);
     if (old === undefined) return null;
     await old.end();
-    const contents = await old.readFolder();
+    const contents = await old.readDirectory();
     if (contents === null) return null;
     if (contents.fence !== null) site.count("outcome salvage");
     const files = old.computer.disk.clone();
-    const host = site.loseDisk(old, "gives its folder to a recovery");
-    await recoverFolder({ ...this.#options(host, files), confirm: async () => true });
+    const host = site.loseDisk(old, "gives its directory to a recovery");
+    await recoverDirectory({ ...this.#options(host, files), confirm: async () => true });
     return this.#adopt(host, files, contents.state);
   }
 
@@ -93,7 +93,7 @@ export class Beginnings {
     const site = this.#site;
     return {
       fileSystem: files.fileSystem(),
-      folder: FOLDER,
+      directory: DIRECTORY,
       name,
       address,
       ...(flags.onlyFounds !== true && site.world.random.chance(0.5) && { peers: flags.peers }),
@@ -106,10 +106,10 @@ export class Beginnings {
   /** The new cluster owes its clients the writes and the leases of `state`. */
   async #adopt(host: Host, files: SimulatedDisk, state: StoreState): Promise<Host> {
     const site = this.#site;
-    const bootstrap = (await loadBootstrap(files.fileSystem(), FOLDER)) as BootstrapRecord;
+    const bootstrap = (await loadBootstrap(files.fileSystem(), DIRECTORY)) as BootstrapRecord;
     const writes = new Set([...site.clusters.values()].flatMap((cluster) => cluster.writes));
     host.computer.disk.mount(files);
-    host.note = await loadNote(files.fileSystem(), FOLDER, { bootstrap });
+    host.note = await loadNote(files.fileSystem(), DIRECTORY, { bootstrap });
     host.onDisk = bootstrap;
     site.written(host, bootstrap);
     const cluster = site.current as Cluster;

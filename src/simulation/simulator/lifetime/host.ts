@@ -5,18 +5,18 @@ import type { Report } from "../../../engine/founding/founding.ts";
 import { MemberStart } from "../../../engine/founding/member-start.ts";
 import type { JoinerParts, PeerCalls } from "../../../engine/founding/joiner.ts";
 import type { Peer } from "../../../engine/founding/peer-list.ts";
-import { type FolderContents, readFolder } from "../../../engine/member/disk/read-folder.ts";
+import { type DirectoryContents, readDirectory } from "../../../engine/member/disk/read-directory.ts";
 import { DEFAULT_LIMITS } from "../../../engine/transport/limits.ts";
 import { type Command, encodeCommand } from "../../../store/commands.ts";
 import type { StoreMember } from "../../../store/member/store-member.ts";
 import type { Result } from "../../../store/results.ts";
 import { STORE, type StoreState } from "../../../store/store-state.ts";
-import { type Fence, type FenceKind, saveFence } from "../../../engine/storage/folder/fence-file.ts";
-import type { RestoreNote } from "../../../engine/storage/folder/restore-note.ts";
+import { type Fence, type FenceKind, saveFence } from "../../../engine/storage/directory/fence-file.ts";
+import type { RestoreNote } from "../../../engine/storage/directory/restore-note.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { memberIdOf } from "../../scenario/names.ts";
 import { Violation } from "../../scenario/violation.ts";
-import { FOLDER, type ComputerOwner } from "../computer.ts";
+import { DIRECTORY, type ComputerOwner } from "../computer.ts";
 import type { SimulatedDisk } from "../simulated-disk.ts";
 import { ClusterReplaced, FalseAlarm, NoProgress } from "../violations.ts";
 import type { Network } from "../network.ts";
@@ -48,7 +48,7 @@ export interface Surroundings {
 
 const STOP_MS = 10_000;
 
-/** One member id, its folder and its process. It gives the real `MemberStart` a simulated world. */
+/** One member id, its directory and its process. It gives the real `MemberStart` a simulated world. */
 export class Host implements ComputerOwner {
   readonly computer: StoreComputer;
   flags: Flags;
@@ -57,9 +57,9 @@ export class Host implements ComputerOwner {
   /** The members that a restored cluster has yet to gather. */
   note: RestoreNote | null = null;
   fence: Fence | null = null;
-  /** An earlier state of the folder, for a rollback. */
+  /** An earlier state of the directory, for a rollback. */
   copy: { readonly files: SimulatedDisk; readonly atMs: number; readonly configurationSlot: number } | null = null;
-  /** Whether the folder says that its member has stopped as a second cluster. */
+  /** Whether the directory says that its member has stopped as a second cluster. */
   #wasStopped = false;
   /** The fences that the faults of this disk justify. */
   readonly excuses = new Set<FenceKind>();
@@ -228,7 +228,7 @@ export class Host implements ComputerOwner {
       site.world.fail(
         new FalseAlarm(`nothing justifies that ${this.label} is fenced as ${fence.kind}: ${fence.reason}`),
       );
-    void saveFence(this.computer.disk.fileSystem(), FOLDER, fence).then(() => this.computer.kill());
+    void saveFence(this.computer.disk.fileSystem(), DIRECTORY, fence).then(() => this.computer.kill());
   }
 
   kill(how = "is killed"): void {
@@ -282,7 +282,7 @@ export class Host implements ComputerOwner {
     this.visit((member) => member.read((error) => error ?? check(member.state)));
   }
 
-  copyFolder(): void {
+  copyDirectory(): void {
     const { member, disk } = this.computer;
     if (member === null) return;
     this.copy = {
@@ -292,9 +292,9 @@ export class Host implements ComputerOwner {
     };
   }
 
-  /** Reads the folder as an export would. Null if it cannot be read. */
-  readFolder(): Promise<FolderContents<StoreState> | null> {
-    const read = readFolder(this.computer.disk.clone().fileSystem(), FOLDER, STORE);
+  /** Reads the directory as an export would. Null if it cannot be read. */
+  readDirectory(): Promise<DirectoryContents<StoreState> | null> {
+    const read = readDirectory(this.computer.disk.clone().fileSystem(), DIRECTORY, STORE);
     return read.catch((error: unknown) => (error instanceof SynodError ? null : Promise.reject(error)));
   }
 

@@ -57,22 +57,22 @@ function closeEpisode(site: Site, cluster: Cluster): true {
   return true;
 }
 
-/** Every member must have every acknowledged write. Or else there is an alarm, and a folder that has the write. */
+/** Every member must have every acknowledged write. Or else there is an alarm, and a directory that has the write. */
 async function checkWrites(site: Site, cluster: Cluster): Promise<void> {
   const due = [...cluster.writes];
   await site.pass(ROUND_MS);
   const serving = cluster.hosts.filter(({ computer }) => computer.member?.problem === null);
   const lost = due.filter((write) => serving.some(({ member }) => !holds(member.state, write)));
   if (lost.length === 0) return;
-  const folders = await Promise.all(cluster.hosts.map((host) => host.readFolder()));
+  const directories = await Promise.all(cluster.hosts.map((host) => host.readDirectory()));
   for (const write of lost) {
     if (cluster.mayLack(write) && write.slot > (cluster.forgotten?.provenThrough ?? Infinity)) continue;
     if (!cluster.mayLack(write) || !serving.every(({ alarmed }) => alarmed))
       throw new WriteVanished(
         `"${write.key}", acknowledged at ${Math.round(write.acknowledgedMs)} ms, is gone without an alarm`,
       );
-    if (!folders.some((folder) => folder !== null && holds(folder.state, write)))
-      throw new LastCopyDeleted(`no folder has "${write.key}"`);
+    if (!directories.some((directory) => directory !== null && holds(directory.state, write)))
+      throw new LastCopyDeleted(`no directory has "${write.key}"`);
   }
   site.tell(`${cluster.name} lacks ${lost.length} acknowledged writes`);
   cluster.writes = cluster.writes.filter((write) => !lost.includes(write));
@@ -86,16 +86,16 @@ function clearAlarm(site: Site, { leader }: Cluster): void {
 
 async function repair(site: Site, host: Host): Promise<void> {
   const leader = site.current?.leader;
-  // Without a leader, a fenced folder may be the best that a recovery can get.
+  // Without a leader, a fenced directory may be the best that a recovery can get.
   if (leader !== undefined && (await allowsReset(host, leader))) return site.loseDisk(host, "is reset").start();
   if (new RegExp(`Restart it|restart ${host.name}\\.`).test(host.status().waiting ?? "")) host.kill();
   host.start();
-  if (host.copy === null) host.copyFolder();
+  if (host.copy === null) host.copyDirectory();
   if (leader === undefined || site.hosts.some(({ note }) => note !== null && note.peers.length > 1)) return;
   site.attempt(admit(site, leader, host));
 }
 
-/** Like the controller, the keeper vouches for the quorum. It deletes every folder that a member then gives up. */
+/** Like the controller, the keeper vouches for the quorum. It deletes every directory that a member then gives up. */
 function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader: Host): Promise<boolean> {
   const { configuration, configurationSlot, done } = leader.member.membersView();
   const list = { configuration: configurationSlot, pending: done !== true, members: allMembers(configuration) };

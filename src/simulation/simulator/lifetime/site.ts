@@ -116,7 +116,7 @@ export class Site implements Surroundings {
     return this.pass(random.pick([50, 2_000, 5_000, 15_000]) * random.next());
   }
 
-  /** Gives a name a new, empty folder. An earlier process of that name keeps its links, but gets no more calls. */
+  /** Gives a name a new, empty directory. An earlier process of that name keeps its links, but gets no more calls. */
   install(flags: Flags): Host {
     const host = new Host(this.spares.shift() as StoreComputer, flags, this);
     this.#hosts.set(flags.name, host);

@@ -98,8 +98,8 @@ it.each<[string, Partial<Survivor>[], string, string?]>([
   ["the longest log", [{}, { intactSlot: 11, knownChosen: 7 }], "demo-1"],
   ["a later leader's log over a deposed leader's", [{ intactSlot: 99 }, { round: 2 }], "demo-1"],
   ["no log with a hole in what was chosen", [{ round: 2, intactSlot: 3 }, {}], "demo-1"],
-  ["a fenced or damaged folder that has more", [{}, { intactSlot: 11, risks: ["fenced"] }], "demo-1"],
-  ["the sound one of equal folders", [{ risks: ["damaged"] }, {}], "demo-1"],
+  ["a fenced or damaged directory that has more", [{}, { intactSlot: 11, risks: ["fenced"] }], "demo-1"],
+  ["the sound one of equal directories", [{ risks: ["damaged"] }, {}], "demo-1"],
   ["no volume of another cluster", [{ cluster: "x", intactSlot: 99 }, {}], "demo-1"],
   ["no old volume over one of an abandoned plan", [{}, { cluster: "x", revision: 99 }], "--from"],
   ["no abandoned restore over an old volume", [{}, { cluster: NEW_CLUSTER, revision: 99 }], "--from"],
@@ -109,7 +109,7 @@ it.each<[string, Partial<Survivor>[], string, string?]>([
   ["the side that the person names", [{ intactSlot: 99 }, { forked: true }], "demo-1", "demo-1"],
   ["no empty volume", [{}], "no usable data", "demo-1"],
   ["nothing without data", [], "synod backup restore --kubernetes demo"],
-])("chooses %s", (_name, folders, expected, from = undefined) => {
+])("chooses %s", (_name, directories, expected, from = undefined) => {
   const usual = {
     cluster: CLUSTER,
     revision: 1,
@@ -120,7 +120,7 @@ it.each<[string, Partial<Survivor>[], string, string?]>([
     forked: false,
     risks: [],
   };
-  const all = folders.map((folder, ordinal) => ({ ...usual, ordinal, member: `demo-${ordinal}`, ...folder }));
+  const all = directories.map((directory, ordinal) => ({ ...usual, ordinal, member: `demo-${ordinal}`, ...directory }));
   const survey = surveyOf([], { cluster: withRecovery(resource(), { command: "backup restore" }) });
   expect(outcome(() => bestSurvivor(survey, all, from).member)).toContain(expected);
 });

@@ -13,7 +13,7 @@ import type { Result } from "../../../../src/engine/state-machine.ts";
 import { StoreState } from "../../../../src/store/store-state.ts";
 import type { BootstrapRecord } from "../../../../src/engine/storage/interface.ts";
 import { bytesOfSnapshot, put, restore, transaction, TIME_BALLOT } from "../../../store/helpers.ts";
-import { foundedAt } from "../../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../../src/engine/storage/directory/origin.ts";
 
 /** More runs than any test here needs, even if each stops after one entry. */
 const MAX_STRETCHES = 100;

@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { replay } from "../../../../src/engine/member/apply/replay.ts";
-import { readFolder } from "../../../../src/engine/member/disk/read-folder.ts";
+import { readDirectory } from "../../../../src/engine/member/disk/read-directory.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import type { LogRecord } from "../../../../src/paxos/records.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
-import { ballot, Boot, FOLDER } from "../../storage/fixtures.ts";
+import { ballot, Boot, DIRECTORY } from "../../storage/fixtures.ts";
 
 const CLOCK = { nowMs: () => 0, defer: setImmediate };
 
@@ -59,7 +59,7 @@ it.each([0, 1, 2, 3, 4])(
     const { disk } = await writeLog();
     let reads = 0;
     disk.fail = ({ kind, path }) => kind === "read" && path.endsWith("05.log") && ++reads === nth;
-    const { state, knownChosen, missing } = await readFolder(disk.fileSystem(), FOLDER, STORE);
+    const { state, knownChosen, missing } = await readDirectory(disk.fileSystem(), DIRECTORY, STORE);
     expect(reads).toBeGreaterThan(nth);
     expect([state.revision, knownChosen, missing]).toEqual([101, 97, []]);
   },

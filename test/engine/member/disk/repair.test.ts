@@ -15,7 +15,7 @@ describe("the scrubber", () => {
     const { disk, lone, pass } = await storedMember();
     await DAMAGES[kind](disk, FILES[file](disk));
     await pass(15);
-    expect([lone.folderEvents, lone.fences, lone.warnings]).toEqual([["damaged", "repaired", "scrubbed"], [], []]);
+    expect([lone.directoryEvents, lone.fences, lone.warnings]).toEqual([["damaged", "repaired", "scrubbed"], [], []]);
     expect(await remembered(disk)).toEqual(EVERYTHING);
   });
 
@@ -23,7 +23,7 @@ describe("the scrubber", () => {
     const { disk, lone, pass } = await storedMember();
     disk.trace.length = 0;
     await pass(30);
-    expect(lone.folderEvents).toEqual(["scrubbed", "scrubbed", "scrubbed"]);
+    expect(lone.directoryEvents).toEqual(["scrubbed", "scrubbed", "scrubbed"]);
     expect(disk.count(({ kind }) => kind === "write")).toBe(0);
   });
 });
@@ -39,7 +39,7 @@ describe("a peer's request", () => {
       await lone.receive(SNAPSHOT_REQUEST);
       await pass(1);
       await lone.receive(SNAPSHOT_REQUEST);
-      expect([lone.folderEvents, lone.fences]).toEqual([["damaged", "repaired"], []]);
+      expect([lone.directoryEvents, lone.fences]).toEqual([["damaged", "repaired"], []]);
       expect(lone.sent.filter(({ type }) => type === "snapshotChunk")).toMatchObject([{ handle: { slot: 2 } }]);
       expect(await remembered(disk)).toEqual(EVERYTHING);
     },
@@ -53,7 +53,7 @@ describe("a peer's request", () => {
     await catchUp(3);
     await pass(1);
     await catchUp(3);
-    expect([lone.folderEvents, lone.fences]).toEqual([["damaged", "repaired"], []]);
+    expect([lone.directoryEvents, lone.fences]).toEqual([["damaged", "repaired"], []]);
     expect(lone.sent.at(-1)).toMatchObject({ message: { type: "needsSnapshot" } });
   });
 });
@@ -63,7 +63,7 @@ describe("a repair", () => {
     const stored = await storedMember();
     await DAMAGES[kind](stored.disk, FILES[file](stored.disk));
     await stored.pass(4);
-    expect(stored.lone.folderEvents).toEqual(["damaged"]);
+    expect(stored.lone.directoryEvents).toEqual(["damaged"]);
     return stored;
   }
 
@@ -95,7 +95,7 @@ describe("a repair", () => {
         const { disk, lone, pass } = await foundDamage(file, kind);
         void disk.crashAfter(calls);
         await pass(1);
-        repaired = lone.folderEvents.includes("repaired");
+        repaired = lone.directoryEvents.includes("repaired");
         // The calls of a dead process never return.
         void lone.member.stop();
         const found = await remembered(disk).catch((error: SynodError) => error.code);
@@ -114,7 +114,7 @@ describe("a repair", () => {
     await accept(12, 7);
     sync.release();
     await pass(1);
-    expect(lone.folderEvents).toEqual(["damaged", "repaired"]);
+    expect(lone.directoryEvents).toEqual(["damaged", "repaired"]);
     expect((await remembered(disk)).votes).toEqual(["8@3", "9@3", "10@3", "11@3", "12@3"]);
   });
 
@@ -164,7 +164,7 @@ describe("a repair", () => {
     expect([lone.warnings.length, lone.fences, storage.stats().segments]).toEqual([8, [], segments]);
     disk.fail = () => false;
     await pass(60);
-    expect([lone.folderEvents[1], await remembered(disk)]).toEqual(["repaired", EVERYTHING]);
+    expect([lone.directoryEvents[1], await remembered(disk)]).toEqual(["repaired", EVERYTHING]);
   });
 
   it("fences the member after five failures, if a quorum serves without it", async () => {
@@ -176,7 +176,7 @@ describe("a repair", () => {
     expect(lone.asksForRestart).toBe(false);
   });
 
-  it("that keeps failing leaves an unreadable folder to the next start", async () => {
+  it("that keeps failing leaves an unreadable directory to the next start", async () => {
     const { lone } = await failing("unreadable");
     expect([lone.fences, lone.asksForRestart]).toMatchObject([[{ kind: "disk" }], true]);
   });
@@ -203,7 +203,7 @@ describe("a repair", () => {
     const { storage, lone, pass } = await foundDamage("oldest segment", "zeroed");
     storage.keepLog(slot(2));
     await pass(11);
-    expect(lone.folderEvents).toEqual(["damaged", "repaired", "scrubbed"]);
+    expect(lone.directoryEvents).toEqual(["damaged", "repaired", "scrubbed"]);
   });
 
   it("becomes rare on a disk that damages every snapshot", async () => {
@@ -213,6 +213,6 @@ describe("a repair", () => {
       await lone.receive(SNAPSHOT_REQUEST);
       await pass(1);
     }
-    expect(lone.folderEvents.filter((event) => event === "repaired")).toHaveLength(10);
+    expect(lone.directoryEvents.filter((event) => event === "repaired")).toHaveLength(10);
   });
 });

@@ -1,11 +1,11 @@
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
-import { readFolder } from "../../../../src/engine/member/disk/read-folder.ts";
+import { readDirectory } from "../../../../src/engine/member/disk/read-directory.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 import type { Storage } from "../../../../src/engine/storage/interface.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
-import { Boot, FOLDER } from "../../storage/fixtures.ts";
+import { Boot, DIRECTORY } from "../../storage/fixtures.ts";
 import { LEADER, LoneMember, SELF } from "../lone-member.ts";
 
 export const SNAPSHOT_REQUEST = {
@@ -66,7 +66,7 @@ export async function remembered(disk: SimulatedDisk) {
   const votes = recovered.entries
     .filter((entry) => entry.slot > 7)
     .map((entry) => `${entry.slot}@${entry.ballot.round}`);
-  const { state } = await readFolder(disk.fileSystem(), FOLDER, STORE);
+  const { state } = await readDirectory(disk.fileSystem(), DIRECTORY, STORE);
   return { id: identity.id, promised: recovered.promised, votes, keys: state.counts.keys };
 }
 

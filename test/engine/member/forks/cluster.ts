@@ -20,13 +20,13 @@ import { drainPromises } from "../../../../src/simulation/simulator/drain-promis
 import { type Endpoint, Network } from "../../../../src/simulation/simulator/network.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 import { World } from "../../../../src/simulation/simulator/world.ts";
-import { foundedAt } from "../../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../../src/engine/storage/directory/origin.ts";
 import { openStorage } from "../../../../src/engine/storage/open.ts";
 import { STORE, type StoreState } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
 import { LOSSLESS } from "../computers.ts";
 
-/** A real member on a simulated disk. Unlike a `Computer`, it keeps running on a folder that went back in time. */
+/** A real member on a simulated disk. Unlike a `Computer`, it keeps running on a directory that went back in time. */
 export class Host implements Endpoint {
   /** The machine that the next start runs. */
   machine: StateMachine<ReplicatedState> = STORE;
@@ -65,7 +65,7 @@ export class Host implements Endpoint {
     const clock = this.#clock();
     const storage = await openStorage({
       fileSystem: this.disk.fileSystem(),
-      folder: "data",
+      directory: "data",
       machine: this.machine,
       memberName: String(this.number),
       listener: {

@@ -22,7 +22,7 @@ async function founded(size = 3) {
   return { cluster, a, b, c, d, e };
 }
 
-/** A and B acknowledge writes while C is down. B's folder then goes back in time. Only A still runs. */
+/** A and B acknowledge writes while C is down. B's directory then goes back in time. Only A still runs. */
 async function rolledBack({ leader = "a" as "a" | "b", writes = 11, restMs = 600 } = {}) {
   const all = await founded();
   const { cluster, b, c } = all;

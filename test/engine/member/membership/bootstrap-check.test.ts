@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { checkNamed } from "../../../../src/engine/member/membership/bootstrap-check.ts";
 import { memberId, slot } from "../../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
-import { foundedAt } from "../../../../src/engine/storage/folder/origin.ts";
+import { foundedAt } from "../../../../src/engine/storage/directory/origin.ts";
 
 const BOOTSTRAP = {
   cluster: "c".repeat(32),

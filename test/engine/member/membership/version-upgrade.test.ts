@@ -14,11 +14,11 @@ const A = memberIdOf(1);
 const B = memberIdOf(2);
 const C = memberIdOf(3);
 
-/** The leader of three members, whose state and folder have version 1. */
+/** The leader of three members, whose state and directory have version 1. */
 class Leader {
   leads = true;
   stateVersion = 1;
-  folderVersion = 1;
+  directoryVersion = 1;
   /** The newest version that each peer understands; absent without a link. */
   readonly understood = new Map<MemberId, number>([
     [B, 2],
@@ -41,10 +41,10 @@ class Leader {
     parts: {
       observer: { warning: (_, error) => this.warnings.push(error) },
       storage: {
-        stateVersion: this.folderVersion,
+        stateVersion: this.directoryVersion,
         allowVersion: async (version) => {
           if (this.diskError !== null) throw this.diskError;
-          this.folderVersion = version;
+          this.directoryVersion = version;
         },
       },
     },
@@ -60,7 +60,7 @@ class Leader {
     })),
   );
 
-  /** One step, and the writes to the folder that it starts. */
+  /** One step, and the writes to the directory that it starts. */
   async advance(): Promise<void> {
     this.upgrade.advance();
     await new Promise((resolve) => setImmediate(resolve));
@@ -73,7 +73,7 @@ describe("the leader", () => {
   it("raises the state after every member has locked out older releases", async () => {
     const leader = new Leader();
     await leader.advance();
-    expect([leader.folderVersion, leader.proposed]).toEqual([2, []]);
+    expect([leader.directoryVersion, leader.proposed]).toEqual([2, []]);
     expect(leader.sent).toContainEqual(admit(B));
     leader.upgrade.answered(B, 2);
     expect(leader.proposed).toEqual([]);
@@ -89,10 +89,10 @@ describe("the leader", () => {
     const leader = new Leader();
     prepare(leader);
     await leader.advance();
-    expect([leader.sent, leader.folderVersion, leader.proposed]).toEqual([[], 1, []]);
+    expect([leader.sent, leader.directoryVersion, leader.proposed]).toEqual([[], 1, []]);
   });
 
-  it("asks a member again when it comes back, perhaps with another folder", async () => {
+  it("asks a member again when it comes back, perhaps with another directory", async () => {
     const leader = new Leader();
     await leader.advance();
     leader.upgrade.answered(B, 2);
@@ -116,7 +116,7 @@ describe("the leader", () => {
 
   it("asks a member that joins after the raise, but does not raise again", async () => {
     const leader = new Leader();
-    leader.stateVersion = leader.folderVersion = 2;
+    leader.stateVersion = leader.directoryVersion = 2;
     for (const peer of [B, C]) leader.upgrade.answered(peer, 2);
     const D = memberIdOf(4);
     leader.peers.push(D);
@@ -125,7 +125,7 @@ describe("the leader", () => {
     expect([leader.sent, leader.proposed]).toEqual([[admit(D)], []]);
   });
 
-  it("does not raise the state while its own folder cannot be written", async () => {
+  it("does not raise the state while its own directory cannot be written", async () => {
     const leader = new Leader();
     leader.diskError = new Error("no space");
     await leader.advance();
@@ -154,13 +154,13 @@ describe("a member that is asked to lock out older releases", () => {
     member.upgrade.asked(A, 2);
     expect(member.sent).toEqual([]);
     await new Promise((resolve) => setImmediate(resolve));
-    expect([member.folderVersion, member.sent]).toEqual([2, [[A, { type: "versionAllowed", version: 2 }]]]);
+    expect([member.directoryVersion, member.sent]).toEqual([2, [[A, { type: "versionAllowed", version: 2 }]]]);
   });
 
   it("does nothing for a version that it does not know", async () => {
     const member = new Leader();
     member.upgrade.asked(A, 3);
     await new Promise((resolve) => setImmediate(resolve));
-    expect([member.folderVersion, member.sent]).toEqual([1, []]);
+    expect([member.directoryVersion, member.sent]).toEqual([1, []]);
   });
 });

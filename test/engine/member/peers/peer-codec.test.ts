@@ -3,7 +3,7 @@ import { codecUpTo } from "../../../../src/engine/member/peers/peer-codec.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
 import { addNextVersion } from "../../../support/next-release/next-version.ts";
 
-it("a member acts like an earlier release while it holds the state version, unless its folder is newer", ({
+it("a member acts like an earlier release while it holds the state version, unless its directory is newer", ({
   onTestFinished,
 }) => {
   onTestFinished(addNextVersion());

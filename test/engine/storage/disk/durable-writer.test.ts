@@ -9,17 +9,17 @@ import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.
 import type { FileHandle } from "../../../../src/engine/storage/interface.ts";
 
 const files = new NodeFileSystem();
-let folder = "";
+let directory = "";
 let writer: DurableWriter;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "synod-durable-"));
+  directory = await mkdtemp(join(tmpdir(), "synod-durable-"));
   writer = files.durableWriter();
 });
 
 afterEach(async () => {
   await writer.close();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 function write(file: FileHandle, bytes: Uint8Array, position: number): Promise<void> {
@@ -29,7 +29,10 @@ function write(file: FileHandle, bytes: Uint8Array, position: number): Promise<v
 }
 
 it("writes to several files at the given positions", async () => {
-  const [one, two] = [await files.open(join(folder, "one"), "create"), await files.open(join(folder, "two"), "create")];
+  const [one, two] = [
+    await files.open(join(directory, "one"), "create"),
+    await files.open(join(directory, "two"), "create"),
+  ];
   await write(one, Uint8Array.of(1, 2, 3), 2);
   await write(two, Uint8Array.of(4), 0);
   await write(one, Uint8Array.of(9), 3);
@@ -39,7 +42,7 @@ it("writes to several files at the given positions", async () => {
 });
 
 it.each([DiskThread.MAX_BYTES, DiskThread.MAX_BYTES + 1])("writes %i bytes", async (length) => {
-  const file = await files.open(join(folder, "large"), "create");
+  const file = await files.open(join(directory, "large"), "create");
   const bytes = Uint8Array.from({ length }, (_, index) => index % 251);
   await write(file, bytes, 512);
   expect(Buffer.compare(await file.read(512, length + 1), bytes)).toBe(0);
@@ -64,7 +67,7 @@ it.runIf(process.platform === "linux").each([
 });
 
 it("writes beyond 4 GiB", async () => {
-  const file = await files.open(join(folder, "sparse"), "create");
+  const file = await files.open(join(directory, "sparse"), "create");
   const far = 5 * 2 ** 30;
   await write(file, Uint8Array.of(7), far);
   expect([...(await file.read(far, 2))]).toEqual([7]);
@@ -74,7 +77,7 @@ it("writes beyond 4 GiB", async () => {
 it.runIf(existsSync("/dev/full"))(
   "reports a full disk with its error code, and can write again afterwards",
   async () => {
-    const [full, file] = [await files.open("/dev/full", "write"), await files.open(join(folder, "one"), "create")];
+    const [full, file] = [await files.open("/dev/full", "write"), await files.open(join(directory, "one"), "create")];
     await expect(write(full, Uint8Array.of(1), 0)).rejects.toMatchObject({ code: "ENOSPC" });
     await write(file, Uint8Array.of(1), 0);
     expect(await file.size()).toBe(1);
@@ -85,7 +88,7 @@ it.runIf(existsSync("/dev/full"))(
 it("reports failed writes, also after it was closed", async () => {
   const [readOnly, file] = [
     await files.open(import.meta.filename, "read"),
-    await files.open(join(folder, "one"), "create"),
+    await files.open(join(directory, "one"), "create"),
   ];
   await expect(write(readOnly, Uint8Array.of(1), 0)).rejects.toMatchObject({ code: "EBADF" });
   await writer.close();

@@ -6,18 +6,18 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
 import { VolatileFileSystem } from "../../../../tools/harness/process/volatile-file-system.ts";
 
-let folder = "";
+let directory = "";
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "synod-files-"));
+  directory = await mkdtemp(join(tmpdir(), "synod-files-"));
 });
 
-afterEach(() => rm(folder, { recursive: true, force: true }));
+afterEach(() => rm(directory, { recursive: true, force: true }));
 
 it.runIf(process.platform === "linux")(
   "a reread bypasses the page cache, which would hide damage",
   async ({ skip }) => {
-    const path = join(folder, "one");
+    const path = join(directory, "one");
     await writeFile(path, "one");
     await (await open(path, constants.O_DIRECT).catch(() => skip("This file system has no direct reads."))).close();
     const file = await new NodeFileSystem().open(path, "reread");
@@ -33,7 +33,7 @@ describe.each([
   ["volatile", () => new VolatileFileSystem()],
 ])("the %s file system", (_kind, make) => {
   it("rereads any part of a file, also after it was shortened", async () => {
-    const [files, path] = [make(), join(folder, "one")];
+    const [files, path] = [make(), join(directory, "one")];
     const bytes = Uint8Array.from({ length: 10_000 }, (_, at) => at % 251);
     const file = await files.open(path, "create");
     await file.write(bytes, 0);
@@ -50,8 +50,8 @@ describe.each([
 
   it("writes, reads, renames, lists and removes", async () => {
     const files = make();
-    const nested = join(folder, "a/b");
-    await files.makeFolder(nested);
+    const nested = join(directory, "a/b");
+    await files.makeDirectory(nested);
     const file = await files.open(join(nested, "one"), "create");
     await file.write(Uint8Array.of(1, 2, 3), 2);
     expect(await file.size()).toBe(5);
@@ -60,7 +60,7 @@ describe.each([
     await file.write(Uint8Array.of(9), 3);
     await file.close();
     await files.rename(join(nested, "one"), join(nested, "two"));
-    await files.syncFolder(nested);
+    await files.syncDirectory(nested);
     expect(await files.list(nested)).toEqual(["two"]);
     expect([...((await files.readFile(join(nested, "two"))) ?? [])]).toEqual([0, 0, 1, 9, 3]);
     await files.remove(join(nested, "two"));
@@ -70,18 +70,18 @@ describe.each([
 
   it("refuses to create a file that exists, and to open one that does not", async () => {
     const files = make();
-    await (await files.open(join(folder, "one"), "create")).close();
-    await expect(files.open(join(folder, "one"), "create")).rejects.toMatchObject({ code: "EEXIST" });
-    await expect(files.open(join(folder, "two"), "write")).rejects.toMatchObject({ code: "ENOENT" });
+    await (await files.open(join(directory, "one"), "create")).close();
+    await expect(files.open(join(directory, "one"), "create")).rejects.toMatchObject({ code: "EEXIST" });
+    await expect(files.open(join(directory, "two"), "write")).rejects.toMatchObject({ code: "ENOENT" });
   });
 
   it("gives a lock to one holder at a time", async () => {
     const files = make();
-    const release = await files.lock(join(folder, "lock"));
-    await expect(make().lock(join(folder, "lock"))).rejects.toMatchObject({ code: "SYNOD_ERR_FOLDER_LOCKED" });
+    const release = await files.lock(join(directory, "lock"));
+    await expect(make().lock(join(directory, "lock"))).rejects.toMatchObject({ code: "SYNOD_ERR_DIRECTORY_LOCKED" });
     await release();
     await (
-      await files.lock(join(folder, "lock"))
+      await files.lock(join(directory, "lock"))
     )();
   });
 });
@@ -96,24 +96,24 @@ describe("the real file system", () => {
   });
 
   it("does not take a read that fails for the end of the file", async () => {
-    const unreadable = await new NodeFileSystem().open(folder, "read");
+    const unreadable = await new NodeFileSystem().open(directory, "read");
     await expect(unreadable.read(0, 1)).rejects.toMatchObject({ code: "EISDIR" });
     await unreadable.close();
   });
 
   it("does not take a file that it cannot read for a missing one", async () => {
-    await expect(new NodeFileSystem().readFile(folder)).rejects.toMatchObject({ code: "EISDIR" });
+    await expect(new NodeFileSystem().readFile(directory)).rejects.toMatchObject({ code: "EISDIR" });
   });
 });
 
 it("the volatile file system writes only synced data to the real disk", async () => {
   const [files, disk] = [new VolatileFileSystem(), new NodeFileSystem()];
-  const path = join(folder, "one");
+  const path = join(directory, "one");
   const file = await files.open(path, "create");
   await file.write(Uint8Array.of(1), 0);
   await file.datasync();
   expect(await disk.readFile(path)).toBeNull();
-  await files.syncFolder(folder);
+  await files.syncDirectory(directory);
   await file.write(Uint8Array.of(2), 0);
   expect([...((await disk.readFile(path)) ?? [])]).toEqual([1]);
   await file.datasync();

@@ -9,7 +9,7 @@ import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.
 type Write = (fd: number, bytes: Uint8Array, from: number, length: number, at: number, done: () => void) => void;
 
 it("continues a write of which the kernel took only a part", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "synod-files-"));
+  const directory = await mkdtemp(join(tmpdir(), "synod-files-"));
   // No real file system does this on demand.
   const write = fs.write as Write;
   const spy = vi
@@ -21,11 +21,11 @@ it("continues a write of which the kernel took only a part", async () => {
   onTestFinished(async () => {
     spy.mockRestore();
     syncBuiltinESMExports();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
-  const file = await new NodeFileSystem().open(join(folder, "one"), "create");
+  const file = await new NodeFileSystem().open(join(directory, "one"), "create");
   await file.write(Uint8Array.of(1, 2, 3, 4, 5), 4);
   await file.close();
   expect(spy).toHaveBeenCalledTimes(2);
-  expect([...(await readFile(join(folder, "one")))]).toEqual([0, 0, 0, 0, 1, 2, 3, 4, 5]);
+  expect([...(await readFile(join(directory, "one")))]).toEqual([0, 0, 0, 0, 1, 2, 3, 4, 5]);
 });

@@ -5,22 +5,22 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { callbackify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { BackupFolder } from "../../../../src/backup/files/backup-folder.ts";
+import { BackupDirectory } from "../../../../src/backup/files/backup-directory.ts";
 import { writeParts } from "../../../../src/backup/files/local-files.ts";
 import { fileSystem as clientFiles, type Keys, saveKeys } from "../../../../src/backup/revert/key-file.ts";
 import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
-import { PinnedFolder } from "../../../../src/engine/storage/disk/pinned-folder.ts";
+import { PinnedDirectory } from "../../../../src/engine/storage/disk/pinned-directory.ts";
 import { replaceFile } from "../../../../src/engine/storage/disk/replace-file.ts";
 import type { FileSystem } from "../../../../src/engine/storage/interface.ts";
 
-let folder = "";
+let directory = "";
 /** The contents of each inode when its last sync began. A power cut may leave no more than that. */
 const durable = new Map<number, unknown>();
 let syncsUntilFailure = Infinity;
 
 const everything = (): string[] => [
-  folder,
-  ...fs.readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)),
+  directory,
+  ...fs.readdirSync(directory, { recursive: true, encoding: "utf8" }).map((name) => join(directory, name)),
 ];
 const contents = (path: string): unknown =>
   fs.statSync(path).isFile() ? fs.statSync(path).size : fs.readdirSync(path);
@@ -34,10 +34,10 @@ async function sync(fd: number): Promise<void> {
 }
 
 beforeEach(async () => {
-  folder = fs.mkdtempSync(join(tmpdir(), "synod-syncs-"));
+  directory = fs.mkdtempSync(join(tmpdir(), "synod-syncs-"));
   durable.clear();
   syncsUntilFailure = Infinity;
-  const handle = await open(folder);
+  const handle = await open(directory);
   await handle.close();
   for (const name of ["sync", "datasync"] as const)
     vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, name).mockImplementation(function (this: FileHandle) {
@@ -50,25 +50,25 @@ beforeEach(async () => {
 afterEach(() => {
   vi.restoreAllMocks();
   syncBuiltinESMExports();
-  fs.rmSync(folder, { recursive: true });
+  fs.rmSync(directory, { recursive: true });
 });
 
 async function save(files: FileSystem, path: string, bytes: Uint8Array): Promise<void> {
-  await files.makeFolder(path);
+  await files.makeDirectory(path);
   await replaceFile(files, join(path, "file"), (file) => file.write(bytes, 0));
 }
 
-/** The ways to a real disk, except the thread of the log. Each stores the bytes in a folder that does not exist yet. */
+/** The ways to a real disk, except the thread of the log. Each stores the bytes in a directory that does not exist yet. */
 const WRITERS: Record<string, (path: string, bytes: Uint8Array) => Promise<void>> = {
   "a file of a command": (path, bytes) => save(new NodeFileSystem(), path, bytes),
   "a file of a member": async (path, bytes) => {
-    const pinned = new PinnedFolder(new NodeFileSystem(), folder);
+    const pinned = new PinnedDirectory(new NodeFileSystem(), directory);
     onTestFinished(() => pinned.close());
     await pinned.pin();
     await save(pinned, path, bytes);
   },
   "a backup": async (path, bytes) => {
-    const backups = new BackupFolder(path);
+    const backups = new BackupDirectory(path);
     const staged = await backups.stage();
     await writeParts(staged, [bytes, Uint8Array.of(1)]);
     await backups.add("file", staged);
@@ -78,11 +78,11 @@ const WRITERS: Record<string, (path: string, bytes: Uint8Array) => Promise<void>
       yield { key: Uint8Array.of(97), value: value.fill(97) };
       return { revision: 1 };
     }
-    await clientFiles.makeFolder(path);
+    await clientFiles.makeDirectory(path);
     await saveKeys(join(path, "file"), keys());
   },
   "a piece of an archive": async (path, bytes) => {
-    const backups = new BackupFolder(path);
+    const backups = new BackupDirectory(path);
     await backups.stage();
     await backups.put("log/file", bytes);
   },
@@ -90,7 +90,7 @@ const WRITERS: Record<string, (path: string, bytes: Uint8Array) => Promise<void>
 
 describe.each(Object.entries(WRITERS))("%s", (_, write) => {
   it.each([1, 2 ** 16 + 1, 2 ** 20, 2 ** 22 + 1])("with %i bytes is durable, and so is its path", async (length) => {
-    await write(join(folder, "a/b"), new Uint8Array(length));
+    await write(join(directory, "a/b"), new Uint8Array(length));
     expect(everything().at(-1)).toMatch(/file$/);
     for (const path of everything()) {
       const synced = durable.get(fs.statSync(path).ino);
@@ -103,7 +103,7 @@ describe.each(Object.entries(WRITERS))("%s", (_, write) => {
   it("fails if any of its syncs fails", async () => {
     for (let earlier = 0, failed = true; failed; earlier++) {
       syncsUntilFailure = earlier;
-      const [{ status }] = await Promise.allSettled([write(join(folder, `${earlier}/b`), new Uint8Array(2 ** 20))]);
+      const [{ status }] = await Promise.allSettled([write(join(directory, `${earlier}/b`), new Uint8Array(2 ** 20))]);
       failed = syncsUntilFailure < 0;
       expect(status, `after ${earlier} syncs`).toBe(failed ? "rejected" : "fulfilled");
     }

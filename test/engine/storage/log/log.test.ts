@@ -235,7 +235,7 @@ it("leaves no old segments behind after many restarts", async () => {
   expect(disk.paths().filter((path) => path.endsWith(".log")).length).toBeLessThanOrEqual(3);
 });
 
-it("counts the records of a folder across restarts", async () => {
+it("counts the records of a directory across restarts", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   await boot.keep(promised(1), promised(2));

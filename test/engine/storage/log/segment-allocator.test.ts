@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
 import { SegmentAllocator } from "../../../../src/engine/storage/log/segment-allocator.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
-import { FOLDER } from "../fixtures.ts";
+import { DIRECTORY } from "../fixtures.ts";
 
 const MIB = 1024 * 1024;
 
 /** `syncedMib` gets the size of the file at each of its syncs. */
 async function start(syncMs: number, onSync = (): void => {}) {
   const fileSystem = new SimulatedDisk().fileSystem();
-  await fileSystem.makeFolder(FOLDER);
+  await fileSystem.makeDirectory(DIRECTORY);
   const syncedMib: number[] = [];
   const open = fileSystem.open.bind(fileSystem);
   fileSystem.open = async (...args) => {
@@ -20,7 +20,7 @@ async function start(syncMs: number, onSync = (): void => {}) {
     return file;
   };
   const timers = { nowMs: () => syncedMib.length * syncMs, schedule: () => () => {} };
-  const options = { fileSystem, folder: FOLDER, segmentBytes: 6 * MIB, timers, onDiskFull: () => {} };
+  const options = { fileSystem, directory: DIRECTORY, segmentBytes: 6 * MIB, timers, onDiskFull: () => {} };
   return { allocator: new SegmentAllocator(options), syncedMib, fileSystem };
 }
 
@@ -38,5 +38,5 @@ it("a stop on a slow disk waits for one sync, and leaves no partial segment", as
   const { allocator, syncedMib, fileSystem } = await start(1_000, () => closed.resolve(allocator.close()));
   allocator.prepare(1);
   await closed.promise;
-  expect([syncedMib, await fileSystem.list(FOLDER)]).toEqual([[1], []]);
+  expect([syncedMib, await fileSystem.list(DIRECTORY)]).toEqual([[1], []]);
 });

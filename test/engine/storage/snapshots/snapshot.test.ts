@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { accepted, chosen, entriesOf, FOLDER, Boot, snapshotHandle, stream } from "../fixtures.ts";
+import { accepted, chosen, entriesOf, DIRECTORY, Boot, snapshotHandle, stream } from "../fixtures.ts";
 import { SeededRandom } from "../../../../src/simulation/scenario/seeded-random.ts";
 import { type Operation, SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 
-const SNAPSHOTS = `${FOLDER}/snapshots`;
+const SNAPSHOTS = `${DIRECTORY}/snapshots`;
 
 function snapshotsOn(disk: SimulatedDisk): string[] {
   return disk
@@ -120,19 +120,19 @@ it("keeps the old snapshot when writing a new one fails half-way", async () => {
   expect(snapshotsOn(disk)).toEqual(["5.snap"]);
 });
 
-it("deletes older snapshots and segments only after the new one is synced, verified, renamed and its folder synced", async () => {
+it("deletes older snapshots and segments only after the new one is synced, verified, renamed and its directory synced", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
   await boot.storage.writeSnapshot(snapshotHandle(1), stream(new Uint8Array(5)));
   for (let at = 2; at <= 6; at++) await boot.keep(accepted(at, 1, new Uint8Array(7000)));
   disk.trace.length = 0;
   await boot.storage.writeSnapshot(snapshotHandle(5), stream(new Uint8Array(5)));
-  const steps = disk.trace.map(({ kind, path }) => `${kind} ${path.slice(FOLDER.length + 1)}`);
+  const steps = disk.trace.map(({ kind, path }) => `${kind} ${path.slice(DIRECTORY.length + 1)}`);
   const order = [
     "datasync snapshots/5.snap.tmp",
     "read snapshots/5.snap.tmp",
     "rename snapshots/5.snap.tmp",
-    "syncFolder snapshots",
+    "syncDirectory snapshots",
     "remove snapshots/1.snap",
     "remove log/0000000001.log",
   ].map((step) => steps.indexOf(step));

@@ -42,7 +42,7 @@ it("each route for users has a curl example that works", async () => {
   const page = PAGE.replaceAll(/127\.0\.0\.1:(740\d)/g, (_address, port: string) => new URL(urls[port] ?? "").host);
   const requests: string[] = [];
   for (const [, block = ""] of page.matchAll(/^```sh\n(.*?)^```/gms))
-    requests.push(...(await requestsOf(block, members.folder)));
+    requests.push(...(await requestsOf(block, members.directory)));
 
   expect(requests.filter((request) => !request.endsWith(" 200"))).toEqual(["GET /v1/key-proof 401"]);
   const routes = Object.entries(document.paths).flatMap(([path, methods]) =>

@@ -23,7 +23,7 @@ it.runIf(findTool("schemathesis"))(
     await members.bootstrap();
     await expect.poll(async () => (await fetch(`${url}/readyz`)).status).toBe(200);
     const document = await (await fetch(`${url}/v1/openapi.json`)).json();
-    await writeFile(join(members.folder, "openapi.json"), JSON.stringify(document, closeObjects));
+    await writeFile(join(members.directory, "openapi.json"), JSON.stringify(document, closeObjects));
 
     const config = `--config-file=${join(import.meta.dirname, "schemathesis.toml")}`;
     const flags = [`--url=${url}`, "--checks=all", `--seed=${seed}`, `--max-examples=${examples}`];
@@ -33,7 +33,10 @@ it.runIf(findTool("schemathesis"))(
       PYTHONPATH: import.meta.dirname,
       PYTHONDONTWRITEBYTECODE: "1",
     };
-    const report = await run("schemathesis", [config, "run", "openapi.json", ...flags], { cwd: members.folder, env });
+    const report = await run("schemathesis", [config, "run", "openapi.json", ...flags], {
+      cwd: members.directory,
+      env,
+    });
     console.log(report);
 
     expect(report).toMatch(/Selected: (\d+)\/\1\s+Tested: \1\b/);

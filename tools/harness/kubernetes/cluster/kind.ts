@@ -26,7 +26,7 @@ export const kindCluster: TestCluster = {
     "pod addresses": "kind has no route between this machine and its pods",
     "open network": "kind enforces NetworkPolicies itself",
     "minikube's volumes": "kind has only one storage class",
-    "sized volumes": "kind's volumes are folders without a size",
+    "sized volumes": "kind's volumes are directories without a size",
   },
   async up() {
     const clusters = await run("kind", ["get", "clusters"]);
@@ -34,8 +34,8 @@ export const kindCluster: TestCluster = {
     else await create();
     return KUBECONFIG;
   },
-  async buildImage(image, folder) {
-    await run("docker", ["build", "--tag", image, folder], SLOW);
+  async buildImage(image, directory) {
+    await run("docker", ["build", "--tag", image, directory], SLOW);
     await kind(["load", "docker-image", image]);
   },
   loadArchive: async (file) => void (await kind(["load", "image-archive", file])),

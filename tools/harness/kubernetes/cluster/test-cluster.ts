@@ -18,8 +18,8 @@ export interface TestCluster {
   readonly lacks: Readonly<Partial<Record<Ability, string>>>;
   /** Starts three nodes in three zones, unless the cluster runs. Resolves with the path of its kubeconfig. */
   up(): Promise<string>;
-  /** Builds the Dockerfile of a folder, and loads the image into every node. Calls must not overlap. */
-  buildImage(image: string, folder: string): Promise<void>;
+  /** Builds the Dockerfile of a directory, and loads the image into every node. Calls must not overlap. */
+  buildImage(image: string, directory: string): Promise<void>;
   /** Loads an OCI or Docker archive into every node. The images keep the names that they have in it. */
   loadArchive(file: string): Promise<void>;
   /** Runs a command as root on a node, among the pods' processes, packets and files. Resolves with its output. */

@@ -15,7 +15,7 @@ export function toolCluster(tool: string): TestCluster {
       if (kubeconfig === undefined) throw new Error(`"${tool} env" prints no KUBECONFIG.`);
       return kubeconfig;
     },
-    buildImage: (image, folder) => call("build", image, folder),
+    buildImage: (image, directory) => call("build", image, directory),
     loadArchive: (file) => call("load", file),
     onNode: (_node, program, ...args) => run(program, args),
     stop: (component) => call("stop", nameOf(component)),

@@ -4,7 +4,7 @@ import { build, type Rolldown } from "vite";
 import { IMAGE } from "../images.ts";
 import { CONTROL_PORT, type LoadSettings } from "./settings.ts";
 
-/** Inside the package's folder, the program can import `synod`. */
+/** Inside the package's directory, the program can import `synod`. */
 const MOUNT = "/opt/synod/e2e";
 
 /** The program as a ConfigMap, because the published image contains no test code. */

@@ -1,0 +1,116 @@
+import { randomUUID } from "node:crypto";
+import { createReadStream, existsSync } from "node:fs";
+import { readdir, rename, rm, rmdir, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import type { BackupStore, Listing } from "./backup-store.ts";
+import { reading, writeParts, writing } from "./local-files.ts";
+
+/** Matches a backup that is not complete or not checked yet. */
+const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
+/** A member aborts a backup after ten minutes, so a file that has not changed for this long is abandoned. */
+const LEFTOVER_AFTER_MS = 60 * 60_000;
+const MAX_LOOKS = 10;
+const READ_BYTES = 1024 * 1024;
+
+/** Backups in a directory on a disk. */
+export class BackupDirectory implements BackupStore {
+  readonly #directory: string;
+
+  constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  locate(name: string): string {
+    return join(this.#directory, name);
+  }
+
+  /** A file may be gone before its size is known. A merge has then added another one, so this looks again. */
+  list(directory = ""): Promise<Listing> {
+    return reading(this.locate(directory), async () => {
+      const listing = new Map<string, number>();
+      for (let looks = 0, again = true; again && looks < MAX_LOOKS; looks++) {
+        again = false;
+        const names = readdir(this.locate(directory));
+        for (const name of (await (directory === "" ? names : orGone(names))) ?? []) {
+          if (STAGED.test(name) || name === "lost+found" || listing.has(directory + name)) continue;
+          const file = await orGone(stat(this.locate(directory + name)));
+          if (file === null) again = true;
+          else listing.set(directory + name + (file.isDirectory() ? "/" : ""), file.size);
+        }
+      }
+      return listing;
+    });
+  }
+
+  read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
+    const path = this.locate(name);
+    return reading(path, async () => {
+      // Most segments are tiny, and each read allocates a whole buffer.
+      const highWaterMark = Math.min((await stat(path)).size || READ_BYTES, READ_BYTES);
+      // Opening the file can fail before `consume` reads from it. Its first read then throws.
+      return consume(createReadStream(path, { highWaterMark }).on("error", () => {}));
+    });
+  }
+
+  /**
+   * Creates the directory and deletes leftovers from interrupted backups. The staged file is in the same directory, so
+   * `add` only has to rename it.
+   */
+  stage(): Promise<string> {
+    return writing(this.#directory, async () => {
+      await new NodeFileSystem().makeDirectory(this.#directory);
+      for (const name of await readdir(this.#directory)) {
+        if (!STAGED.test(name)) continue;
+        // Another backup may finish and rename its file meanwhile.
+        const file = await stat(this.locate(name)).catch(() => null);
+        if (file !== null && Date.now() - file.mtimeMs > LEFTOVER_AFTER_MS) await this.remove(name);
+      }
+      return this.#unusedPath();
+    });
+  }
+
+  async add(name: string, staged: string): Promise<void> {
+    const path = this.locate(name);
+    if (existsSync(path)) throw nameTaken(path);
+    await this.#publish(staged, path);
+  }
+
+  async put(name: string, bytes: Uint8Array): Promise<void> {
+    const staged = this.#unusedPath();
+    try {
+      await writeParts(staged, [bytes]);
+      await this.#publish(staged, this.locate(name));
+    } catch (error) {
+      await rm(staged, { force: true }).catch(() => {});
+      throw error;
+    }
+  }
+
+  #unusedPath(): string {
+    return this.locate(`synod-${randomUUID()}.backup.tmp`);
+  }
+
+  #publish(staged: string, path: string): Promise<void> {
+    return writing(path, async () => {
+      if (!existsSync(dirname(path))) await new NodeFileSystem().makeDirectory(dirname(path));
+      await rename(staged, path);
+      await new NodeFileSystem().syncDirectory(dirname(path));
+    });
+  }
+
+  async remove(name: string): Promise<void> {
+    await writing(this.#directory, () => rm(this.locate(name), { force: true }));
+    if (name.includes("/")) await rmdir(dirname(this.locate(name))).catch(() => {});
+  }
+}
+
+function orGone<T>(call: Promise<T>): Promise<T | null> {
+  return call.catch((error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? null : Promise.reject(error)));
+}
+
+/** No backup is ever overwritten: it could be the only good one. */
+export function nameTaken(location: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", `${location} exists. Nothing was changed. Choose a new name.`);
+}

@@ -1,0 +1,77 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { isDamage } from "../../engine/storage/errors.ts";
+import {
+  BOOTSTRAP_FILE,
+  FENCE_FILES,
+  isMemberFile,
+  join,
+  LOCK_FILE,
+  LOG_DIRECTORY,
+  NO_ETCD_FILE,
+  RECOVERED_DIRECTORY,
+  SNAPSHOT_DIRECTORY,
+  SWAP_FILE,
+  USURPER_FILE,
+} from "../../engine/storage/directory/directory-layout.ts";
+import { isResetPending } from "../../engine/storage/directory/directory-swap.ts";
+import { readIdentity } from "../../engine/storage/directory/identity-file.ts";
+import { readProgress } from "../../engine/storage/directory/progress-file.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import { readLog } from "../../engine/storage/recovery/recover-log.ts";
+
+/** The remains of an interrupted restore, and the directory that every new file system starts with. */
+const IGNORED: readonly string[] = [RECOVERED_DIRECTORY, "lost+found"];
+
+/**
+ * Throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the directory has data, or files of somebody else. A member that was
+ * reset, or has only waited for a cluster, leaves files without data.
+ */
+export async function requireEmptyDirectory(fileSystem: FileSystem, directory: string): Promise<void> {
+  const paths = await listFiles(fileSystem, directory);
+  try {
+    if (paths.every(isMemberFile) && !(await hasData(fileSystem, directory, paths))) return;
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+  }
+  throw new SynodError(
+    "SYNOD_ERR_ALREADY_BOOTSTRAPPED",
+    `There are files in ${directory}. Nothing was changed. If this command has filled that directory before, start its member. Otherwise choose an empty directory.`,
+  );
+}
+
+/** The same check ahead of a restore. It also throws `SYNOD_ERR_DIRECTORY_LOCKED` while a member waits in the directory. */
+export async function requireFreeDirectory(fileSystem: FileSystem, directory: string): Promise<void> {
+  await requireEmptyDirectory(fileSystem, directory);
+  if ((await fileSystem.list(directory)).includes(LOCK_FILE)) await locked(fileSystem, directory, async () => {});
+}
+
+async function listFiles(fileSystem: FileSystem, directory: string): Promise<string[]> {
+  const paths: string[] = [];
+  for (const name of await fileSystem.list(directory)) {
+    const path = join(directory, name);
+    // etcd keeps its data in a subdirectory of this name.
+    if (name === NO_ETCD_FILE && (await fileSystem.readFile(path).catch(() => null)) !== null) continue;
+    if (name === LOG_DIRECTORY || name === SNAPSHOT_DIRECTORY)
+      for (const file of await fileSystem.list(path)) paths.push(join(name, file));
+    else if (!IGNORED.includes(name)) paths.push(name);
+  }
+  return paths;
+}
+
+async function hasData(fileSystem: FileSystem, directory: string, paths: readonly string[]): Promise<boolean> {
+  const has = (name: string): boolean => paths.some((path) => path.split("/")[0] === name);
+  if (has(SWAP_FILE)) return !(await isResetPending(fileSystem, directory));
+  if ([BOOTSTRAP_FILE, ...Object.values(FENCE_FILES), USURPER_FILE, SNAPSHOT_DIRECTORY].some(has)) return true;
+  if (!has(LOG_DIRECTORY)) return false;
+  // The bootstrap record may be lost, so the other files must agree.
+  const owner = await readIdentity(fileSystem, directory);
+  if (owner === null || typeof (await readProgress(fileSystem, directory))?.cluster === "string") return true;
+  const log = { fileSystem, directory: join(directory, LOG_DIRECTORY), memberId: owner.identity.id };
+  return (await readLog(log, { snapshot: null, bootstrapped: false, mark: 0 })).nextRecord > 1;
+}
+
+/** Throws `SYNOD_ERR_DIRECTORY_LOCKED` while another process has the directory. */
+export async function locked<T>(fileSystem: FileSystem, directory: string, work: () => Promise<T>): Promise<T> {
+  const unlock = await fileSystem.lock(join(directory, LOCK_FILE));
+  return work().finally(unlock);
+}

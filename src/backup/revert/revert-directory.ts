@@ -1,0 +1,54 @@
+import { createHash, randomUUID } from "node:crypto";
+import { readdir, rm, rmdir } from "node:fs/promises";
+import { join } from "node:path";
+import { writing } from "../files/local-files.ts";
+import { fileSystem, moveFile } from "./key-file.ts";
+
+/** The files of one revert. The same command finds them again after an interruption. */
+export class RevertDirectory implements AsyncDisposable {
+  /** It stays until the revert is complete, because the revert's own writes can push its source out of the history. */
+  readonly past: string;
+  /** The keys that the revert would replace. */
+  readonly preview: string;
+  readonly #path: string;
+
+  /** `request` holds everything that decides which keys the past has. */
+  static async open(parent: string, request: readonly unknown[]): Promise<RevertDirectory> {
+    const directory = new RevertDirectory(
+      join(parent, createHash("sha256").update(JSON.stringify(request)).digest("hex").slice(0, 12)),
+    );
+    await writing(`to ${parent} (see --directory)`, async () => {
+      await fileSystem.makeDirectory(directory.#path);
+      for (const path of await directory.#files(/\.tmp$/)) await rm(path, { force: true });
+    });
+    return directory;
+  }
+
+  private constructor(path: string) {
+    this.#path = path;
+    this.past = join(path, "past.jsonl");
+    this.preview = join(path, `preview-${randomUUID()}.tmp`);
+  }
+
+  /** The files with the replaced values of each run, newest first. */
+  async replaced(): Promise<string[]> {
+    return (await this.#files(/^replaced-\d+\.jsonl$/)).sort((a, b) => b.localeCompare(a, "en", { numeric: true }));
+  }
+
+  /** Keeps the preview for good. Two runs with the same `revision` have no write between them. */
+  async keepPreview(revision: number): Promise<string> {
+    const path = join(this.#path, `replaced-${revision}.jsonl`);
+    await moveFile(this.preview, path);
+    return path;
+  }
+
+  async #files(pattern: RegExp): Promise<string[]> {
+    return (await readdir(this.#path)).filter((name) => pattern.test(name)).map((name) => join(this.#path, name));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await rm(this.preview, { force: true });
+    // This fails unless the directory is empty.
+    await rmdir(this.#path).catch(() => {});
+  }
+}

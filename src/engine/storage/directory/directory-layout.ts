@@ -1,0 +1,77 @@
+/** File names in a data directory. The storage ignores all other files, and never deletes them. */
+export const IDENTITY_FILE = "identity.json";
+export const BOOTSTRAP_FILE = "bootstrap.json";
+/** A fence that keeps the directory has a name of its own, so that damage to the file cannot release the directory. */
+export const FENCE_FILES = { forked: "forked.json", corrupt: "fenced.json" } as const;
+/** The member has stopped as a second cluster. The file fences nothing, but makes the next start ask again. */
+export const USURPER_FILE = "usurper.json";
+export const SOCKETS_FILE = "sockets.json";
+export const PROGRESS_FILE = "progress.json";
+export const RESTORE_FILE = "restoring.json";
+export const LOCK_FILE = "lock";
+/** etcd needs a subdirectory of this name, so this file keeps it out. */
+export const NO_ETCD_FILE = "member";
+export const LOG_DIRECTORY = "log";
+/** In the log directory: a blank segment that is used when the disk is full. */
+export const RESERVE_FILE = "reserve";
+/** New contents for the data directory, and the file that commits the swap; see directory-swap.ts. */
+export const RECOVERED_DIRECTORY = "recovered";
+export const SWAP_FILE = "pending-swap.json";
+export const SNAPSHOT_DIRECTORY = "snapshots";
+export const TEMPORARY_SUFFIX = ".tmp";
+
+const SEGMENT_PATTERN = /^\d{10}\.log$/;
+const SNAPSHOT_PATTERN = /^(0|[1-9]\d{0,15})\.snap$/;
+/** The directory with a member's old data after a recovery. */
+export const BACKUP_PATTERN = /^replaced-[0-9a-f]{8}$/;
+const MEMBER_FILE =
+  /^(lock(-journal)?|(identity|bootstrap|fenced|forked|usurper|sockets|progress|restoring|pending-swap)\.json(\.tmp)?|log\/(\d{10}\.log|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
+
+/**
+ * Whether `path`, relative to the data directory, is one of the files that a member writes. Only such files may ever be
+ * deleted: people also point synod at directories with files of their own.
+ */
+export function isMemberFile(path: string): boolean {
+  return MEMBER_FILE.test(withoutCopy(path));
+}
+
+/** Whether `path`, relative to the data directory, is one of the subdirectories that a member creates. */
+export function isMemberDirectory(path: string): boolean {
+  return ["", LOG_DIRECTORY, SNAPSHOT_DIRECTORY].includes(withoutCopy(path));
+}
+
+/** After a recovery the data directory has a second set of files, in a subdirectory. */
+function withoutCopy(path: string): string {
+  const [first = "", ...rest] = path.split("/");
+  return first === RECOVERED_DIRECTORY || BACKUP_PATTERN.test(first) ? rest.join("/") : path;
+}
+
+export function join(directory: string, name: string): string {
+  return `${directory}/${name}`;
+}
+
+/** `segment` counts from 1. */
+export function segmentName(segment: number): string {
+  return `${String(segment).padStart(10, "0")}.log`;
+}
+
+/** The segment numbers among `names`, ascending. */
+export function segmentNumbers(names: readonly string[]): number[] {
+  return numbersIn(names, SEGMENT_PATTERN);
+}
+
+export function snapshotName(slot: number): string {
+  return `${slot}.snap`;
+}
+
+/** The slots of the snapshots among `names`, ascending. */
+export function snapshotSlots(names: readonly string[]): number[] {
+  return numbersIn(names, SNAPSHOT_PATTERN);
+}
+
+function numbersIn(names: readonly string[], pattern: RegExp): number[] {
+  return names
+    .filter((name) => pattern.test(name))
+    .map((name) => Number.parseInt(name, 10))
+    .sort((a, b) => a - b);
+}

@@ -1,0 +1,85 @@
+import type { FileSystem, Identity, Progress } from "../interface.ts";
+import { join, PROGRESS_FILE } from "./directory-layout.ts";
+import { readSealed, writeSealed } from "./sealed-document.ts";
+import { integer, orNull, shape, text } from "../../../base/input/checks.ts";
+import { readMemberId } from "./origin.ts";
+
+/** The synced end of a member's log. The names also stand in for damaged documents during a salvage. */
+export interface SyncedMark extends Identity {
+  readonly cluster: string | null;
+  /** The batch with this sequence number was synced. Later batches may have been synced too. */
+  readonly batch: number;
+}
+
+export interface SavedProgress extends SyncedMark {
+  readonly peers: unknown;
+  readonly confirmed: unknown;
+}
+
+const readMark = shape<SyncedMark>({ name: text, id: readMemberId, cluster: orNull(text), batch: integer });
+
+/** Null if the file is missing, damaged or unreadable. It holds only lower bounds, so a member can do without it. */
+export function readProgress(fileSystem: FileSystem, directory: string): Promise<SavedProgress | null> {
+  return readSealed(fileSystem, join(directory, PROGRESS_FILE))
+    .then((saved) => saved && { ...readMark(saved, ""), peers: saved["peers"] ?? null, confirmed: saved["confirmed"] })
+    .catch(() => null);
+}
+
+/** Writes the progress file. No write of the log ever waits for it. */
+export class ProgressFile implements Progress {
+  peers: unknown;
+  confirmed: unknown;
+  readonly #fileSystem: FileSystem;
+  readonly #path: string;
+  readonly #mark: () => SyncedMark;
+  /** The document that this process last wrote, as JSON. */
+  #saved: string | null = null;
+  #writing: Promise<void> = Promise.resolve();
+  /** A write is queued behind the running one. Further calls share it. */
+  #queued = false;
+  #closed = false;
+
+  constructor(fileSystem: FileSystem, directory: string, saved: SavedProgress | null, mark: () => SyncedMark) {
+    this.#fileSystem = fileSystem;
+    this.#path = join(directory, PROGRESS_FILE);
+    this.peers = saved?.peers ?? null;
+    this.confirmed = saved?.confirmed;
+    this.#mark = mark;
+  }
+
+  get isSaved(): boolean {
+    return this.#saved !== null;
+  }
+
+  save(): Promise<void> {
+    if (this.#queued || this.#closed) return this.#writing;
+    this.#queued = true;
+    this.#writing = this.#writing.then(() => this.#write());
+    return this.#writing;
+  }
+
+  /** Saves even if nothing has changed. */
+  rewrite(): Promise<void> {
+    this.#saved = null;
+    return this.save();
+  }
+
+  close(): Promise<void> {
+    const saved = this.rewrite();
+    this.#closed = true;
+    return saved;
+  }
+
+  async #write(): Promise<void> {
+    this.#queued = false;
+    const document = { ...this.#mark(), peers: this.peers, confirmed: this.confirmed };
+    const json = JSON.stringify(document);
+    if (json === this.#saved) return;
+    try {
+      await writeSealed(this.#fileSystem, this.#path, document);
+      this.#saved = json;
+    } catch {
+      // The disk is full or fails, which the log reports. The older file is still true.
+    }
+  }
+}

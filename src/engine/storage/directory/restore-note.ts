@@ -1,0 +1,41 @@
+import { integer, listOf, object, text } from "../../../base/input/checks.ts";
+import type { MemberInfo } from "../../../paxos/configuration.ts";
+import type { FileSystem, MemberDirectory } from "../interface.ts";
+import { join, RESTORE_FILE } from "./directory-layout.ts";
+import { readId } from "./origin.ts";
+import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
+
+/** A restore, an import or a recovery that is not complete. A directory with this note founds no empty cluster. */
+export interface RestoreNote {
+  /** Names the state and the list, so that members notice if they were given different ones. */
+  readonly source: string;
+  /** All members of that cluster. */
+  readonly peers: readonly Omit<MemberInfo, "id">[];
+  /** When the member that brings the state was allowed to start, in milliseconds since 1970. */
+  readonly releasedAtMs?: number;
+}
+
+const peers = listOf(object<RestoreNote["peers"][number]>({ name: text, address: text }, ["name", "address"]));
+const checkNote = object<RestoreNote>({ source: readId, peers, releasedAtMs: integer }, ["source", "peers"]);
+
+export function saveNote(fileSystem: FileSystem, directory: string, note: RestoreNote): Promise<void> {
+  const listed = note.peers.map(({ name, address }) => ({ name, address }));
+  return writeSealed(fileSystem, join(directory, RESTORE_FILE), { ...note, peers: listed });
+}
+
+export async function removeNote(fileSystem: FileSystem, directory: string): Promise<void> {
+  await fileSystem.remove(join(directory, RESTORE_FILE));
+  await fileSystem.syncDirectory(directory);
+}
+
+/** The note of a member that waits for the state, or brings it. Others have no use for it. Throws `SYNOD_ERR_CORRUPT`. */
+export async function loadNote(
+  fileSystem: FileSystem,
+  directory: string,
+  { bootstrap }: Pick<MemberDirectory, "bootstrap">,
+): Promise<RestoreNote | null> {
+  if (bootstrap !== null && bootstrap.configurationSlot > 0) return null;
+  const path = join(directory, RESTORE_FILE);
+  const document = await readSealed(fileSystem, path);
+  return document === null ? null : checkDocument(path, checkNote, document);
+}

@@ -1,0 +1,37 @@
+import { readFileSync } from "node:fs";
+import { etcdDataError, hasEtcdData, hasSynodData, refuseDirectoryAboveData } from "../process/etcd-data.ts";
+import { belongsToCluster, ownPeerUrls } from "./cluster-options.ts";
+import type { Given } from "./given.ts";
+import { dialAddress } from "./urls.ts";
+import { IDENTITY_FILE, join } from "../../engine/storage/directory/directory-layout.ts";
+import { isMemberName } from "../../paxos/ids.ts";
+
+/** Throws for a wrong directory. Call it before a log file or a certificate can be written into the directory. */
+export function dataDir(given: Given, name: string): string {
+  const data = given.text("data-dir") ?? `${name}.etcd`;
+  refuseDirectoryAboveData(data, "--data-dir");
+  // After an import, the start command can still name etcd's old log.
+  const wal = hasSynodData(data) ? undefined : given.text("wal-dir");
+  const found = [data, wal].find((directory) => directory !== undefined && hasEtcdData(directory));
+  if (found === undefined) return data;
+  const [endpoint] = given.list("advertise-client-urls") ?? given.list("listen-client-urls") ?? [];
+  throw etcdDataError(found, { data, name, address: dialAddress(ownPeerUrls(given, name)), endpoint });
+}
+
+/** etcd starts on its directory under any name, and a new container often has a new one. The cluster knows the first. */
+export function keptName(given: Given, name: string, data: string): string {
+  const kept = (belongsToCluster(data) ? storedName(data) : null) ?? name;
+  if (kept !== name)
+    given.warnings.push(`${data} belongs to the member ${kept}, so it keeps that name in place of ${name}.`);
+  return kept;
+}
+
+/** Null if the file is unusable. The start then reports why. */
+function storedName(data: string): string | null {
+  try {
+    const { name } = JSON.parse(readFileSync(join(data, IDENTITY_FILE), "utf8")) as { name?: unknown };
+    return typeof name === "string" && isMemberName(name) ? name : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,51 @@
+import { constants, lstat, readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type Key, parseKey } from "./key.ts";
+
+/** File names: the key in use and, during a rotation, the one before it. */
+const CURRENT = "current";
+const PREVIOUS = "previous";
+
+/**
+ * Reads the keys in a directory, such as a mounted Secret: the file `current` and, if it exists, `previous`. Throws
+ * `SYNOD_ERR_BAD_REQUEST` if there is no current key or a file does not contain a key.
+ */
+export async function readKeyDir(directory: string): Promise<readonly Key[]> {
+  const current = await readKey(join(directory, CURRENT));
+  if (current === null)
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The key directory ${directory} has no file "${CURRENT}".`);
+  const previous = await readKey(join(directory, PREVIOUS));
+  return previous === null ? [current] : [current, previous];
+}
+
+async function readKey(path: string): Promise<Key | null> {
+  let text: string;
+  try {
+    text = await readFile(path, "utf8");
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    // A dangling link is a damaged key, not a missing one.
+    if (code === "ENOENT" && (await lstat(path).catch(() => null)) === null) return null;
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the key: ${message}`);
+  }
+  return parseKey(text, path);
+}
+
+/** The paths of the cluster keys in a key directory. */
+export function keyPaths(directory: string): readonly string[] {
+  return [CURRENT, PREVIOUS].map((name) => join(directory, name));
+}
+
+/** A warning for each of these key files that every user can read. Skips files that do not exist. */
+export async function warningsAboutKeys(paths: readonly (string | undefined)[]): Promise<string[]> {
+  // Windows has no such modes.
+  if (process.platform === "win32") return [];
+  const warnings: string[] = [];
+  for (const path of paths.filter((given) => given !== undefined)) {
+    const mode = (await stat(path).catch(() => null))?.mode ?? 0;
+    if ((mode & constants.S_IROTH) !== 0)
+      warnings.push(`Every user of this machine can read ${path}, which holds a key. Protect it with chmod 600.`);
+  }
+  return warnings;
+}
