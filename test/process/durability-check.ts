@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { SWAP_FILE } from "../../src/engine/storage/directory/directory-layout.ts";
-import { entrySlot } from "../../src/engine/storage/log/log-summary.ts";
+import { entrySlot } from "../../src/engine/storage/wal/wal-summary.ts";
 import { type DurableRecord, durableRecords } from "./durable-records.ts";
 import { answeredRevisions, sentStreams, sentToPeers } from "./sent-stream.ts";
 import type { SystemCall } from "./strace.ts";

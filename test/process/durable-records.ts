@@ -2,9 +2,9 @@ import { basename } from "node:path";
 import { ByteReader } from "../../src/base/codec/byte-reader.ts";
 import type { MemberId } from "../../src/paxos/ids.ts";
 import type { LogRecord } from "../../src/paxos/records.ts";
-import { readBatch } from "../../src/engine/storage/log/batch-codec.ts";
-import { readRecord } from "../../src/engine/storage/log/record-codec.ts";
-import { readSegmentHeader } from "../../src/engine/storage/log/segment-header.ts";
+import { readBatch } from "../../src/engine/storage/wal/batch-codec.ts";
+import { readRecord } from "../../src/engine/storage/wal/record-codec.ts";
+import { readSegmentHeader } from "../../src/engine/storage/wal/segment-header.ts";
 import { isBatchWrite, type TracedDisk } from "./traced-disk.ts";
 import type { SystemCall } from "./strace.ts";
 

@@ -89,15 +89,15 @@ export const DURABILITY: readonly Plant[] = [
     rule: "5b",
     mistake: "A starting member treats everything that it reads as durable, without syncing or rewriting it.",
     patches: [
-      { file: "engine/storage/recovery/recover-log.ts", replace: "(file) => file.datasync()", by: "async () => {}" },
-      { file: "engine/storage/recovery/recover-log.ts", replace: "if (end !== null) index", by: "index" },
+      { file: "engine/storage/recovery/recover-wal.ts", replace: "(file) => file.datasync()", by: "async () => {}" },
+      { file: "engine/storage/recovery/recover-wal.ts", replace: "if (end !== null) index", by: "index" },
       {
-        file: "engine/storage/recovery/recover-log.ts",
+        file: "engine/storage/recovery/recover-wal.ts",
         replace: "  const kept = tail.offset === 0 ? segments.slice(0, -1) : segments;\n",
         by: "  const kept = segments;\n",
       },
       {
-        file: "engine/storage/recovery/recover-log.ts",
+        file: "engine/storage/recovery/recover-wal.ts",
         replace:
           "    synced: tail.synced,\n    carried: tail.records,\n    nextSequence: tail.sequence,\n    nextRecord: tail.firstRecord,\n",
         by: "    synced: { segment: nextSegment - 1, offset: tail.end },\n    carried: [],\n    nextSequence: tail.sequence + 1,\n    nextRecord: tail.firstRecord + tail.records.length,\n",
@@ -110,7 +110,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "After a failed sync the same pages are synced again, although the kernel considers them clean.",
     patches: [
       {
-        file: "engine/storage/log/log-writer.ts",
+        file: "engine/storage/wal/wal-writer.ts",
         replace: "      if (error !== null) return void retry(error);\n",
         by: `      if (error !== null) {
         return void current.file.datasync().then(() => {
@@ -130,7 +130,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A failed sync counts as successful.",
     patches: [
       {
-        file: "engine/storage/log/log-writer.ts",
+        file: "engine/storage/wal/wal-writer.ts",
         replace: "      if (error !== null) return onDone(error);\n",
         by: '      if ((error as { code?: string } | null)?.code === "ENOSPC") return onDone(error);\n',
       },
@@ -154,12 +154,12 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "There is no reserve file for a full disk.",
     patches: [
       {
-        file: "engine/storage/log/segment-allocator.ts",
+        file: "engine/storage/wal/segment-allocator.ts",
         replace: "    void this.#inTurn(() => this.#ensureReserve());\n",
         by: "",
       },
       {
-        file: "engine/storage/log/segment-allocator.ts",
+        file: "engine/storage/wal/segment-allocator.ts",
         replace: "    await this.#ensureReserve();\n    if (!this.#closed) this.#setFull(!this.#reserveReady);",
         by: "    if (!this.#closed) this.#setFull(false);",
       },
@@ -285,7 +285,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "The header of a new segment does not repeat the promise.",
     patches: [
       {
-        file: "engine/storage/log/log-writer.ts",
+        file: "engine/storage/wal/wal-writer.ts",
         replace: "writeSegmentHeader(writer, { segment, sizeBytes, promised, ownRound,",
         by: "writeSegmentHeader(writer, { segment, sizeBytes, promised: { ...promised, round: 0 }, ownRound: Math.min(ownRound, 0),",
       },

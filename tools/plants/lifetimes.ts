@@ -120,7 +120,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "A log may end below the mark of its synced end.",
     patches: [
       {
-        file: "engine/storage/recovery/recover-log.ts",
+        file: "engine/storage/recovery/recover-wal.ts",
         replace: "checkMark(last, tail, mark);",
         by: "checkMark(last, tail, 0 * mark);",
       },

@@ -17,7 +17,7 @@ import { isResetPending } from "../../engine/storage/directory/directory-swap.ts
 import { readIdentity } from "../../engine/storage/directory/identity-file.ts";
 import { readProgress } from "../../engine/storage/directory/progress-file.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import { readLog } from "../../engine/storage/recovery/recover-log.ts";
+import { readLog } from "../../engine/storage/recovery/recover-wal.ts";
 
 /** The remains of an interrupted restore, and the directory that every new file system starts with. */
 const IGNORED: readonly string[] = [RECOVERED_DIRECTORY, "lost+found"];
@@ -39,7 +39,9 @@ export async function requireEmptyDirectory(fileSystem: FileSystem, directory: s
   );
 }
 
-/** The same check ahead of a restore. It also throws `SYNOD_ERR_DIRECTORY_LOCKED` while a member waits in the directory. */
+/**
+ * The same check ahead of a restore. It also throws `SYNOD_ERR_DIRECTORY_LOCKED` while a member waits in the directory.
+ */
 export async function requireFreeDirectory(fileSystem: FileSystem, directory: string): Promise<void> {
   await requireEmptyDirectory(fileSystem, directory);
   if ((await fileSystem.list(directory)).includes(LOCK_FILE)) await locked(fileSystem, directory, async () => {});

@@ -21,9 +21,9 @@ import {
   type Storage,
   type StorageStats,
 } from "./interface.ts";
-import type { LogWriter } from "./log/log-writer.ts";
-import { readRun } from "./log/read-run.ts";
-import type { SegmentList } from "./log/segment-list.ts";
+import type { LogWriter } from "./wal/wal-writer.ts";
+import { readRun } from "./wal/read-run.ts";
+import type { SegmentList } from "./wal/segment-list.ts";
 import { scrubDirectory } from "./scrub.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
 

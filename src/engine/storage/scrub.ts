@@ -4,11 +4,11 @@ import { corrupt } from "./errors.ts";
 import { join, LOG_DIRECTORY, segmentName, SNAPSHOT_DIRECTORY, snapshotName } from "./directory/directory-layout.ts";
 import { unseal } from "./directory/sealed-document.ts";
 import type { FileHandle, FileSystem } from "./interface.ts";
-import { readBatch } from "./log/batch-codec.ts";
-import type { LogWriter } from "./log/log-writer.ts";
-import { isZero } from "./log/sector.ts";
-import type { BlankRange } from "./log/segment-allocator.ts";
-import type { SegmentEntry, SegmentList } from "./log/segment-list.ts";
+import { readBatch } from "./wal/batch-codec.ts";
+import type { LogWriter } from "./wal/wal-writer.ts";
+import { isZero } from "./wal/sector.ts";
+import type { BlankRange } from "./wal/segment-allocator.ts";
+import type { SegmentEntry, SegmentList } from "./wal/segment-list.ts";
 import { CHUNK_BYTES, readChunks, readSnapshotHeader } from "./snapshots/snapshot-format.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
 

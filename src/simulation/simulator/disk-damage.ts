@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { LOG_DIRECTORY } from "../../engine/storage/directory/directory-layout.ts";
-import { SECTOR_BYTES, sectorTag } from "../../engine/storage/log/sector.ts";
+import { SECTOR_BYTES, sectorTag } from "../../engine/storage/wal/sector.ts";
 import { isBlankSector } from "../../engine/storage/recovery/unwritten-space.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
 

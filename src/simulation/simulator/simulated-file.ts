@@ -1,5 +1,5 @@
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import { isZero } from "../../engine/storage/log/sector.ts";
+import { isZero } from "../../engine/storage/wal/sector.ts";
 
 const SECTOR = 512;
 

@@ -5,9 +5,9 @@ import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { memberId, slot } from "../../../src/paxos/ids.ts";
 import type { LogRecord } from "../../../src/paxos/records.ts";
-import { type Batch, encodeBatch, readBatch } from "../../../src/engine/storage/log/batch-codec.ts";
-import { readRecord, recordBytesBound, writeRecord } from "../../../src/engine/storage/log/record-codec.ts";
-import { isZero } from "../../../src/engine/storage/log/sector.ts";
+import { type Batch, encodeBatch, readBatch } from "../../../src/engine/storage/wal/batch-codec.ts";
+import { readRecord, recordBytesBound, writeRecord } from "../../../src/engine/storage/wal/record-codec.ts";
+import { isZero } from "../../../src/engine/storage/wal/sector.ts";
 import { A, accepted, DIRECTORY, BOOTSTRAP, Boot, snapshotHandle, stream } from "./fixtures.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 

@@ -1,7 +1,7 @@
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import type { LogRecord, RecoveredEntry, RecoveredState } from "../../../src/paxos/records.ts";
-import { entrySlot, LogSummary } from "../../../src/engine/storage/log/log-summary.ts";
+import { entrySlot, LogSummary } from "../../../src/engine/storage/wal/wal-summary.ts";
 import { accepted, campaign, chosen, BOOTSTRAP, learned, Boot, promised, snapshotHandle } from "./fixtures.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { type Operation, SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";

@@ -7,7 +7,7 @@ import { commitNewContents } from "../../../src/engine/storage/directory/directo
 import { writeIdentity } from "../../../src/engine/storage/directory/identity-file.ts";
 import { loadNote, saveNote } from "../../../src/engine/storage/directory/restore-note.ts";
 import type { FileSystem } from "../../../src/engine/storage/interface.ts";
-import { SECTOR_BYTES } from "../../../src/engine/storage/log/sector.ts";
+import { SECTOR_BYTES } from "../../../src/engine/storage/wal/sector.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";

@@ -24,9 +24,9 @@ import { readIdentity } from "../../storage/directory/identity-file.ts";
 import { foundedAt } from "../../storage/directory/origin.ts";
 import { readProgress } from "../../storage/directory/progress-file.ts";
 import type { BootstrapRecord, FileSystem, Identity } from "../../storage/interface.ts";
-import { type LogDirectory, readRun } from "../../storage/log/read-run.ts";
-import { readLog } from "../../storage/recovery/recover-log.ts";
-import { type SalvagedLog, salvageLog } from "../../storage/recovery/salvage-log.ts";
+import { type LogDirectory, readRun } from "../../storage/wal/read-run.ts";
+import { readLog } from "../../storage/recovery/recover-wal.ts";
+import { type SalvagedLog, salvageLog } from "../../storage/recovery/salvage-wal.ts";
 import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";
 
 /** The contents of a data directory, with every entry of its log applied. */

@@ -1,7 +1,7 @@
 import { ZERO_BALLOT } from "../../../paxos/ballot.ts";
 import type { Slot } from "../../../paxos/ids.ts";
 import type { LogRecord, RecoveredEntry, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
-import { LogSummary } from "../log/log-summary.ts";
+import { LogSummary } from "../wal/wal-summary.ts";
 import type { ScannedBatch } from "./segment-scan.ts";
 
 /**

@@ -1,10 +1,10 @@
 import { ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { LogRecord } from "../../../paxos/records.ts";
-import { type Batch, type BatchRead, type LogPosition, readBatch } from "../log/batch-codec.ts";
+import { type Batch, type BatchRead, type LogPosition, readBatch } from "../wal/batch-codec.ts";
 import { corrupt, decodeOrCorrupt } from "../errors.ts";
-import { readRecords } from "../log/record-codec.ts";
-import { readSegmentHeader, type SegmentHeader } from "../log/segment-header.ts";
+import { readRecords } from "../wal/record-codec.ts";
+import { readSegmentHeader, type SegmentHeader } from "../wal/segment-header.ts";
 import { checkUnwritten, isBlankSector } from "./unwritten-space.ts";
 
 /** The contents of a segment file. */

@@ -1,5 +1,5 @@
 import { corrupt } from "../errors.ts";
-import { isZero, SECTOR_BYTES, sectorTag, tagOf } from "../log/sector.ts";
+import { isZero, SECTOR_BYTES, sectorTag, tagOf } from "../wal/sector.ts";
 
 /** A sector with so few bits set is a blank one that has decayed. The magic number of a batch alone has more. */
 const MAX_DECAYED_BITS = 8;

@@ -1,15 +1,15 @@
 import { crc32 } from "node:zlib";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
-import type { LogPosition } from "../log/batch-codec.ts";
+import type { LogPosition } from "../wal/batch-codec.ts";
 import { corrupt, reread } from "../errors.ts";
 import { join, segmentName, segmentNumbers } from "../directory/directory-layout.ts";
 import type { LogSize } from "../interface.ts";
-import type { SegmentHeader } from "../log/segment-header.ts";
-import { type LogDirectory, withSegment } from "../log/read-run.ts";
-import type { LogSummary } from "../log/log-summary.ts";
-import { SegmentIndex } from "../log/segment-index.ts";
+import type { SegmentHeader } from "../wal/segment-header.ts";
+import { type LogDirectory, withSegment } from "../wal/read-run.ts";
+import type { LogSummary } from "../wal/wal-summary.ts";
+import { SegmentIndex } from "../wal/segment-index.ts";
 import { RecoveredStateBuilder } from "./recovered-state.ts";
-import type { SegmentEntry } from "../log/segment-list.ts";
+import type { SegmentEntry } from "../wal/segment-list.ts";
 import {
   checkUnopenedSegment,
   readFollowingBatches,

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { SegmentAllocator } from "../../../../src/engine/storage/log/segment-allocator.ts";
+import { SegmentAllocator } from "../../../../src/engine/storage/wal/segment-allocator.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 import { DIRECTORY } from "../fixtures.ts";
 

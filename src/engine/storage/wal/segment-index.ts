@@ -1,7 +1,7 @@
 import { assert } from "../../../base/codec/assert.ts";
 import { bound } from "../../../base/codec/bound.ts";
 import type { LogRecord } from "../../../paxos/records.ts";
-import { entrySlot } from "./log-summary.ts";
+import { entrySlot } from "./wal-summary.ts";
 
 /** A run stops growing at this size, because it is always read as a whole. A single batch can be larger. */
 const RUN_BYTES = bound("runBytes", 256 * 1024, 512);

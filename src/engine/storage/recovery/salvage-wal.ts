@@ -1,13 +1,13 @@
 import type { MemberId } from "../../../paxos/ids.ts";
 import { isDamage } from "../errors.ts";
 import { segmentNumbers } from "../directory/directory-layout.ts";
-import { readBatch } from "../log/batch-codec.ts";
-import { contentsOf, type LogDirectory, withSegment } from "../log/read-run.ts";
-import { SECTOR_BYTES } from "../log/sector.ts";
+import { readBatch } from "../wal/batch-codec.ts";
+import { contentsOf, type LogDirectory, withSegment } from "../wal/read-run.ts";
+import { SECTOR_BYTES } from "../wal/sector.ts";
 import type { FileHandle } from "../interface.ts";
-import { LogSummary } from "../log/log-summary.ts";
-import { SegmentIndex } from "../log/segment-index.ts";
-import { type SegmentEntry, SegmentList } from "../log/segment-list.ts";
+import { LogSummary } from "../wal/wal-summary.ts";
+import { SegmentIndex } from "../wal/segment-index.ts";
+import { type SegmentEntry, SegmentList } from "../wal/segment-list.ts";
 
 const PAGE_BYTES = 4096;
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 import { segmentName } from "../../../../src/engine/storage/directory/directory-layout.ts";
-import { SegmentIndex } from "../../../../src/engine/storage/log/segment-index.ts";
-import { SegmentList } from "../../../../src/engine/storage/log/segment-list.ts";
+import { SegmentIndex } from "../../../../src/engine/storage/wal/segment-index.ts";
+import { SegmentList } from "../../../../src/engine/storage/wal/segment-list.ts";
 import { accepted, DIRECTORY, text } from "../fixtures.ts";
 
 const pathOf = (segment: number): string => `${DIRECTORY}/${segmentName(segment)}`;

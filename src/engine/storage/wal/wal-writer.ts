@@ -6,7 +6,7 @@ import type { LogRecord } from "../../../paxos/records.ts";
 import { type Batch, batchBytes, encodeBatch, type LogPosition } from "./batch-codec.ts";
 import { join, segmentName } from "../directory/directory-layout.ts";
 import type { DurableWriter, FileHandle, StorageListener, WriteDone } from "../interface.ts";
-import type { LogSummary } from "./log-summary.ts";
+import type { LogSummary } from "./wal-summary.ts";
 import type { LogDirectory } from "./read-run.ts";
 import { type EncodedRecords, encodeRecords, RecordQueue } from "./record-queue.ts";
 import { SEGMENT_HEADER_BYTES, writeSegmentHeader } from "./segment-header.ts";
