@@ -3,7 +3,7 @@ import { ByteWriter } from "../src/base/codec/byte-writer.ts";
 import { ALL_KEYS, TO_THE_END } from "../src/store/key-range.ts";
 import { keyFromText } from "../src/store/key.ts";
 import { NO_LEASE } from "../src/store/records.ts";
-import { KeyStore } from "../src/store/keys/key-store.ts";
+import { KeyStore } from "../src/store/mvcc/key-store.ts";
 
 /**
  * Measures the key store alone, with keys of 40 bytes and values of 100: `node bench/store.ts [KEYS]`. Times are CPU

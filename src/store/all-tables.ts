@@ -5,7 +5,7 @@ import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { IdempotencyTable } from "./retries/idempotency-table.ts";
 import { RosterTable } from "./roster-table.ts";
 import type { StateTable } from "../engine/state/state-table.ts";
-import { KeyStore } from "./keys/key-store.ts";
+import { KeyStore } from "./mvcc/key-store.ts";
 import { TokenTable } from "./etcd-users/token-table.ts";
 import { UserTable } from "./etcd-users/user-table.ts";
 import { ArchiveTable } from "./archive-table.ts";

@@ -3,8 +3,8 @@ import type { Lease, LeaseTable } from "./leases/lease-table.ts";
 import { PrefixSizes } from "./owners/prefix-sizes.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
-import type { FrozenStore } from "./keys/frozen-store.ts";
-import type { KeyStore } from "./keys/key-store.ts";
+import type { FrozenStore } from "./mvcc/frozen-store.ts";
+import type { KeyStore } from "./mvcc/key-store.ts";
 import type { UserList } from "./etcd-users/user-table.ts";
 
 /** The keys, the leases and etcd's users at one moment. Release `store` after use. */

@@ -4,7 +4,7 @@ import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
 import { keptBy } from "./own-keys.ts";
 import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
-import type { KeyStore, PageQuery } from "./keys/key-store.ts";
+import type { KeyStore, PageQuery } from "./mvcc/key-store.ts";
 
 /**
  * The size limit of one response, in bytes of keys and values. The rest follows on another page. At least one item is

@@ -38,7 +38,7 @@ import {
 } from "./all-tables.ts";
 import { answerQuery } from "./answer-query.ts";
 import { finish, type Steps } from "./steps.ts";
-import { KeyStore } from "./keys/key-store.ts";
+import { KeyStore } from "./mvcc/key-store.ts";
 import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
 import { weightOfCommand } from "./transactions/weight.ts";

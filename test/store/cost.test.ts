@@ -5,8 +5,8 @@ import { encodeCommand, NO_RETRY, validateCommand } from "../../src/store/comman
 import { keyFromText } from "../../src/store/key.ts";
 import { keysWithPrefix, oneKey } from "../../src/store/key-range.ts";
 import { NO_LEASE, type RangeQuery } from "../../src/store/records.ts";
-import { KeyTree } from "../../src/store/keys/key-tree.ts";
-import { Versions } from "../../src/store/keys/versions.ts";
+import { KeyTree } from "../../src/store/mvcc/key-tree.ts";
+import { Versions } from "../../src/store/mvcc/versions.ts";
 import type { Compare, Operation, Transaction } from "../../src/store/transactions/transaction.ts";
 import { bytesOfSnapshot, del, Machine, put, restore } from "./helpers.ts";
 

@@ -2,8 +2,8 @@ import { expect, test, vi } from "vitest";
 import { compareKeys, keysWithPrefix } from "../../src/store/key-range.ts";
 import { readRange } from "../../src/store/read-range.ts";
 import { NO_LEASE, type RangeItem, type RangeQuery } from "../../src/store/records.ts";
-import { KeyStore } from "../../src/store/keys/key-store.ts";
-import { Versions } from "../../src/store/keys/versions.ts";
+import { KeyStore } from "../../src/store/mvcc/key-store.ts";
+import { Versions } from "../../src/store/mvcc/versions.ts";
 
 const KEYS = 20_000;
 const RANGE = keysWithPrefix(Buffer.from("m/"));

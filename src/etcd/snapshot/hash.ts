@@ -1,6 +1,6 @@
 import type { StoredVersion } from "../../store/records.ts";
 import { KEYS_PER_STEP, type Steps } from "../../store/steps.ts";
-import type { FrozenStore } from "../../store/keys/frozen-store.ts";
+import type { FrozenStore } from "../../store/mvcc/frozen-store.ts";
 import { encodeVersion } from "./records.ts";
 import { storedVersions } from "./stored-versions.ts";
 

@@ -2,7 +2,7 @@ import { quotaBytesOf } from "../../base/limits.ts";
 import { byteStringOf, type ByteString } from "../key.ts";
 import { keysWithPrefix, rangeAfter } from "../key-range.ts";
 import type { Steps } from "../steps.ts";
-import type { KeyStore } from "../keys/key-store.ts";
+import type { KeyStore } from "../mvcc/key-store.ts";
 import type { ByteQuota } from "./owner.ts";
 
 /** Beyond this many prefixes, all are forgotten. That drops the prefixes of rules that no longer exist. */

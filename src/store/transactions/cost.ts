@@ -4,7 +4,7 @@ import { type DataRange, isOwnKey } from "../own-keys.ts";
 import { sizeOf } from "../read-range.ts";
 import type { RangeQuery, ReadRange } from "../records.ts";
 import { weightOfKey } from "../steps.ts";
-import type { KeyStore } from "../keys/key-store.ts";
+import type { KeyStore } from "../mvcc/key-store.ts";
 import { countOperations } from "./check.ts";
 import type { Compare, Operation, Transaction } from "./transaction.ts";
 

@@ -1,7 +1,7 @@
 import { BYTES_PER_WEIGHT, FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../engine/state/weight.ts";
 import { isOneKey, type KeyRange, oneKey } from "../key-range.ts";
 import { MAX_ANSWER_BYTES, sizeOf } from "../read-range.ts";
-import type { KeyStore } from "../keys/key-store.ts";
+import type { KeyStore } from "../mvcc/key-store.ts";
 import { countCompares, countOperations } from "./check.ts";
 import { costOf } from "./cost.ts";
 import type { Operation, Transaction } from "./transaction.ts";

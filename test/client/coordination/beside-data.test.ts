@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import type { SynodClient } from "../../../src/index.ts";
-import { Versions } from "../../../src/store/keys/versions.ts";
+import { Versions } from "../../../src/store/mvcc/versions.ts";
 import { runSynod } from "../../cli/run-synod.ts";
 import { eventually } from "../../server/http/fixture.ts";
 import { tcpProxy } from "../../support/tcp-proxy.ts";

@@ -8,7 +8,7 @@ import { ALL_KEYS } from "../../../src/store/key-range.ts";
 import { StateRestorer } from "../../../src/engine/state/restorer.ts";
 import { STORE, type StoreState } from "../../../src/store/store-state.ts";
 import { finish } from "../../../src/store/steps.ts";
-import { KeyStore } from "../../../src/store/keys/key-store.ts";
+import { KeyStore } from "../../../src/store/mvcc/key-store.ts";
 import { bytes, compact, del, get, grant, key, put, run } from "../builders.ts";
 import { comparable } from "../differences.ts";
 import { requests } from "../random-requests.ts";

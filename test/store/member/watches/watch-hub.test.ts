@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import { WatchHub } from "../../../../src/store/member/watches/watch-hub.ts";
 import { ALL_KEYS, type KeyRange, keysWithPrefix, oneKey } from "../../../../src/store/key-range.ts";
-import { KeyStore } from "../../../../src/store/keys/key-store.ts";
+import { KeyStore } from "../../../../src/store/mvcc/key-store.ts";
 import { FakeHistory } from "./fake-history.ts";
 import { FakeReader } from "./fake-reader.ts";
 

@@ -2,8 +2,8 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ALL_KEYS, type KeyRange, ONE_KEY, TO_THE_END } from "../../../src/store/key-range.ts";
 import { keyFromText } from "../../../src/store/key.ts";
-import type { FrozenStore } from "../../../src/store/keys/frozen-store.ts";
-import { KeyStore } from "../../../src/store/keys/key-store.ts";
+import type { FrozenStore } from "../../../src/store/mvcc/frozen-store.ts";
+import { KeyStore } from "../../../src/store/mvcc/key-store.ts";
 import { bytesOf, contents, itemsOf, plain, restore, SMALL } from "./helpers.ts";
 import { ModelStore } from "./model-store.ts";
 

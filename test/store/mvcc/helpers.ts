@@ -2,8 +2,8 @@ import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
 import type { KeyRange } from "../../../src/store/key-range.ts";
 import type { RangeItem } from "../../../src/store/records.ts";
-import type { FrozenStore } from "../../../src/store/keys/frozen-store.ts";
-import { KeyStore, type StoreOptions } from "../../../src/store/keys/key-store.ts";
+import type { FrozenStore } from "../../../src/store/mvcc/frozen-store.ts";
+import { KeyStore, type StoreOptions } from "../../../src/store/mvcc/key-store.ts";
 import type { ModelStore } from "./model-store.ts";
 
 /** Nodes and slabs so small that they split, merge and move all the time. */

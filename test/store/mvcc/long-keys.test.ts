@@ -5,7 +5,7 @@ import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../../src/store/limits.ts";
 import { readRange } from "../../../src/store/read-range.ts";
 import { NO_LEASE } from "../../../src/store/records.ts";
 import { finish } from "../../../src/store/steps.ts";
-import { KeyStore } from "../../../src/store/keys/key-store.ts";
+import { KeyStore } from "../../../src/store/mvcc/key-store.ts";
 import { costOf } from "../../../src/store/transactions/cost.ts";
 import { bytesOfSnapshot, del, listKeys, Machine, put, restore } from "../helpers.ts";
 

@@ -4,7 +4,7 @@ import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { ALL_KEYS, compareKeys, keysWithPrefix, TO_THE_END } from "../../../src/store/key-range.ts";
 import { keyFromText, keyToText } from "../../../src/store/key.ts";
 import { type Change, NO_LEASE } from "../../../src/store/records.ts";
-import { KeyStore } from "../../../src/store/keys/key-store.ts";
+import { KeyStore } from "../../../src/store/mvcc/key-store.ts";
 import { bytesOf, itemsOf, reclaimAll, restore, SMALL } from "./helpers.ts";
 
 /** The size of what `writeCounters` writes. */

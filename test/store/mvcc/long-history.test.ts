@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ALL_KEYS } from "../../../src/store/key-range.ts";
 import { keyFromText, keyToText } from "../../../src/store/key.ts";
-import { KeyStore } from "../../../src/store/keys/key-store.ts";
+import { KeyStore } from "../../../src/store/mvcc/key-store.ts";
 import { readRange } from "../../../src/store/read-range.ts";
 import type { RangeQuery } from "../../../src/store/records.ts";
 import { finish } from "../../../src/store/steps.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Slabs } from "../../../src/store/keys/slabs.ts";
+import { Slabs } from "../../../src/store/mvcc/slabs.ts";
 
 const SLAB_WORDS = 64;
 const ADDRESSES = 256 * SLAB_WORDS;
