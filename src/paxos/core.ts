@@ -289,7 +289,7 @@ export class PaxosCore {
         this.#leader?.replication.skip(from, message.snapshotSlot);
         return this.#learner.catchUp.requestSnapshot(from, message.snapshotSlot);
       case "readIndexRequest":
-        return this.#proposer.readRounds?.add({ follower: from, nonce: message.nonce });
+        return this.#proposer.readIndexRounds?.add({ follower: from, nonce: message.nonce });
       case "readIndexReply":
         return this.#forwardedReads.handleReply(message);
       case "transferLeadership":
@@ -327,7 +327,7 @@ export class PaxosCore {
     if (leader.reconfiguration.excluded) return this.#transfer.afterRemoval(leader);
     if (leader.reconfiguration.overtaken) return this.#pacemaker.campaignAgain();
     const resigns = this.#transfer.pump(leader);
-    this.#proposer.readRounds?.pump();
+    this.#proposer.readIndexRounds?.pump();
     leader.replication.pump();
     // The last accepts leave first, because a voter rejects them after its new promise.
     if (resigns) this.#transfer.resign(leader);
@@ -363,7 +363,7 @@ export class PaxosCore {
   }
 
   #read(readId: number): void {
-    if (this.#proposer.readRounds !== null) this.#proposer.readRounds.add({ readId });
+    if (this.#proposer.readIndexRounds !== null) this.#proposer.readIndexRounds.add({ readId });
     else if (this.#context.fenced) this.#outbox.answerRead({ readId, ok: false });
     else this.#forwardedReads.add(readId);
   }
@@ -428,7 +428,7 @@ export class PaxosCore {
   get quietUntilMs(): number {
     const { leader } = this.#election;
     const readsMs =
-      this.#proposer.readRounds?.quietUntilMs ??
+      this.#proposer.readIndexRounds?.quietUntilMs ??
       (leader === null ? Infinity : this.#forwardedReads.quietUntilMs(leader));
     return Math.min(this.#pacemaker.quietUntilMs, this.#learner.quietUntilMs, readsMs);
   }

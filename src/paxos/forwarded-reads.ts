@@ -2,7 +2,7 @@ import { assert } from "../base/codec/assert.ts";
 import type { Context } from "./context.ts";
 import type { MemberId } from "./ids.ts";
 import type { ReadIndexReply } from "./messages.ts";
-import { MAX_OPEN_ROUNDS, OVERLAP_AFTER_MS } from "./read-rounds.ts";
+import { MAX_OPEN_ROUNDS, OVERLAP_AFTER_MS } from "./read-index.ts";
 
 /**
  * Linearizable reads at a follower (rule 11, linearizable reads). Waiting reads share one request to the leader, and

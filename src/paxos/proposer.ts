@@ -9,7 +9,7 @@ import type { PaxosEvent } from "./interface.ts";
 import { Leader, type LeaderParts } from "./leader.ts";
 import type { PromiseReply } from "./messages.ts";
 import { PhaseOne } from "./phase-one.ts";
-import { ReadRounds } from "./read-rounds.ts";
+import { ReadIndexRounds } from "./read-index.ts";
 
 export interface ProposerParts extends LeaderParts {
   readonly election: Election;
@@ -29,7 +29,7 @@ export class Proposer {
   readonly #parts: ProposerParts;
   #phaseOne: PhaseOne | null = null;
   #leader: Leader | null = null;
-  #readRounds: ReadRounds | null = null;
+  #readIndexRounds: ReadIndexRounds | null = null;
 
   constructor(context: Context, parts: ProposerParts) {
     this.#context = context;
@@ -41,13 +41,13 @@ export class Proposer {
     return this.#phaseOne;
   }
 
-  /** Present only while this member leads, like `readRounds`. */
+  /** Present only while this member leads, like `readIndexRounds`. */
   get leader(): Leader | null {
     return this.#leader;
   }
 
-  get readRounds(): ReadRounds | null {
-    return this.#readRounds;
+  get readIndexRounds(): ReadIndexRounds | null {
+    return this.#readIndexRounds;
   }
 
   /** Opens a new ballot, and asks for promises. */
@@ -104,7 +104,7 @@ export class Proposer {
     election.won();
     forwardedReads.abandon();
     this.#leader = new Leader(this.#context, this.#parts, ballot, adopted);
-    this.#readRounds = new ReadRounds(this.#context, this.#leader);
+    this.#readIndexRounds = new ReadIndexRounds(this.#context, this.#leader);
     election.announce(self);
   }
 
@@ -126,9 +126,9 @@ export class Proposer {
 
   stepDown(cause: StepDownReason, retry: "soon" | "later"): void {
     const leader = this.#leader;
-    assert(leader !== null && this.#readRounds !== null, "only a leader steps down");
-    this.#readRounds.abandon();
-    this.#readRounds = null;
+    assert(leader !== null && this.#readIndexRounds !== null, "only a leader steps down");
+    this.#readIndexRounds.abandon();
+    this.#readIndexRounds = null;
     this.#leader = null;
     const reason = leader.transfer === null ? cause : "transferred";
     this.#context.outbox.emit({ type: "steppedDown", ballot: leader.ballot, reason });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { PaxosCore } from "../../src/paxos/core.ts";
 import { slot } from "../../src/paxos/ids.ts";
-import { MAX_OPEN_ROUNDS } from "../../src/paxos/read-rounds.ts";
+import { MAX_OPEN_ROUNDS } from "../../src/paxos/read-index.ts";
 import { memberIdOf } from "../../src/simulation/scenario/names.ts";
 import { ballot, commands, LoneCore, members, NOTHING, snapshotHandle } from "./lone-core.ts";
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../src/paxos/interface.ts";
-import { MAX_OPEN_ROUNDS } from "../../src/paxos/read-rounds.ts";
+import { MAX_OPEN_ROUNDS } from "../../src/paxos/read-index.ts";
 import { Timeouts } from "../../src/paxos/measured-timeouts.ts";
 import { memberIdOf, scenarioConfiguration } from "../../src/simulation/scenario/names.ts";
 import { ballot, LoneCore } from "./lone-core.ts";

@@ -99,7 +99,7 @@ export const AGREEMENT: readonly Plant[] = [
     mistake: "A new leader answers reads before its barrier is chosen.",
     patches: [
       {
-        file: "paxos/read-rounds.ts",
+        file: "paxos/read-index.ts",
         replace: "this.#waiting.length === 0 || !this.#leader.servesReads) return Infinity;",
         by: "this.#waiting.length === 0) return Infinity;",
       },

@@ -228,7 +228,7 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "A leader answers reads without asking a quorum whether it still leads.",
     patches: [
       {
-        file: "paxos/read-rounds.ts",
+        file: "paxos/read-index.ts",
         replace: "progress.answeredNonce >= nonce",
         by: "progress.answeredNonce >= Math.min(nonce, 0)",
       },
@@ -240,7 +240,7 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "Heartbeat replies from a round that started before the read confirm the read.",
     patches: [
       {
-        file: "paxos/read-rounds.ts",
+        file: "paxos/read-index.ts",
         replace: "this.#rounds.push({ nonce,",
         by: "this.#rounds.push({ nonce: nonce - 1,",
       },
@@ -253,7 +253,7 @@ export const LEADERSHIP: readonly Plant[] = [
     test: "paxos/leader.test.ts",
     patches: [
       {
-        file: "paxos/read-rounds.ts",
+        file: "paxos/read-index.ts",
         replace: "this.#waiting.push(waiting);",
         by: "(this.#rounds[MAX_OPEN_ROUNDS.value - 1]?.reads ?? this.#waiting).push(waiting);",
       },

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { MAX_OPEN_ROUNDS } from "../../../src/paxos/read-rounds.ts";
+import { MAX_OPEN_ROUNDS } from "../../../src/paxos/read-index.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { simulateStore } from "../../../src/simulation/simulator/simulation.ts";
 import { ROOT } from "../../../tools/harness/paths.ts";

@@ -22,7 +22,7 @@ type Waiting = { readonly readId: number } | { readonly follower: MemberId; read
  * Rounds overlap. Otherwise a read would wait for the round before its own, which is up to two round trips in all. A
  * new round starts when none is open, or at the next tick.
  */
-export class ReadRounds {
+export class ReadIndexRounds {
   readonly #context: Context;
   readonly #leader: Leader;
   #waiting: Waiting[] = [];
