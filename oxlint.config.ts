@@ -74,7 +74,7 @@ const BANS: Readonly<Record<string, Ban>> = {
     imports: `${ANY_PACKAGE}|${THE_WORLD}`,
     globals: IMPURE,
   },
-  "engine/founding": {
+  "engine/bootstrap": {
     message: "The simulator runs this code: time and calls come from `JoinerParts`.",
     globals: IMPURE,
   },

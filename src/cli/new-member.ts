@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { formatPeers, parsePeers } from "../engine/founding/peer-list.ts";
+import { formatPeers, parsePeers } from "../engine/bootstrap/peer-list.ts";
 import type { NewMember } from "../backup/restore/restore-member.ts";
 import { parseMemberAddress, parseMemberName } from "./value-parsers.ts";
 

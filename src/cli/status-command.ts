@@ -11,7 +11,7 @@ import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { describeHealth } from "../client/admin/describe-health.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { explainOldCopies } from "../engine/cluster/old-copies.ts";
-import { formatPeers } from "../engine/founding/peer-list.ts";
+import { formatPeers } from "../engine/bootstrap/peer-list.ts";
 import { formatTable } from "./table.ts";
 import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/connect-timeouts.ts";
 import { printable } from "../base/text/printable.ts";

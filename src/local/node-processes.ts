@@ -8,7 +8,7 @@ import type { Leader, LocalNode } from "./local-node.ts";
 import { OWN_PROGRAM } from "./own-program.ts";
 import { PeerProxies, type StartProxy } from "./peer-proxies.ts";
 import { HOST } from "./ports.ts";
-import { foundCluster } from "./found-cluster.ts";
+import { foundCluster } from "./bootstrap-cluster.ts";
 
 /** Time limit for a node to stop gracefully before it is killed, in milliseconds. */
 const STOP_MS = 10_000;

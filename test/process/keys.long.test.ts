@@ -12,7 +12,7 @@ import {
   SeparateMembers,
   synod as run,
 } from "../../tools/harness/process/separate-members.ts";
-import { foundCluster } from "../../src/local/found-cluster.ts";
+import { foundCluster } from "../../src/local/bootstrap-cluster.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 
 const scratch = new Scratch();

@@ -1,6 +1,6 @@
 import type { Plant } from "./plant.ts";
 
-const JOINER = "engine/founding/joiner.ts";
+const JOINER = "engine/bootstrap/joiner.ts";
 const GUARD = "engine/member/forks/fork-guard.ts";
 const STATE = "store/store-state.ts";
 const INHERIT = "this.#tables.leases.inherit(this.logTimeMs, nowMs);";
@@ -25,7 +25,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "A restored member with a list of peers starts like any listed member.",
     patches: [
       {
-        file: "engine/founding/member-start.ts",
+        file: "engine/bootstrap/member-start.ts",
         replace: "this.#gatherer ?? this.#joiner",
         by: "this.#joiner ?? this.#gatherer",
       },

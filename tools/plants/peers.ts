@@ -1,8 +1,8 @@
 import type { Plant } from "./plant.ts";
 
-const FOUNDING = "engine/founding/founding.ts";
-const JOINER = "engine/founding/joiner.ts";
-const REPLACEMENT = "engine/founding/replacement.ts";
+const FOUNDING = "engine/bootstrap/preconditions.ts";
+const JOINER = "engine/bootstrap/joiner.ts";
+const REPLACEMENT = "engine/bootstrap/replacement.ts";
 /** The calls of former peers would stop such a founding too. */
 const NO_CALLS = {
   file: JOINER,

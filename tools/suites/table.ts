@@ -9,7 +9,9 @@ export interface Suite {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Throws if a pattern, or one choice in its braces, matches nothing. A moved test would otherwise silently drop out. */
+/**
+ * Throws if a pattern, or one choice in its braces, matches nothing. A moved test would otherwise silently drop out.
+ */
 export function files(...patterns: string[]): string[] {
   const found = patterns.flatMap((pattern) => {
     const [braces, choices = ""] = /\{([^{}]*)\}/.exec(pattern) ?? [];
@@ -49,7 +51,7 @@ export const CI_SUITES: readonly Suite[] = [
     "faults",
     "process/{faults,sync-order,handover,missing-sync,membership,resources}",
     "replica/tutorial",
-    "etcd/command/beginnings",
+    "etcd/command/bootstrap",
   ),
   long("floods", "stress/small-units"),
   long("workloads", "workloads/{clients,limit-errors,state}"),

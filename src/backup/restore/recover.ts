@@ -10,7 +10,7 @@ import { type DirectoryContents, readDirectory, requireMemberData } from "../../
 import type { ReplicatedState } from "../../engine/state/replicated-state.ts";
 import { STORE, StoreState } from "../../store/store-state.ts";
 import { openIdle, type SoleMember, writeSoleMember, type Making, type NewIds } from "./sole-member.ts";
-import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
+import { ownEntry, type Peer } from "../../engine/bootstrap/peer-list.ts";
 import { locked } from "./empty-directory.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */
@@ -123,7 +123,9 @@ export function comparedIn({ ends }: SeenArchive): SeenArchive {
   return { ends: ends.slice(0, 1), byClusterId: false };
 }
 
-/** Writes a complete data directory with an old member's state. Its ballots start above every round that it has seen. */
+/**
+ * Writes a complete data directory with an old member's state. Its ballots start above every round that it has seen.
+ */
 export function writeSuccessor(
   { state, bootstrap, handle, identity, round }: DirectoryContents,
   {

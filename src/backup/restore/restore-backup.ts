@@ -7,7 +7,7 @@ import { commitNewContents, commitReset, finishSwap } from "../../engine/storage
 import { requireEmptyDirectory, locked } from "./empty-directory.ts";
 import { openIdle, writeSoleMember, type Making, type NewIds, type SoleMember } from "./sole-member.ts";
 import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
-import { formatPeers, type Peer } from "../../engine/founding/peer-list.ts";
+import { formatPeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
 
 export interface RestoreOptions extends Making, Pick<SoleMember, "name" | "address"> {
   /** A state without facts comes from etcd, unless it is new. It keeps its revisions and leases. */

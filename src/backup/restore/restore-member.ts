@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Peer } from "../../engine/founding/peer-list.ts";
+import type { Peer } from "../../engine/bootstrap/peer-list.ts";
 import { writing } from "../files/local-files.ts";
 import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";

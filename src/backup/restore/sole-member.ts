@@ -12,7 +12,7 @@ import {
 } from "../../engine/storage/directory/directory-layout.ts";
 import { emptySubdirectory } from "../../engine/storage/directory/directory-swap.ts";
 import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
-import { beginCluster, type Inheritance } from "../../engine/cluster/begin-cluster.ts";
+import { beginCluster, type Inheritance } from "../../engine/cluster/bootstrap-record.ts";
 import { type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
 import { locked } from "./empty-directory.ts";
 

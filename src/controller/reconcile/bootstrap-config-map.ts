@@ -6,7 +6,7 @@ import { keptMetadata } from "../manifests/kept-objects.ts";
 import type { ObservedBootstrap } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { beginCluster } from "../../engine/cluster/begin-cluster.ts";
+import { beginCluster } from "../../engine/cluster/bootstrap-record.ts";
 import { listOf } from "../../base/input/checks.ts";
 import { readMember } from "../../engine/storage/directory/origin.ts";
 import { tryJson } from "../../base/input/json.ts";

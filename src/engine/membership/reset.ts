@@ -5,7 +5,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Configuration, MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import { type Fence, keptForkError } from "../storage/directory/fence-file.ts";
-import { includesQuorum } from "../founding/founding.ts";
+import { includesQuorum } from "../bootstrap/preconditions.ts";
 
 /** Longer than the member's own timeout for asking its leader. */
 const MEMBERS_TIMEOUT_MS = 3_000;

@@ -1,7 +1,7 @@
 import type { Fetch } from "../../engine/calls/http-call.ts";
 import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { isMemberId } from "../../paxos/ids.ts";
-import { parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
+import { parsePeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
 import { type Newcomer, nextJoinStep, takeJoinStep } from "../../engine/membership/learner-promotion.ts";

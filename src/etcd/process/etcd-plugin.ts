@@ -4,7 +4,7 @@ import { RosterKeeper } from "./roster-keeper.ts";
 import { followPeerPort, peerPortOptions } from "./peer-port.ts";
 import type { EtcdEndpoint } from "./etcd-endpoint.ts";
 import { keepEtcdOut, refuseEtcdData, refuseDirectoryAboveData } from "./etcd-data.ts";
-import { ownEntry } from "../../engine/founding/peer-list.ts";
+import { ownEntry } from "../../engine/bootstrap/peer-list.ts";
 import { recoverOnce, rememberFlag } from "./recover-once.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 import type { MemberOptions } from "../../server/process/options.ts";

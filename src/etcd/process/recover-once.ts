@@ -3,7 +3,7 @@ import type { Fetch } from "../../engine/calls/http-call.ts";
 import { join } from "../../engine/storage/directory/directory-layout.ts";
 import { writeSealed } from "../../engine/storage/directory/sealed-document.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
-import type { Peer } from "../../engine/founding/peer-list.ts";
+import type { Peer } from "../../engine/bootstrap/peer-list.ts";
 
 /** This file exists if the last start in its directory had --force-new-cluster. */
 const FLAG_FILE = "force-new-cluster.json";

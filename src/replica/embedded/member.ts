@@ -2,7 +2,7 @@ import type { SynodError } from "../../base/errors/synod-error.ts";
 import { requireMemberPlatform } from "../../base/system/platform.ts";
 import { SynodClient } from "../../client/client.ts";
 import type { CloseOptions } from "../../client/options.ts";
-import { parsePeers } from "../../engine/founding/peer-list.ts";
+import { parsePeers } from "../../engine/bootstrap/peer-list.ts";
 import { MemberThread } from "./member-thread.ts";
 import { type MemberOptions, readOptions } from "./options.ts";
 

@@ -6,7 +6,7 @@ import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { drawClusterId } from "../../engine/cluster/cluster-id.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { FileSystem, MemberDirectory } from "../../engine/storage/interface.ts";
-import type { PeerCalls } from "../../engine/founding/joiner.ts";
+import type { PeerCalls } from "../../engine/bootstrap/joiner.ts";
 import type { MemberService } from "../service/member-service.ts";
 import type { Fence } from "../../engine/storage/directory/fence-file.ts";
 import type { Probation } from "./probation.ts";
@@ -15,7 +15,7 @@ import { waitReporter } from "./wait-reporter.ts";
 import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
 import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
 import { requireMachine } from "../../engine/calls/attempt.ts";
-import { MemberStart, type StartParts } from "../../engine/founding/member-start.ts";
+import { MemberStart, type StartParts } from "../../engine/bootstrap/member-start.ts";
 
 /** A change takes several syncs. A limit below the peer's own would hide its answer, and report a false failure. */
 const CHANGE_MS = 35_000;

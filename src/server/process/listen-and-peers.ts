@@ -1,7 +1,7 @@
 import { badRequest } from "../../base/input/checks.ts";
 import { parseListen } from "../../net/host-port.ts";
 import type { ListenAddress } from "../../net/listen.ts";
-import { defaultListen, ownEntry, parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
+import { defaultListen, ownEntry, parsePeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
 
 /** The address of a member, and how it finds its cluster. */
 export interface Place {

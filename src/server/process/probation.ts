@@ -1,5 +1,5 @@
 import type { Cancel } from "../../base/time/clock.ts";
-import { isStillAlone, PROBATION_MS } from "../../engine/founding/former-peers.ts";
+import { isStillAlone, PROBATION_MS } from "../../engine/bootstrap/former-peers.ts";
 import { join, USURPER_FILE } from "../../engine/storage/directory/directory-layout.ts";
 import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { MemberClock } from "../../engine/member/member-parts.ts";

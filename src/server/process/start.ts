@@ -30,7 +30,7 @@ import { Relocation } from "./relocation.ts";
 import { codecUpTo, type PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../metrics/cpu-throttling.ts";
 import { LimitReports } from "../metrics/limit-reports.ts";
-import type { MemberStart } from "../../engine/founding/member-start.ts";
+import type { MemberStart } from "../../engine/bootstrap/member-start.ts";
 import { createStart, type JoinParts } from "./join-peers.ts";
 import { followAccess, followKeys, monitorDirectory, monitorList } from "./monitors.ts";
 import { LogOutput } from "./log-output.ts";
@@ -126,7 +126,9 @@ interface ProcessParts<S> extends DirectoryParts {
   readonly disk: DiskRelay;
 }
 
-/** The parts of one member's process. `start` shows the order in which they start, and `shutDown` in which they stop. */
+/**
+ * The parts of one member's process. `start` shows the order in which they start, and `shutDown` in which they stop.
+ */
 class MemberProcess<S extends MemberService> {
   readonly #parts: ProcessParts<S>;
   readonly #log: Logger;

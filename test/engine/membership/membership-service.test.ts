@@ -11,7 +11,7 @@ import type {
   MembersView,
   MemberAnswer,
 } from "../../../src/engine/member/peers/member-request-codec.ts";
-import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
+import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
 
 const info = (number: number, name: string): Configuration["voters"][number] => ({
   id: memberIdOf(number),

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
+import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
 import { limitReached } from "../../../src/base/limit-reached.ts";
 import { SynodClient } from "../../../src/index.ts";
 import { HOST } from "../../../src/local/ports.ts";

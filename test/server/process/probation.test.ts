@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
+import { PROBATION_MS } from "../../../src/engine/bootstrap/former-peers.ts";
 import { type Fence, saveFence } from "../../../src/engine/storage/directory/fence-file.ts";
 import { memberId } from "../../../src/paxos/ids.ts";
 import { Probation } from "../../../src/server/process/probation.ts";

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { heapFlags, NODE_FLAGS } from "../../../src/server/process/size-heap.ts";
 import { findOldNode, Program, Scratch } from "../../../tools/harness/program.ts";
 import { MAIN } from "../../../tools/harness/paths.ts";
-import { foundCluster } from "../../../src/local/found-cluster.ts";
+import { foundCluster } from "../../../src/local/bootstrap-cluster.ts";
 
 const MEMBER = ["node", "--name", "a", "--data", "data", "--listen", "127.0.0.1:0"];
 const MIB = 1024 * 1024;

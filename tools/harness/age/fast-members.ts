@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { destination, pino } from "pino";
-import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
+import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
 import { drawClusterId } from "../../../src/engine/cluster/cluster-id.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../../../src/base/defaults.ts";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";

@@ -1,7 +1,7 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { MembersView } from "../../../engine/member/peers/member-request-codec.ts";
 import { slot } from "../../../paxos/ids.ts";
-import type { PeerCalls } from "../../../engine/founding/joiner.ts";
+import type { PeerCalls } from "../../../engine/bootstrap/joiner.ts";
 import { MembershipService } from "../../../engine/membership/membership-service.ts";
 import type { Host, Surroundings } from "./host.ts";
 import type { Membership } from "../../../engine/cluster/membership.ts";

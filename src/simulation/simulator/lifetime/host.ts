@@ -1,10 +1,10 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { checkNamed } from "../../../engine/member/membership/bootstrap-check.ts";
 import type { MemberInfo } from "../../../paxos/configuration.ts";
-import type { Report } from "../../../engine/founding/founding.ts";
-import { MemberStart } from "../../../engine/founding/member-start.ts";
-import type { JoinerParts, PeerCalls } from "../../../engine/founding/joiner.ts";
-import type { Peer } from "../../../engine/founding/peer-list.ts";
+import type { Report } from "../../../engine/bootstrap/preconditions.ts";
+import { MemberStart } from "../../../engine/bootstrap/member-start.ts";
+import type { JoinerParts, PeerCalls } from "../../../engine/bootstrap/joiner.ts";
+import type { Peer } from "../../../engine/bootstrap/peer-list.ts";
 import { type DirectoryContents, readDirectory } from "../../../engine/member/disk/read-directory.ts";
 import { DEFAULT_LIMITS } from "../../../engine/transport/limits.ts";
 import { type Command, encodeCommand } from "../../../store/commands.ts";

@@ -1,4 +1,4 @@
-import { SILENT_MS } from "../../../engine/founding/replacement.ts";
+import { SILENT_MS } from "../../../engine/bootstrap/replacement.ts";
 import { Violation } from "../../scenario/violation.ts";
 import type { Host } from "./host.ts";
 import type { Site } from "./site.ts";

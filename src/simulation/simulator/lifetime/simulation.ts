@@ -1,8 +1,8 @@
-import type { Peer } from "../../../engine/founding/peer-list.ts";
+import type { Peer } from "../../../engine/bootstrap/peer-list.ts";
 import type { SimulationOptions, SimulationReport } from "../simulation.ts";
 import { hashText, World } from "../world.ts";
 import { absence } from "./absence.ts";
-import { Beginnings } from "./beginnings.ts";
+import { Beginnings } from "./bootstraps.ts";
 import { type Cluster, TIMEOUT_MS } from "./cluster.ts";
 import { founderReturns, rot, turmoil } from "./episodes.ts";
 import { forbidFounding, intrude } from "./intruders.ts";

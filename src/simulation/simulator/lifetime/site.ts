@@ -1,5 +1,5 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import type { PeerCalls } from "../../../engine/founding/joiner.ts";
+import type { PeerCalls } from "../../../engine/bootstrap/joiner.ts";
 import { peerCodec } from "../../../engine/member/peers/peer-codec.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { STORE } from "../../../store/store-state.ts";

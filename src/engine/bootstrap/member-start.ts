@@ -6,7 +6,7 @@ import type { Identity } from "../storage/interface.ts";
 import type { Call } from "./former-peers.ts";
 import { Joiner, type JoinerParts } from "./joiner.ts";
 import { ownEntry, type Peer } from "./peer-list.ts";
-import { Gatherer, type GathererParts } from "./restore-gatherer.ts";
+import { Gatherer, type GathererParts } from "./restore-coordinator.ts";
 
 /** The flags, disk, network and clock of a process, real or simulated. */
 export interface StartParts

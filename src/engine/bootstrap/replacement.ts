@@ -1,6 +1,6 @@
 import type { MemberEntry, Members } from "../cluster/types.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
-import { includesQuorum } from "./founding.ts";
+import { includesQuorum } from "./preconditions.ts";
 import { type JoinStep, nextJoinStep } from "../membership/learner-promotion.ts";
 
 /** The least silence of an old id. On slow links the leader's own measure of contact lasts longer, and counts too. */

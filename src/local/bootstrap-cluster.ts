@@ -1,4 +1,4 @@
-import { beginCluster, firstRecord } from "../engine/cluster/begin-cluster.ts";
+import { beginCluster, firstRecord } from "../engine/cluster/bootstrap-record.ts";
 import { MemberClient, type MemberClientOptions } from "../engine/calls/member-client.ts";
 import { drawClusterId } from "../engine/cluster/cluster-id.ts";
 

@@ -4,7 +4,7 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { isMemberId, type MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { formatPeers, type Peer } from "./peer-list.ts";
-import { firstRecord } from "../cluster/begin-cluster.ts";
+import { firstRecord } from "../cluster/bootstrap-record.ts";
 import { readOrigin } from "../storage/directory/origin.ts";
 
 export type Report = Pick<Status, "name" | "id" | "cluster" | "origin" | "fence" | "founding" | "restoring"> &

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
+import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
-import { PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
-import type { Report } from "../../../src/engine/founding/founding.ts";
-import { Gatherer } from "../../../src/engine/founding/restore-gatherer.ts";
+import { PROBATION_MS } from "../../../src/engine/bootstrap/former-peers.ts";
+import type { Report } from "../../../src/engine/bootstrap/preconditions.ts";
+import { Gatherer } from "../../../src/engine/bootstrap/restore-coordinator.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
 import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 import type { RestoreNote } from "../../../src/engine/storage/directory/restore-note.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { beginCluster, type Inheritance } from "../../../src/engine/cluster/begin-cluster.ts";
+import { beginCluster, type Inheritance } from "../../../src/engine/cluster/bootstrap-record.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
-import { type Call, isFormerPeer, PROBATION_MS, reasonToStop } from "../../../src/engine/founding/former-peers.ts";
+import { type Call, isFormerPeer, PROBATION_MS, reasonToStop } from "../../../src/engine/bootstrap/former-peers.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
 import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { describeMismatch, parsePeers } from "../../../src/engine/founding/peer-list.ts";
+import { describeMismatch, parsePeers } from "../../../src/engine/bootstrap/peer-list.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
 
 const REPLACING = { voters: [2, 1].map(memberInfo), learners: [{ ...memberInfo(1), id: memberIdOf(9) }], removed: [] };

@@ -12,10 +12,10 @@ import {
   survey,
   type Survey,
   votersOf,
-} from "./founding.ts";
+} from "./preconditions.ts";
 import { describeMismatch, formatPeers, type Peer } from "./peer-list.ts";
 import { lastHeard, planReplacement } from "./replacement.ts";
-import { beginCluster } from "../cluster/begin-cluster.ts";
+import { beginCluster } from "../cluster/bootstrap-record.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
 import { type Pace, Rounds } from "./rounds.ts";
 import { type JoinCalls, takeJoinStep } from "../membership/learner-promotion.ts";

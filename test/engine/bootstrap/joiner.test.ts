@@ -2,10 +2,10 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MAX_MEMBERS } from "../../../src/base/limits.ts";
-import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
-import { type Call, PROBATION_MS } from "../../../src/engine/founding/former-peers.ts";
-import type { Report } from "../../../src/engine/founding/founding.ts";
-import { Joiner, type JoinerParts } from "../../../src/engine/founding/joiner.ts";
+import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
+import { type Call, PROBATION_MS } from "../../../src/engine/bootstrap/former-peers.ts";
+import type { Report } from "../../../src/engine/bootstrap/preconditions.ts";
+import { Joiner, type JoinerParts } from "../../../src/engine/bootstrap/joiner.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
 import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 

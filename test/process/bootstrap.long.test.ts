@@ -2,9 +2,9 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { orAborted } from "../../src/base/time/abort-signals.ts";
 import { findEtcd } from "../etcd/etcd-process.ts";
-import { Site } from "./beginnings/site.ts";
-import { ETCD_THINGS, OWN_THINGS } from "./beginnings/things.ts";
-import { hasOwnApi, WAYS } from "./beginnings/ways.ts";
+import { Site } from "./bootstrap/site.ts";
+import { ETCD_THINGS, OWN_THINGS } from "./bootstrap/things.ts";
+import { hasOwnApi, WAYS } from "./bootstrap/ways.ts";
 import { STEP_TIMEOUT_MS } from "../../tools/harness/process/cluster.ts";
 import { freePorts } from "../../tools/harness/free-ports.ts";
 

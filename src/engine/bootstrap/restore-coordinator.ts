@@ -2,7 +2,7 @@ import type { Members, Status } from "../cluster/types.ts";
 import type { RestoreNote } from "../storage/directory/restore-note.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { isOnProbation } from "./former-peers.ts";
-import { type Answer, includesQuorum, type Report, survey } from "./founding.ts";
+import { type Answer, includesQuorum, type Report, survey } from "./preconditions.ts";
 import type { Peer } from "./peer-list.ts";
 import { type Pace, Rounds } from "./rounds.ts";
 import { type JoinCalls, nextJoinStep, takeJoinStep } from "../membership/learner-promotion.ts";

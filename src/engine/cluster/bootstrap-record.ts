@@ -18,7 +18,7 @@ export interface Beginning {
   readonly from?: Inheritance;
 }
 
-/** Every cluster begins here; see docs/explanation/beginnings.md. It exists once a voter has saved this record. */
+/** Every cluster begins here; see docs/explanation/bootstrap.md. It exists once a voter has saved this record. */
 export function beginCluster({ cluster, voters, nowMs, from }: Beginning): BootstrapRecord {
   return firstRecord(cluster, voters, { ...foundedAt(nowMs), ...(from && inherit(from)) });
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { beginCluster } from "../../../src/engine/cluster/begin-cluster.ts";
+import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
 import { MAX_ANCESTORS, readOrigin } from "../../../src/engine/storage/directory/origin.ts";
 
 it("after many restores, a cluster names its newest ancestors in an origin that its members can read", () => {
