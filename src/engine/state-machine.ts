@@ -1,4 +1,4 @@
-// The seam between the engine and what it replicates. README.md explains how to write a machine.
+// The interface between the engine and the state machine that it replicates. README.md explains how to write one.
 import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import type { RefusingLimit } from "../base/limit-errors.ts";
@@ -7,7 +7,7 @@ import type { ErrorCode } from "../base/errors/table.ts";
 /** The first byte of an encoded command or result is its code. A machine may use the codes below this one. */
 export const FIRST_ENGINE_CODE = 240;
 
-/** Tells machines and their releases apart. */
+/** The name and versions of a state machine, by which members check that they are compatible. */
 export interface MachineIdentity {
   /** A member refuses the directories and the peers of a machine with another name. */
   readonly name: string;
@@ -23,27 +23,35 @@ export interface StateMachine<S = unknown, R extends Result = Result> extends Ma
   /** Returns a new state, to which nothing was applied. */
   create(): S;
   /**
-   * Such code may be slow, or differ between starts and between members. So the engine times each command, takes a
-   * snapshot at each stop, and mends a state that differs.
+   * Whether commands run an application's code, which may be slow, or differ between restarts and between members. If
+   * so, the engine times each command, takes a snapshot at each shutdown, and repairs a diverged state.
    */
   readonly runsUserCode?: boolean;
   readonly commands: CommandRules;
   readonly results: ResultRules<R>;
 }
 
-/** The engine's questions about an encoded command. The bytes may be malformed, and no method may throw. */
+/** What the engine needs to know about an encoded command. The bytes may be malformed, and no method may throw. */
 export interface CommandRules {
-  /** Whether it can make the state larger. It is then refused while disks or memory are full (rule 15, full disk). */
+  /**
+   * Whether the command can make the state larger. It is then refused while disks or memory are full (rule 15, full
+   * disk).
+   */
   grows(command: Uint8Array): boolean;
-  /** Whether it may be sent again after an unknown outcome, like one in a session (rule 22, exactly once). */
+  /** Whether the command may be sent again after an unknown outcome, like one in a session (rule 22, exactly once). */
   isSafeToRetry(command: Uint8Array): boolean;
-  /** Whether the leader must set log time right before it. Other commands may see a time that is 250 ms old. */
+  /**
+   * Whether the leader must set log time right before the command. Other commands may see a time that is 250 ms old.
+   */
   needsLogTime?(command: Uint8Array): boolean;
-  /** The first state version that knows it. It is refused until the state has that version. */
+  /** The first state version that supports the command. The command is refused until the state has that version. */
   versionOf?(command: Uint8Array): number;
-  /** Whether it overtakes other writes on an overloaded member. */
+  /** Whether the command overtakes other writes on an overloaded member. */
   isUrgent?(command: Uint8Array): boolean;
-  /** Whether only a leader makes it. A peer that forwards it breaks the rules (rule 27a, sound messages). */
+  /**
+   * Whether only a leader may create the command. A peer that forwards one violates the protocol (rule 27a, sound
+   * messages).
+   */
   isLeaderOnly?(command: Uint8Array): boolean;
   /** The length of a prefix that says who sent it. Senders get fair shares of the expensive writes. */
   senderBytes?(command: Uint8Array): number;
@@ -52,7 +60,7 @@ export interface CommandRules {
 }
 
 export interface JoinedWrites<W> {
-  /** In the order of their results. */
+  /** The writes, reordered to match the results of `commands`. */
   readonly writes: readonly W[];
   readonly commands: Uint8Array[];
 }
@@ -66,7 +74,7 @@ export interface Result {
 export interface Refusal extends Result {
   readonly type: "refused";
   readonly code: ErrorCode;
-  /** The limit that caused it. It only selects the error's message, so it is no part of the checksum. */
+  /** The limit that caused the refusal. It only selects the error's message, so it is no part of the checksum. */
   readonly limit?: RefusingLimit;
 }
 
@@ -79,11 +87,13 @@ export interface ResultRules<R extends Result = Result> {
   read(reader: ByteReader, code: number): R;
   /** Mixes the result into a checksum, with the functions of base/codec/digest.ts. */
   mix(checksum: number, result: R): number;
-  /** Its size in a session, in parts of up to 64 encoded bytes. It must not exceed 1 MiB there. Default: 1. */
+  /**
+   * The size of a result that a session keeps, in parts of up to 64 encoded bytes. At most 1 MiB in all. Default: 1.
+   */
   parts?(result: R): number;
-  /** The bytes of data in a result that can be large. A link that is congested gives up such results. */
+  /** The payload size of a result that can be large. The leader does not send such results over a congested link. */
   dataBytes?(result: R): number;
-  /** Whether sessions do not remember it, so that another copy of the command can still succeed. */
+  /** Whether sessions do not record this result, so that a retry of the command can still succeed. */
   isForgotten?(result: R): boolean;
   /** Undoes `CommandRules.join` for the results of one proposal. */
   separate?(results: readonly R[]): readonly R[];

@@ -34,7 +34,10 @@ export function requireStateVersion(url: string, { name, newestStateVersion }: M
   );
 }
 
-/** Throws `SYNOD_ERR_OTHER_MACHINE`. Two state machines would give the same commands different meanings. */
+/**
+ * Throws `SYNOD_ERR_OTHER_MACHINE` unless the member runs the state machine `own`. Two state machines would give the
+ * same commands different meanings.
+ */
 export function requireMachine({ name, machine }: Pick<MemberIdentity, "name" | "machine">, own: string): void {
   if (machine === own) return;
   throw new SynodError(

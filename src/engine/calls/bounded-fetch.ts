@@ -1,10 +1,10 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Fetch } from "../../security/credentials/fetch-with.ts";
 
-/** Several times the status of a member in the largest cluster. */
+/** The default limit for a response body: several times the size of a member's status in the largest cluster. */
 const MAX_ANSWER_BYTES = 256 * 1024;
 
-/** Reads only small answers. Any program may listen at a member's address. */
+/** Wraps `fetch` to refuse response bodies over `maxBytes`, because any program may listen at a member's address. */
 export function boundedFetch(fetch: Fetch, maxBytes = MAX_ANSWER_BYTES): Fetch {
   return async (url, init) => {
     const response = await fetch(url, init);

@@ -23,11 +23,11 @@ export const QUESTION_MS = 5_000;
 export interface MemberClientOptions {
   /** Timeout for each call, in milliseconds. */
   readonly timeoutMs: number;
-  /** The cluster's keys. With them, each call is encrypted and proven, or fails. Absent or null if it has none. */
+  /** The cluster keys, if there are any. With keys, a call fails unless it is encrypted and authenticated. */
   readonly keys?: KeyRing | null | undefined;
   /** Aborts the calls in progress. */
   readonly signal?: AbortSignal | undefined;
-  /** Default: `defaultFetch(keys)`. Another function must prove the keys by itself. */
+  /** Default: `defaultFetch(keys)`. A custom function does not get `keys`, and must authenticate by itself. */
   readonly fetch?: Fetch | undefined;
 }
 
@@ -132,7 +132,7 @@ export class MemberClient {
       .cleared;
   }
 
-  /** Makes the cluster stop expecting an archiver. One that still runs undoes this. */
+  /** Makes the cluster stop expecting an archiver. If the archiver still runs, its next report undoes this. */
   async forgetArchive(): Promise<void> {
     await this.#send("DELETE", "/v1/archive");
   }
@@ -198,7 +198,9 @@ export function fetchStatus(
   return new MemberClient(url, { ...options, timeoutMs }).status().catch(() => null);
 }
 
-/** Members refuse unknown fields, and the caller's object can have more than its type shows. */
+/**
+ * Copies only the known fields, because members refuse unknown ones and an object can have more than its type shows.
+ */
 function memberBody({ id, name, address }: ConfiguredMember): ConfiguredMember {
   return { id, name, address };
 }

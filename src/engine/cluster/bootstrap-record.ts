@@ -3,7 +3,7 @@ import { foundedAt, MAX_ANCESTORS, type Origin } from "../storage/directory/orig
 import type { BootstrapRecord } from "../storage/interface.ts";
 import type { ConfiguredMember } from "./types.ts";
 
-/** The state that a cluster begins from. */
+/** The restored, recovered or imported state that a new cluster starts with. */
 export interface Inheritance extends Pick<Origin, "how" | "revision" | "archive"> {
   readonly predecessor?: { readonly cluster: string; readonly slot: number; readonly origin: Origin } | undefined;
 }
@@ -14,11 +14,14 @@ export interface Beginning {
   readonly voters: readonly ConfiguredMember[];
   /** Milliseconds since 1970. */
   readonly nowMs: number;
-  /** Without it, the cluster begins from nothing. */
+  /** Omitted if the cluster starts with an empty state. */
   readonly from?: Inheritance;
 }
 
-/** Every cluster begins here; see docs/explanation/bootstrap.md. It exists once a voter has saved this record. */
+/**
+ * Builds the bootstrap record of a new cluster; see docs/explanation/bootstrap.md. The cluster exists once a voter has
+ * saved this record.
+ */
 export function beginCluster({ cluster, voters, nowMs, from }: Beginning): BootstrapRecord {
   return firstRecord(cluster, voters, { ...foundedAt(nowMs), ...(from && inherit(from)) });
 }
@@ -29,7 +32,7 @@ function inherit({ predecessor, ...from }: Inheritance): Partial<Origin> {
   return { ...from, ancestors: [last, ...predecessor.origin.ancestors].slice(0, MAX_ANCESTORS) };
 }
 
-/** The record of a cluster's first voters. Those that lack it build it from the status of one that has it. */
+/** The bootstrap record of a cluster's first voters. A voter that missed it rebuilds it from a peer's status. */
 export function firstRecord(cluster: string, founders: readonly ConfiguredMember[], origin: Origin): BootstrapRecord {
   const voters = founders.map(({ id, name, address }) => ({ id: memberId(id), name, address }));
   return { cluster, origin, configuration: { voters, learners: [], removed: [] }, configurationSlot: slot(0) };

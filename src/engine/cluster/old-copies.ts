@@ -5,8 +5,8 @@ type Voter = Pick<Status, "id" | "name">;
 type Answer = Pick<Status, "id" | "name" | "fence" | "chosen">;
 
 /**
- * Explains a quorum that is lost because directories went back in time, and names the member to recover from. Null if
- * the other voters can still form a quorum.
+ * Explains a quorum that is lost because data directories were rolled back (by restoring volume snapshots, for
+ * example), and names the member to recover from. Null if the other voters can still form a quorum.
  */
 export function explainOldCopies(
   voters: readonly Voter[],
@@ -14,7 +14,8 @@ export function explainOldCopies(
 ): { readonly newest: string; readonly message: string } | null {
   const found = voters.flatMap((voter) => answers.find(({ id }) => id === voter.id) ?? []);
   const copies = found.filter(({ fence }) => fence?.kind === "copied");
-  // The latest copy may be that of a member that was behind. So a fenced directory can have the most data.
+  // Fenced members are candidates too: the most recent copy may come from a member that was lagging, so an older copy
+  // can have more data.
   const [newest] = found.toSorted(
     (a, b) => chosenOf(b) - chosenOf(a) || Number(a.fence !== null) - Number(b.fence !== null),
   );
@@ -30,7 +31,10 @@ export function explainOldCopies(
   };
 }
 
-/** After a restart, a fenced member does not read its log. */
+/**
+ * The highest chosen slot. Prefers the one saved with the fence, because a fenced member restarts without reading its
+ * log.
+ */
 function chosenOf({ fence, chosen }: Answer): number {
   return fence?.chosen ?? chosen;
 }

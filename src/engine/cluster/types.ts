@@ -42,7 +42,7 @@ export interface NamedBallot {
 
 /** The health of a member. */
 export interface Health {
-  /** Its disk and its applying make progress. */
+  /** The member's disk responds, and it keeps applying chosen entries. */
   readonly works: boolean;
   /** It works, votes, and can serve a linearizable read now. */
   readonly ready: boolean;
@@ -72,7 +72,7 @@ export interface MemberEntry {
 
 /** The progress of an archive. */
 export interface ArchiveStatus {
-  /** Its location, or its archiver's `SYNOD_ARCHIVE_NAME`. Empty if no archiver is expected. */
+  /** The archive's location, or its archiver's `SYNOD_ARCHIVE_NAME`. Empty if no archiver is expected. */
   readonly name: string;
   /** Whether an archiver has reported to this cluster, and was not forgotten since. */
   readonly expected: boolean;
@@ -82,16 +82,21 @@ export interface ArchiveStatus {
   readonly revision: number | null;
   /** The archiver's last error, with its code. Null once it works again. */
   readonly error: string | null;
-  /** Null, unless another history keeps a restore from giving this cluster's state. Then this command mends that. */
+  /**
+   * The command that selects this cluster's timeline. Null unless another timeline in the archive keeps a restore from
+   * giving this cluster's state.
+   */
   readonly choose: string | null;
   /** A fault that leaves the newest state restorable, such as damage to older points. */
   readonly warning: string | null;
 }
 
 export interface ResetOptions {
-  /** Gives up the writes that only this side of a fork holds. */
+  /** Allows the reset of a member whose log has forked. The writes that only its side of the fork holds are lost. */
   readonly discardFork?: boolean | undefined;
-  /** A fenced member does not check that a quorum serves without it. It still keeps one side of a fork. */
+  /**
+   * Resets a fenced member without checking that a quorum serves without it. A forked log still needs `discardFork`.
+   */
   readonly force?: boolean | undefined;
 }
 
@@ -130,17 +135,20 @@ export interface UnreachablePeer extends PeerAddress {
 
 /** The part of a status that listed members read from each other to found a cluster. */
 export interface FoundingStatus {
-  /** Its list, sorted by name. */
+  /** The member's list of peers (`--peers`), sorted by name. */
   readonly peers: string;
-  /** Whether it forbids a new cluster. */
+  /** Whether the member was told to join an existing cluster, and never to bootstrap a new one. */
   readonly existing: boolean;
-  /** Under `synod etcd`, the SHA-256 of its cluster token. */
+  /** Under `synod etcd`, the SHA-256 of `--initial-cluster-token`. */
   readonly tokenHash?: string;
-  /** A former peer that has called it while it was empty. That forbids a new cluster too. */
+  /**
+   * A former peer that dialed this member while its data directory was empty. That shows that a cluster exists, so no
+   * new one may be bootstrapped.
+   */
   readonly calledBy?: string;
-  /** The ids of all listed members, if it has just found them all empty. */
+  /** The ids of all listed members, if this member has just seen that none of them belongs to a cluster. */
   readonly seenEmpty: readonly string[];
-  /** The first voters of its cluster, if it is one of them. */
+  /** The first voters of the cluster, if this member is one of them. */
   readonly founders: readonly ConfiguredMember[];
 }
 
@@ -152,7 +160,7 @@ export interface Status {
   readonly machine: string;
   /** Null until the member is bootstrapped. */
   readonly cluster: string | null;
-  /** Where that cluster came from. */
+  /** How the cluster was created: empty, or by a restore, a recovery or an import. */
   readonly origin?: Origin | undefined;
   readonly role: Role;
   /** Name of the leader that this member follows, which can be itself. Null if it knows none. */
@@ -178,10 +186,10 @@ export interface Status {
   readonly fence: {
     readonly kind: "corrupt" | "copied" | "forked" | "usurper" | "disk";
     readonly reason: string;
-    /** For a directory that went back in time: the highest slot that it knows to be chosen. */
+    /** For a data directory that is an old copy: the highest slot that it knows to be chosen. */
     readonly chosen?: number;
   } | null;
-  /** The alarm about a fork, if it is raised: the members whose directories hold another history. */
+  /** The members whose logs have forked from the cluster's. Set while the fork alarm is raised. */
   readonly forks?: readonly { readonly id: string; readonly name: string }[];
   /**
    * Fingerprints of the keys that the member accepts, starting with the one that it uses. Empty if the cluster has no
@@ -191,7 +199,7 @@ export interface Status {
   readonly security: SecurityStatus;
   /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
   readonly diskFull: boolean;
-  /** Only a member that serves the store has it. */
+  /** The progress of the backup archive. Only a member that serves the key-value store reports it. */
   readonly archive?: ArchiveStatus;
   /** All archives that have reported. The worst comes first, and `archive` repeats it. */
   readonly archives?: readonly ArchiveStatus[];
@@ -208,7 +216,7 @@ export interface Status {
   readonly restoring?: string;
   /** Why a member with a list of peers is not a voter yet, or why its restore is not complete. */
   readonly waiting?: string;
-  /** How its list of peers differs from the cluster in its directory. */
+  /** How the member's list of peers differs from the configuration in its data directory. */
   readonly mismatch?: string;
   /** The URL at which the member serves etcd's API, if it does. */
   readonly etcd?: string;
@@ -225,9 +233,9 @@ export interface ClientLoad {
   readonly client: string;
   readonly reads: number;
   readonly writes: number;
-  /** The size of its writes, as commands. */
+  /** The total size of the client's writes, as encoded commands. */
   readonly writtenBytes: number;
-  /** The watches that it has begun. */
+  /** The number of watches that the client has opened. */
   readonly watches: number;
 }
 
@@ -248,6 +256,6 @@ export interface ClientWatches {
 
 export interface OpenWatches {
   readonly clients: readonly ClientWatches[];
-  /** Further clients have watches. */
+  /** Whether `clients` is truncated. */
   readonly more: boolean;
 }

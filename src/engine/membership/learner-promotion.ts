@@ -20,17 +20,18 @@ export type JoinStep =
   | { readonly type: "catchUp" | "done" | "wasRemoved" };
 
 /**
- * The next step of every join (rule 17, learner first). It needs no memory, so anybody can resume a join. The caller
- * decides who may join. `wasRemoved` is certain only if `members` is newer than the newcomer's record.
+ * Returns the next step in making a new member a voter (rule 17, learner first). The function is stateless, so anybody
+ * can resume a join. The caller decides who may join. `wasRemoved` is certain only if `members` is newer than the
+ * newcomer's record.
  */
 export function nextJoinStep(
   { id, name, address, bootstrapped, replaces }: Newcomer,
   members: readonly Pick<MemberEntry, "id" | "name" | "role" | "caughtUp">[],
 ): JoinStep {
-  // A learner that has lost its disk never catches up, and it holds the name.
+  // Remove an earlier learner of this name: it has lost its disk, so it never catches up, but it blocks the name.
   const stale = members.find((member) => member.role === "learner" && member.name === name && member.id !== id);
   if (stale !== undefined) return { type: "removeStale", id: stale.id };
-  // If the member is listed already, this only sends its record again.
+  // If the member is already in the configuration, `add` only resends its bootstrap record.
   if (!bootstrapped) return { type: "add", id, address };
   const own = members.find((member) => member.id === id);
   if (own === undefined) return { type: "wasRemoved" };

@@ -15,7 +15,7 @@ import type { ChangePlan, Membership } from "../cluster/membership.ts";
 
 /** How often to check whether a leadership transfer has succeeded. */
 const TRANSFER_POLL_MS = 10;
-/** It only limits the load while a new leader waits to hear from its voters. */
+/** The pause between retries of a change while a new leader waits to hear from its voters. It only limits the load. */
 const CONTACT_POLL_MS = 100;
 /** The message when a transfer does not succeed in time. */
 const NOT_HANDED_OVER =
@@ -24,7 +24,7 @@ const NOT_HANDED_OVER =
 export interface MembershipDeps {
   /** The running member. Throws a coded error if there is none. */
   member(): Member;
-  /** The record of the running member. */
+  /** The bootstrap record of the running member. */
   readonly record: () => BootstrapRecord;
   /** The name of the state machine that every new member must run. */
   readonly machine: string;
@@ -138,7 +138,11 @@ export class MembershipService implements Membership {
     });
   }
 
-  /** A leader hands over before it is removed. Its successor takes distant voters for dead until they have answered. */
+  /**
+   * Sends a request to the leader. If the leader changes, retries `SYNOD_ERR_NO_LIVE_QUORUM` for one election timeout:
+   * a leader hands over before it is removed, and its successor counts distant voters as dead until they have
+   * responded.
+   */
   async #askAcrossHandOver(request: MemberRequest): Promise<MembersView> {
     const member = this.#deps.member();
     const { leader } = member.core.status();

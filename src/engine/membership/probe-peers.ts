@@ -3,7 +3,7 @@ import type { Fetch } from "../calls/http-call.ts";
 import { MemberClient } from "../calls/member-client.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
-/** For a peer's identity: four round trips and no sync. */
+/** The timeout for asking a peer for its identity, which takes four round trips and no sync. */
 const CALL_MS = 2_000;
 
 /** Asks the member at each address for its identity. Returns the peers that do not respond or have the wrong id. */

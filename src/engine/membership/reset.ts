@@ -17,7 +17,7 @@ type MemberList = Pick<Members, "configuration" | "pending"> & {
 export interface ResetDeps extends ResetOptions {
   readonly self: MemberId;
   readonly fence: Fence | null;
-  /** Whether a peer has another history, and this member has no quorum on its side. */
+  /** Whether this member's log has forked from a peer's, and this member has no quorum on its side. */
   readonly disputed?: boolean;
   /** Whether this member has a bootstrap record. */
   readonly bootstrapped: boolean;

@@ -3,7 +3,7 @@ import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { type CommandRules, FIRST_ENGINE_CODE } from "../state-machine.ts";
 
-/** A member whose history differs. Its directory may hold the last copy of acknowledged writes. */
+/** A member whose log has forked. Its data directory may hold the last copy of acknowledged writes. */
 export interface Fork {
   readonly id: string;
   readonly name: string;
@@ -19,12 +19,12 @@ export type EngineCommand =
   | { readonly type: "advanceTime"; readonly timeMs: number; readonly ballot: Uint8Array }
   /** Does nothing if the state has this version or a later one. */
   | { readonly type: "upgradeStateVersion"; readonly version: number }
-  /** The alarm stops nothing, because the side that raised it has a quorum. It lasts until it is cleared. */
+  /** Raises or clears a fork alarm. The alarm blocks no requests, because the side that raised it has a quorum. */
   | { readonly type: "setForkAlarm"; readonly fork: Fork; readonly raised: boolean }
   /** The first command of every entry: the wall clock of the leader that proposed it. See `loggedAtMs`. */
   | { readonly type: "stamp"; readonly wallMs: number };
 
-/** In the order of their codes. */
+/** Keep the rows in the order of their codes, because `ROWS` is indexed by code. */
 export const ENGINE_COMMANDS = {
   openSession: { code: 240, growsState: true, repeatable: "never", sender: "client" },
   closeSession: { code: 241, growsState: false, repeatable: "never", sender: "client" },
@@ -92,7 +92,7 @@ function readFields(reader: ByteReader, code: number): EngineCommand {
   }
 }
 
-/** A wall clock may show anything, and that must not stop writes. */
+/** Clamps a wall clock reading to the valid range, so that a badly set clock cannot stop writes. */
 export function toStampMs(wallMs: number): number {
   return wallMs > 0 ? Math.min(Math.floor(wallMs), MAX_STAMP_MS) : 0;
 }

@@ -8,10 +8,10 @@ import type { FrozenTable, StateTable } from "./state-table.ts";
 
 const RECORD_KIND = 240;
 
-/** The alarms about members with another history. */
+/** The raised fork alarms: one for each member whose log has forked from the cluster's. */
 export class ForkTable implements StateTable {
   readonly recordKind = RECORD_KIND;
-  /** The oldest comes first. Each change makes a new list, so snapshots can share it. */
+  /** The alarms, oldest first. Each change makes a new list, so snapshots can share it. */
   raised: readonly Fork[] = [];
 
   get size(): number {

@@ -6,7 +6,7 @@ const NUMBERS_OF_A_LOST_CLUSTER = 10 ** 12;
  * this rate, the numbers stay below 10^14 until September 2056. Lua's cjson rounds a number with more digits.
  */
 const NUMBERS_PER_MS = 100;
-/** The start of 2025. A later value would let a restore begin below an earlier one. */
+/** The start of 2025. Never raise it: a new restore could then start with lower numbers than an earlier restore. */
 const EPOCH_MS = 1_735_689_600_000;
 
 /**
@@ -20,7 +20,7 @@ const EPOCH_MS = 1_735_689_600_000;
 export function continueAfter(last: number, nowMs: number): number {
   const byClock = (nowMs - EPOCH_MS) * NUMBERS_PER_MS;
   if (byClock > Math.max(last, 2 * NUMBERS_OF_A_LOST_CLUSTER)) return byClock;
-  // This clock is behind, an earlier one was ahead, or the revisions were imported. Fencing tokens must grow, even
-  // beyond 14 digits. The modulo term still gives two restores different starting numbers.
+  // The clock gives too low a number: it is behind, an earlier one was ahead, or the revisions were imported. Fencing
+  // tokens must grow, even beyond 14 digits. The modulo term still gives two restores different starting numbers.
   return last + NUMBERS_OF_A_LOST_CLUSTER + ((nowMs * NUMBERS_PER_MS) % NUMBERS_OF_A_LOST_CLUSTER);
 }

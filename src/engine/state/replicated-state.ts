@@ -38,8 +38,8 @@ const STAMPED: EngineResult = Object.freeze({ type: "stamped" });
 const TIME_ADVANCED: EngineResult = Object.freeze({ type: "timeAdvanced" });
 
 /**
- * The state of every machine has log time, a version, sessions, alarms about forks, and a checksum. A machine extends
- * it with its own data and commands. The whole state must be a pure function of the log.
+ * The base class of every state machine's state. It has log time, a version, sessions, alarms about forks, and a
+ * checksum. A machine extends it with its own data and commands. The whole state must be a pure function of the log.
  */
 export abstract class ReplicatedState<R extends Result = Result> {
   readonly machine: StateMachine<ReplicatedState, R>;
@@ -69,7 +69,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     this.#sessions = new SessionTable(limits, machine.results);
   }
 
-  // A machine must supply these two.
+  // Members that a subclass must implement.
 
   /**
    * Applies one of the machine's commands, and keeps no reference to it. A `DecodeError` refuses the command, so throw
@@ -80,7 +80,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
   /** The machine's data, for snapshots. Always the same tables in the same order. */
   protected abstract get ownTables(): readonly StateTable[];
 
-  // A machine may override these.
+  // Hooks that a subclass may override.
 
   /** Runs after every command, also after the engine's. */
   protected commandEnded(): void {}
@@ -90,12 +90,14 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return null;
   }
 
-  /** Whether something may end by log time. The leader then keeps that time running, even without writes. */
+  /** Whether anything, such as a lease, can expire. The leader then keeps advancing log time, even without writes. */
   get hasDeadlines(): boolean {
     return false;
   }
 
-  /** The log time at which `timeAdvanced` has work next. Without it, that work can be `MAX_UNLOGGED_MS` late. */
+  /**
+   * The log time at which `timeAdvanced` has work next. Without an override, that work can be `MAX_UNLOGGED_MS` late.
+   */
   nextDeadlineMs(): number {
     return Infinity;
   }
@@ -105,7 +107,10 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return this.#slot;
   }
 
-  /** Members that differ in this have forked. With `runsUserCode`, it must cover only the commands and their slots. */
+  /**
+   * The checksum that detects a forked log: it differs if two members applied different entries. With `runsUserCode`,
+   * it must cover only the commands and their slots.
+   */
   get historyChecksum(): number {
     return this.checksum;
   }
@@ -125,7 +130,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return false;
   }
 
-  /** A small state at the same position. It takes this one's place while a snapshot is loaded. */
+  /** An empty state at the same position, which stands in for this state while a snapshot is loaded. */
   emptied(): ReplicatedState {
     return this.machine.create().resumeAt(this.position);
   }
@@ -141,7 +146,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     this.#sessions.restart((next) => continueAfter(next, nowMs));
   }
 
-  // A machine calls these while it applies a command.
+  // Methods that a subclass calls while it applies a command.
 
   /**
    * Says where the body of the command begins, and returns the body's digest. Two commands with the same token are the
@@ -162,7 +167,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return this.#sessions.answer(token, body, this.#logTimeMs, sender);
   }
 
-  /** Keeps the result of the command that `earlierResult` let pass, and returns it. */
+  /** Records a result in the session, for retries, and returns it. Call it after `earlierResult` returned null. */
   protected remember(result: R): R {
     this.#sessions.remember(this.#body, result);
     return result;
@@ -194,7 +199,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     }
   }
 
-  // Everybody may read these.
+  // Public, read-only properties.
 
   /** The slot of the last command applied, 0 before the first one. Slots without commands do not count. */
   get slot(): number {
@@ -213,7 +218,8 @@ export abstract class ReplicatedState<R extends Result = Result> {
 
   /**
    * The wall clock of the leader that proposed the last applied entry, in milliseconds since 1970; 0 before the first.
-   * It lets a person name a moment. It may go back, so nothing may expire or be ordered by it.
+   * It is for people, for example to choose a point in time to restore. It may go backwards, so nothing may expire or
+   * be ordered by it.
    */
   get loggedAtMs(): number {
     return this.#loggedAtMs;
@@ -243,7 +249,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     return this.#unfinished !== null;
   }
 
-  // The engine drives the state with these.
+  // Methods that only the engine calls.
 
   /** Applies one command to completion. See `begin`. */
   apply(slot: number, command: Uint8Array): R | EngineResult {
@@ -349,7 +355,8 @@ export abstract class ReplicatedState<R extends Result = Result> {
 
   #upgradeVersion(version: number): EngineResult {
     assert(version <= this.machine.versions.newest, "the state version is raised once all members understand it");
-    // The next release may drop the code for the older version, and then no replay can begin before this entry.
+    // Force a snapshot. The application's next release may drop the code for the older version, and could then not
+    // replay the entries before this one.
     if (this.machine.runsUserCode && version > this.#version) this.workSinceSnapshot = Infinity;
     this.#version = Math.max(this.#version, version);
     return { type: "stateVersionUpgraded", version: this.#version };

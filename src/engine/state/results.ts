@@ -4,7 +4,7 @@ import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { mix, mixInteger } from "../../base/codec/digest.ts";
 import { FIRST_ENGINE_CODE, type Refusal, type Result, type ResultRules } from "../state-machine.ts";
 
-/** The results of the engine's own commands. A machine's results need other types. */
+/** The results of the engine's own commands. A state machine must not reuse these `type` names. */
 export type EngineResult =
   | { readonly type: "sessionOpened"; readonly session: number }
   | { readonly type: "sessionClosed" }

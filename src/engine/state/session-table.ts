@@ -20,7 +20,10 @@ const RECORD_KIND = 4;
 const ENDED_PER_COMMAND = bound("endedSessionsPerCommand", 8);
 /** The approximate size of a session without its results, in bytes. */
 const SESSION_BYTES = 512;
-/** synod's client replaces a session that has rested for half of this time, so it does not miss one that ends. */
+/**
+ * A session that is idle for this long may be evicted. synod's client never notices, because it replaces a session that
+ * has been idle for half of this time.
+ */
 const ABANDONED_MS = 120_000;
 
 type Limit = "keptBytes" | "sessionResults";
@@ -45,9 +48,9 @@ export class SessionTable<R extends Result> implements StateTable {
   /** A counter that increments whenever any session is used. */
   #uses = 0;
   readonly #sessionsOf = new Shares();
-  /** See `partsOf`. */
+  /** The size of each owner's recorded results. See `partsOf`. */
   readonly #partsOf = new Shares();
-  /** The session and the sequence number of the command that `answer` last let pass. */
+  /** The session and sequence number of the command being executed. Set by `answer`, for `remember`. */
   #session: Session<R> | null = null;
   #sequence = 0;
 
@@ -93,7 +96,8 @@ export class SessionTable<R extends Result> implements StateTable {
   }
 
   /**
-   * The response to a command that must not be executed: its first result, or a refusal. Null lets it pass.
+   * De-duplicates retries. Returns the response to a command that must not be executed: its first result, or a refusal.
+   * Null means that the command is new and must be executed.
    *
    * The result of an acknowledged sequence number is gone. The request may have been executed, so the response must not
    * claim otherwise. A sequence number beyond the window was certainly not executed. That refusal is not recorded, so
@@ -118,8 +122,9 @@ export class SessionTable<R extends Result> implements StateTable {
   }
 
   /**
-   * Nobody acknowledges the last results of a process that crashes or rests. So at a limit, abandoned sessions end: the
-   * owner's, and in a full pool also those of owners that hold more. Returns the limit that is still reached, if any.
+   * Evicts abandoned sessions when a limit on results is reached, because a client that crashes or idles never
+   * acknowledges its last results. Evicts the same owner's sessions and, at the limit for all sessions, those of owners
+   * that hold more. Returns the limit that is still reached, if any.
    */
   #makeRoom(session: Session<R>, sender: Sender): Limit | null {
     let limit = this.#reachedLimit(session, sender);
@@ -165,7 +170,7 @@ export class SessionTable<R extends Result> implements StateTable {
     return sequence > session.acknowledged + this.#limits.sessionWindow || session.parts >= MAX_SESSION_WINDOW;
   }
 
-  /** Records the result of the command that `answer` last let pass. */
+  /** Records the result of the last command for which `answer` returned null. */
   remember({ low, high }: Digest, result: R): void {
     if (isForgotten(this.#rules, result)) return;
     const session = this.#session;

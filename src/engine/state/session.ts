@@ -52,7 +52,7 @@ export class Session<R extends Result> {
 
   /** Drops the results up to a sequence number. */
   acknowledge(sequence: number): void {
-    // A client can name any number, so a long step walks over the results instead.
+    // A client can acknowledge a huge number, so iterate over the results if they are fewer than the numbers to drop.
     if (sequence - this.acknowledged > this.#results.size) {
       for (const each of this.#results.keys()) if (each <= sequence) this.#drop(each);
     } else {
@@ -80,7 +80,7 @@ export class Session<R extends Result> {
 
   write(writer: ByteWriter): ByteWriter {
     writer.u53(this.id).u53(this.acknowledged).u53(this.lastUse).u53(this.lastUseMs).u32(this.#results.size);
-    // The order is that of the log, so it is the same on all members.
+    // The map's insertion order follows the log, so all members write the same bytes.
     for (const [sequence, recorded] of this.#results) writeRecordedResult(this.#rules, writer.u53(sequence), recorded);
     return writer.raw(utf8(this.owner));
   }

@@ -4,7 +4,7 @@ import { LIMITS } from "../../base/limits.ts";
 export const FULL_WEIGHT = LIMITS.scannedKeys.value;
 /**
  * The least weight of a command whose cost can grow to the full weight before it is applied. Only a few of them may be
- * on their way at once.
+ * in flight at once.
  */
 export const LIGHT_WEIGHT = Math.floor(FULL_WEIGHT / 64);
 
@@ -13,7 +13,7 @@ export const BYTES_PER_WEIGHT = 64;
 /** A smaller command counts as an ordinary write. */
 const FREE_BYTES = 64 * 1024;
 
-/** The weight of any command for its own bytes. All members must store those before a later write can commit. */
+/** The weight that a command has because of its size: members must store its bytes before a later write can commit. */
 export function weightOfSize(bytes: number): number {
   return bytes < FREE_BYTES ? 0 : Math.floor(bytes / BYTES_PER_WEIGHT);
 }

@@ -8,9 +8,12 @@ const MAX_BYTES = 32 * 1024 * 1024;
 /** The window holds what the link delivers in two idle round trips plus this time, but at most in `MAX_HORIZON_MS`. */
 const SLACK_MS = 50;
 const MAX_HORIZON_MS = 700;
-/** The window is at most this many times what was in flight, because a little data says nothing about more. */
+/**
+ * One measurement raises the window to at most this multiple of the bytes in flight, because a small transfer does not
+ * show how the link handles a large one.
+ */
 const MAX_GROWTH = 4;
-/** How long a measurement of the window counts, and one of the idle round trip. */
+/** How long the measurements of the window and of the idle round trip stay valid. */
 const WINDOW_LIFE_MS = 1_000;
 const IDLE_ROUND_TRIP_LIFE_MS = 5_000;
 /** A peer that reads but confirms nothing gets no more marks than this. They cover the largest window. */

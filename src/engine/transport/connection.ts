@@ -184,7 +184,8 @@ export class Connection {
     if (this.#phase !== "up" || this.#probedAtBytes === this.#socket.bytesRead) return;
     this.#probedAtBytes = this.#socket.bytesRead;
     this.#ws.ping();
-    // If this process stalls, its timer fires before it reads the pong. It reads between the two halves.
+    // Wait in two halves. After a stall of this process, a single timer would fire before the waiting pong is read.
+    // With two timers, the event loop reads the socket in between.
     const halfMs = this.#limits.probeMs / 2;
     this.#cancelTimeout();
     this.#cancelTimeout = this.#clock.schedule(halfMs, () => {
@@ -242,7 +243,9 @@ export class Connection {
     }
   }
 
-  /** The owner may take its time to answer a hello. A correct peer sends nothing meanwhile. */
+  /**
+   * Passes the peer's hello to the transport, which may answer later. Any frame before that answer is a protocol error.
+   */
   #takeHello(frame: Uint8Array): void {
     if (this.#hasHello) return this.#fail(CLOSE.malformed, "malformed frame: the hello is not answered yet");
     this.#hasHello = true;

@@ -35,7 +35,7 @@ export interface HelloFrame {
 
 const MAGIC = 0x444e5953; // "SYND" as bytes
 const MAX_FRAME_BYTES = 2_048;
-/** The nonce of a boot is sent on in a ping, which holds no more. */
+/** The limit of a WebSocket ping's payload. `Connection.challenge` sends the boot nonce in a ping. */
 const MAX_BOOT_BYTES = 125;
 
 /** Encodes a hello. Later versions may only add fields at the end, so that every version can decode it. */

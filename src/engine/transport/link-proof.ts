@@ -22,7 +22,7 @@ const PROOF_BYTES = 32;
 const MAX_FRAME_BYTES = 1_024;
 const MAX_FINGERPRINTS = 8;
 
-/** At most 120 bytes each, or they reach the peer truncated. */
+/** Reasons for closing a link. Keep each within 120 bytes, or it reaches the peer truncated. */
 export const FOREIGN_PROOF =
   "the proof is not for this connection: somebody between the members may decrypt their traffic";
 export const NOT_ENCRYPTED = "a link with a key needs TLS, but the peer or something between the members prevents it";

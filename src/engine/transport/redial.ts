@@ -8,7 +8,7 @@ import type { TransportLimits } from "./limits.ts";
 import { backOffMs, nextLimitMs } from "../../base/time/back-off.ts";
 
 const MAX_TIMEOUT_FACTOR = 4;
-/** Members never start at the same moment, so the first few failures are no news. */
+/** This many failed dials are not reported, because members never start at the same moment. */
 const QUIET_FAILURES = 5;
 
 export interface DialerOptions {
@@ -36,7 +36,7 @@ export class Dialer {
   /** The number of the current attempt. Events from earlier attempts are ignored. */
   #attempt = 0;
   #failures = 0;
-  /** The limit of the last attempt that ran out of time. 0 if a dial has succeeded since. */
+  /** The timeout of the last dial that timed out. 0 if a dial has succeeded since. */
   #ranOutMs = 0;
   #connecting: WebSocket | null = null;
   #dialling = false;
@@ -148,7 +148,10 @@ export class Dialer {
   }
 }
 
-/** A name with several addresses fails with one error for each, in an order that rotates. */
+/**
+ * The message for a failed dial. A host with several addresses gives one error for each. They are sorted, because DNS
+ * rotates their order.
+ */
 function causeOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(causeOf).sort().join(", ");
   return error instanceof Error ? error.message : String(error);

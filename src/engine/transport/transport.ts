@@ -55,7 +55,7 @@ export interface TransportOptions {
   hello(): Hello;
   /** The address of this member in its configuration. */
   ownAddress?(): string | null;
-  /** This member has no cluster yet. It only learns who calls, and hangs up. */
+  /** Set while this member has no cluster. The transport reports who dials it (`onCall`), and closes the connection. */
   readonly listensOnly?: boolean;
   readonly peers: readonly MemberInfo[];
   /** Returns a peer's current host:port. Called on every dial. Null or an error counts as a failed dial. */
