@@ -126,10 +126,17 @@ const UNFIT_IN_NODE = [
 
 const TESTS = {
   regex: "^(\\.\\.?/)+test/",
-  message: "Only tests may import from test/. Move what others need to tools/harness.",
+  message: "Only tests and benchmarks may import from test/. See test/README.md.",
 };
 
-const BENCH = { regex: "^(\\.\\./)+bench/", message: "bench imports tools, so tools must not import bench." };
+const TESTS_EXCEPT_SHARED = {
+  group: ["**/test/**", "!**/test/harness/**", "!**/test/stress/**"],
+  message: "Of test/, benchmarks may import only harness/ and stress/.",
+};
+
+const VITEST = { regex: "^vitest", message: "Benchmarks use the harness too, and run without vitest." };
+
+const BENCH = { regex: "^(\\.\\./)+bench/", message: "bench imports this directory, so that would be a cycle." };
 
 const SOURCES = globSync("*/**/*.{ts,tsx}", { cwd: `${import.meta.dirname}/src` });
 const DIRECTORIES = [...new Set(SOURCES.map((file) => posix.dirname(file.replaceAll("\\", "/"))))];
@@ -261,6 +268,8 @@ export default defineConfig({
       rules: { "no-restricted-globals": "off" },
     },
     { files: ["tools/**"], rules: { "no-restricted-imports": ["error", { patterns: [TESTS, BENCH] }] } },
+    { files: ["bench/**"], rules: { "no-restricted-imports": ["error", { patterns: [TESTS_EXCEPT_SHARED] }] } },
+    { files: ["test/harness/**"], rules: { "no-restricted-imports": ["error", { patterns: [VITEST, BENCH] }] } },
     { files: ["test/**", "bench/**"], rules: { "max-lines-per-function": "off" } },
   ],
 });

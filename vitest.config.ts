@@ -38,7 +38,7 @@ const HANGS_MS = 4 * 60_000;
 const common = {
   globalSetup,
   execArgv: [...NODE_FLAGS],
-  setupFiles: "tools/harness/seed-fast-check.ts",
+  setupFiles: "test/harness/seed-fast-check.ts",
   testTimeout: HANGS_MS,
   hookTimeout: HANGS_MS,
   expect: { poll: { timeout: HANGS_MS / 2 } },

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { SYNOD, synod } from "../tools/harness/process/separate-members.ts";
-import { Program } from "../tools/harness/program.ts";
+import { SYNOD, synod } from "../test/harness/process/separate-members.ts";
+import { Program } from "../test/harness/program.ts";
 import { median } from "./load/latencies.ts";
 import type { LoadProcess } from "./load/process.ts";
 import type { SynodSystem } from "./systems/synod.ts";

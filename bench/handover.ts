@@ -1,10 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { changeLeader } from "../tools/harness/kubernetes/change-leader.ts";
-import type { PaxosUnderTest } from "../tools/harness/kubernetes/paxos-under-test.ts";
-import { Place } from "../tools/harness/kubernetes/place.ts";
-import { prepareCluster } from "../tools/harness/kubernetes/prepare.ts";
-import { Release } from "../tools/harness/kubernetes/release.ts";
-import { until } from "../tools/harness/kubernetes/until.ts";
+import { changeLeader } from "../test/harness/kubernetes/change-leader.ts";
+import type { PaxosUnderTest } from "../test/harness/kubernetes/paxos-under-test.ts";
+import { Place } from "../test/harness/kubernetes/place.ts";
+import { prepareCluster } from "../test/harness/kubernetes/prepare.ts";
+import { Release } from "../test/harness/kubernetes/release.ts";
+import { until } from "../test/harness/kubernetes/until.ts";
 
 /*
  * `npm run bench handover` measures changes of leader on the Kubernetes of the end-to-end tests. It exits with 1 if it

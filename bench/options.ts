@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from "commander";
-import { FLOODS } from "../tools/stress/catalogue.ts";
+import { FLOODS } from "../test/stress/catalogue.ts";
 import { API_ROWS } from "./etcd-api/rows.ts";
 import { DISK_ROWS, NETWORK_ROWS } from "./slow/rows.ts";
 import { ALL_TRIALS, LEADER_FAILURES, WORKLOADS } from "./workloads.ts";

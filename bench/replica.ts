@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type MemberOptions, startMember } from "synod/embedded";
 import { defineMachine, startReplica } from "synod/replica";
-import { freePorts } from "../tools/harness/free-ports.ts";
+import { freePorts } from "../test/harness/free-ports.ts";
 import { inTemporaryDirectory } from "../tools/programs.ts";
 
 const CALLERS = 100;

@@ -54,7 +54,7 @@ jobs:
         with: { persist-credentials: false }
       - uses: ./.github/actions/setup
         with: { tools: helm kubectl minikube }
-      - run: node tools/minikube-commands.ts > "$RUNNER_TEMP/readme.sh"
+      - run: node test/docs/minikube-commands.ts > "$RUNNER_TEMP/readme.sh"
       - run: bash "$RUNNER_TEMP/readme.sh"
       - run: helm test synod
 
@@ -67,7 +67,7 @@ jobs:
         with: { persist-credentials: false }
       - uses: ./.github/actions/setup
         with: { tools: helm kind kubectl }
-      - run: node tools/grafana/main.ts
+      - run: node test/monitoring/grafana/main.ts
       - if: always()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with: { name: dashboards, path: .history/grafana, include-hidden-files: true }

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { FLOODS, sendCostly } from "../../tools/stress/catalogue.ts";
+import { FLOODS, sendCostly } from "../../test/stress/catalogue.ts";
 
 // A process of its own, so that it does not delay the well-behaved client. It attacks until its parent ends it.
 

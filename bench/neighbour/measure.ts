@@ -2,7 +2,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { fillForCatalogue, FLOODS, WATCHED_KEY } from "../../tools/stress/catalogue.ts";
+import { fillForCatalogue, FLOODS, WATCHED_KEY } from "../../test/stress/catalogue.ts";
 import { progress } from "../measure.ts";
 import { ATTACK_IDS, type BenchOptions } from "../options.ts";
 import { goalCell, section } from "../report/report.ts";

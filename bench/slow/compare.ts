@@ -10,7 +10,7 @@ import { SynodSystem } from "../systems/synod.ts";
 import type { Slowness, System } from "../systems/system.ts";
 import type { Figure, Goal, Row } from "./row.ts";
 import { DISK_ROWS, NETWORK_ROWS } from "./rows.ts";
-import { SlowNetwork } from "../../tools/harness/process/slow-network.ts";
+import { SlowNetwork } from "../../test/harness/process/slow-network.ts";
 
 const HEADINGS = ["Row", "Figure", "synod", "etcd", "synod / etcd", "goal", "met"];
 

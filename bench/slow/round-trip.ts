@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { median } from "../load/latencies.ts";
-import type { SlowNetwork } from "../../tools/harness/process/slow-network.ts";
+import type { SlowNetwork } from "../../test/harness/process/slow-network.ts";
 
 const PINGS = 15;
 

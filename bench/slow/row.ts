@@ -1,5 +1,5 @@
 import type { System } from "../systems/system.ts";
-import type { SlowNetwork } from "../../tools/harness/process/slow-network.ts";
+import type { SlowNetwork } from "../../test/harness/process/slow-network.ts";
 
 /** A new cluster with an empty store. Its network has no delay until the measurement sets one. */
 export interface Setup {

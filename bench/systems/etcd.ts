@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { CA_FILE, TLS_FILE } from "../../src/security/access/access-file.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../../test/harness/free-ports.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import { withSlowSyncs } from "../slow/slow-disk.ts";
 import {

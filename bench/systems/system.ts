@@ -1,5 +1,5 @@
 import type { LoadResult, LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
-import type { SlowNetwork } from "../../tools/harness/process/slow-network.ts";
+import type { SlowNetwork } from "../../test/harness/process/slow-network.ts";
 import type { Workload } from "../workloads.ts";
 
 /** The measurements of a load generator in one round of a workload. */

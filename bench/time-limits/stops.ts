@@ -1,9 +1,9 @@
 import { Agent } from "node:http";
-import { Program, Scratch } from "../../tools/harness/program.ts";
-import { withCluster } from "../../tools/harness/process/cluster.ts";
-import { underLoad } from "../../tools/harness/process/load-run.ts";
-import { openEverything } from "../../tools/harness/process/open-connections.ts";
-import { SYNOD, synod } from "../../tools/harness/process/separate-members.ts";
+import { Program, Scratch } from "../../test/harness/program.ts";
+import { withCluster } from "../../test/harness/process/cluster.ts";
+import { underLoad } from "../../test/harness/process/load-run.ts";
+import { openEverything } from "../../test/harness/process/open-connections.ts";
+import { SYNOD, synod } from "../../test/harness/process/separate-members.ts";
 import type { Timed } from "./timed.ts";
 
 export async function* measureStops(): AsyncGenerator<Timed> {

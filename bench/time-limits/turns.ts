@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { until } from "../../tools/harness/process/cluster.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
-import { Gateway } from "../../tools/harness/etcd/gateway.ts";
-import { CATALOGUE, type Costly, fillForCatalogue, sendCostly, WATCHED_KEY } from "../../tools/stress/catalogue.ts";
+import { until } from "../../test/harness/process/cluster.ts";
+import { SeparateMembers } from "../../test/harness/process/separate-members.ts";
+import { Gateway } from "../../test/harness/etcd/gateway.ts";
+import { CATALOGUE, type Costly, fillForCatalogue, sendCostly, WATCHED_KEY } from "../../test/stress/catalogue.ts";
 import type { Timed } from "./timed.ts";
 
 /** The goal is 50 ms of CPU time. The rest allows for garbage collection, and for cores that others use too. */

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Hour, NAMES } from "../../tools/harness/age/old-cluster.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { type Hour, NAMES } from "../harness/age/old-cluster.ts";
+import { Program } from "../harness/program.ts";
 import { RULES_DIRECTORY } from "../monitoring/rules.ts";
 
 /**

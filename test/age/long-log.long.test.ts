@@ -1,8 +1,8 @@
 import { cpSync } from "node:fs";
 import { expect, test } from "vitest";
-import { NAMES } from "../../tools/harness/age/old-cluster.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { NAMES } from "../harness/age/old-cluster.ts";
+import { MAIN } from "../harness/paths.ts";
+import { Program } from "../harness/program.ts";
 import { expectRestart, oldMembers } from "./old-members.ts";
 
 /** Garbage, and the index of the log. */

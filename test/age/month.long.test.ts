@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Hour } from "../../tools/harness/age/old-cluster.ts";
-import { timeLimit } from "../../tools/harness/time-limit.ts";
+import type { Hour } from "../harness/age/old-cluster.ts";
+import { timeLimit } from "../harness/time-limit.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { alertsIn } from "./alerts.ts";
 import { expectRestart, oldMembers } from "./old-members.ts";

@@ -1,15 +1,9 @@
 import { expect, onTestFinished } from "vitest";
 import { SynodClient } from "../../src/index.ts";
-import {
-  type AgePlan,
-  LIMIT_MIB,
-  NAMES,
-  type OldCluster,
-  writeOldCluster,
-} from "../../tools/harness/age/old-cluster.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { STEP_TIMEOUT_MS, untilServing } from "../../tools/harness/process/cluster.ts";
-import { memberProgram, SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { type AgePlan, LIMIT_MIB, NAMES, type OldCluster, writeOldCluster } from "../harness/age/old-cluster.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { STEP_TIMEOUT_MS, untilServing } from "../harness/process/cluster.ts";
+import { memberProgram, SeparateMembers } from "../harness/process/separate-members.ts";
 
 const MEMORY = ["--memory-mib", String(LIMIT_MIB)];
 

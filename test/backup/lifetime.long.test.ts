@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { it, vi } from "vitest";
-import { SEED } from "../../tools/harness/seed.ts";
+import { SEED } from "../harness/seed.ts";
 import { backupName } from "../../src/backup/archive/piece.ts";
 import { parseBackup } from "./lifetime/cluster.ts";
 import * as steps from "./lifetime/steps.ts";

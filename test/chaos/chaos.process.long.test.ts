@@ -4,8 +4,8 @@ import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { Result } from "../../src/chaos/result.ts";
 import { axeFindings, HAS_BROWSER, useBrowser } from "../page/browser.ts";
-import { SYNOD, synod } from "../../tools/harness/process/separate-members.ts";
-import { clusterFile, Program, Scratch } from "../../tools/harness/program.ts";
+import { SYNOD, synod } from "../harness/process/separate-members.ts";
+import { clusterFile, Program, Scratch } from "../harness/program.ts";
 import { ROOT } from "../../tools/programs.ts";
 
 /** Runs `synod dev` for the tests of a block, and gives them commands in its directory. */

@@ -7,7 +7,7 @@ import type { Send } from "../../src/chaos/operations.ts";
 import type { Operation, Outcome, Request } from "../../src/simulation/linearizability/operation.ts";
 import { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import { AtomicStore } from "../simulation/linearizability/simulated-history.ts";
-import { judge } from "../../tools/harness/judge.ts";
+import { judge } from "../harness/judge.ts";
 
 const BUGS = ["stale read", "lost write", "applied twice", "unchecked cas", "failure that took effect"] as const;
 

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { describe, expect, it } from "vitest";
 import type { Request } from "../../src/simulation/linearizability/operation.ts";
 import { serve } from "../support/serve.ts";
-import { overHttp } from "../../tools/harness/plain-http.ts";
+import { overHttp } from "../harness/plain-http.ts";
 
 describe("a request over plain HTTP", () => {
   const write: Request = { op: "write", key: "k", value: "v" };

@@ -4,10 +4,10 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { reportFailure } from "../../src/cli/exit-codes.ts";
 import { buildProgram } from "../../src/cli/program.ts";
 import { parseSeconds } from "../../src/cli/value-parsers.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { Program, Scratch } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
-import { synod } from "../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { Program, Scratch } from "../harness/program.ts";
+import { MAIN } from "../harness/paths.ts";
+import { synod } from "../harness/process/separate-members.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

@@ -3,8 +3,8 @@ import type { Consistency, Query, QueryResult } from "../../src/api/service.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { startApi } from "../server/http/fixture.ts";
-import { SYNOD, synod } from "../../tools/harness/process/separate-members.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { SYNOD, synod } from "../harness/process/separate-members.ts";
+import { Program } from "../harness/program.ts";
 
 const check = (url: string, ...flags: string[]) => synod(["check", "--endpoint", url, ...flags]);
 

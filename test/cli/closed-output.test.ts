@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, it } from "vitest";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { MAIN } from "../harness/paths.ts";
 
 it("finishes successfully if its output is closed early", async () => {
   const child = spawn(process.execPath, [MAIN, "--help"], { stdio: ["ignore", "pipe", "pipe"] });

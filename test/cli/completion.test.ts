@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { MAIN } from "../harness/paths.ts";
 
 /** Asks bash what can follow, as its Tab key does. The last word is the one that is being typed. */
 const ASK = `

@@ -3,8 +3,8 @@ import type { Consistency, Query, QueryResult } from "../../src/api/service.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { json, startApi } from "../server/http/fixture.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { Program } from "../harness/program.ts";
+import { MAIN } from "../harness/paths.ts";
 
 /** Refuses to say who leads. */
 class Secretive extends FakeService {

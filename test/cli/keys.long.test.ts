@@ -8,8 +8,8 @@ import { MAX_VALUE_BYTES } from "../../src/api/numbers.ts";
 import type { Entry } from "../../src/index.ts";
 import { startCluster } from "../../src/local/testing/index.ts";
 import { holdRecipes } from "../console/recipes.ts";
-import { holdLock } from "../../tools/harness/hold-lock.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { holdLock } from "../harness/hold-lock.ts";
+import { MAIN } from "../harness/paths.ts";
 import { kv, runSynod } from "./run-synod.ts";
 
 const cluster = await startCluster();

@@ -8,7 +8,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { MAX_RANGE_LIMIT } from "../../src/api/client-protocol.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { startApi } from "../server/http/fixture.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { MAIN } from "../harness/paths.ts";
 import { kv } from "./run-synod.ts";
 
 describe("synod kv in scripts", () => {

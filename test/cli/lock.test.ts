@@ -5,8 +5,8 @@ import { encodeOwner } from "../../src/store/owners/owner.ts";
 import { start } from "../client/start.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { startApi } from "../server/http/fixture.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { Program } from "../harness/program.ts";
+import { MAIN } from "../harness/paths.ts";
 
 /** Refuses the first read and calls `interrupt`. The client handles any signal before it retries. */
 class Interrupting extends FakeService {

@@ -1,5 +1,5 @@
 import { afterAll, expect, it, vi } from "vitest";
-import { Scratch } from "../../tools/harness/program.ts";
+import { Scratch } from "../harness/program.ts";
 import { startApi } from "../server/http/fixture.ts";
 import { tcpProxy } from "../support/tcp-proxy.ts";
 import { runSynod } from "./run-synod.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
-import { synod } from "../../tools/harness/process/separate-members.ts";
+import { synod } from "../harness/process/separate-members.ts";
 import { serve } from "../support/serve.ts";
 
 const ID = "4".repeat(32);

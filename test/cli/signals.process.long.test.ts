@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest";
-import { findOldNode, Program, Scratch } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { findOldNode, Program, Scratch } from "../harness/program.ts";
+import { MAIN } from "../harness/paths.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { startApi } from "../server/http/fixture.ts";
 

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { buildProgram } from "../../src/cli/program.ts";
 import { startCluster } from "../../src/local/testing/index.ts";
 import { commandsBelow } from "../../tools/reference/cli.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { ArchivedCluster } from "../backup/archive/archived-cluster.ts";
 import { end } from "../backup/archiver/archiving.ts";
 import { Person, undoLines } from "../backup/revert/person.ts";

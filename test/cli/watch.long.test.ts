@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { startApi } from "../server/http/fixture.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { MAIN } from "../harness/paths.ts";
 
 /** A running `synod watch`, and the lines that it prints. */
 function startWatch(...args: readonly string[]): { child: ChildProcess; next: () => Promise<string | undefined> } {

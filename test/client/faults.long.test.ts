@@ -4,7 +4,7 @@ import { Load } from "../../src/chaos/load.ts";
 import { type Client, type Entry, type HeldLock } from "../../src/index.ts";
 import { isAcknowledgedWrite, type Request, type Result } from "../../src/simulation/linearizability/operation.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
-import { judge } from "../../tools/harness/judge.ts";
+import { judge } from "../harness/judge.ts";
 
 /** Values are unique. One from `update` names the value that it replaced, and a fenced one its token. */
 interface Value {

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from "vitest";
 import { SynodClient } from "../../src/index.ts";
-import { withCluster } from "../../tools/harness/process/cluster.ts";
+import { withCluster } from "../harness/process/cluster.ts";
 
 it("a client leaves a member that stops before that member leaves it", () =>
   withCluster({ nodes: 3, disk: "real" }, async (cluster) => {

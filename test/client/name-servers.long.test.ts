@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { describe, it } from "vitest";
 import { Machine } from "../etcd/command/machine.ts";
 import { hasNetworks } from "../support/own-network.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 
 /** Like the file of a pod. The system repeats a question only after the calls below have timed out. */
 const SETTINGS = "nameserver 127.0.0.1\nsearch svc.cluster.test cluster.test\noptions ndots:5 timeout:30\n";

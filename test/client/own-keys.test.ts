@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Client, type Page, SynodError, type Watch } from "../../src/index.ts";
-import { holdLock } from "../../tools/harness/hold-lock.ts";
+import { holdLock } from "../harness/hold-lock.ts";
 import { start } from "./start.ts";
 
 const HOUR_MS = 3_600_000;

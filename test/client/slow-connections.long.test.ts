@@ -5,7 +5,7 @@ import { run } from "../../tools/programs.ts";
 import { DevFollower } from "../../src/local/dev/dev-follower.ts";
 import { readMembers } from "../../src/console/server/members.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { MAIN } from "../harness/paths.ts";
 import { serve } from "../support/serve.ts";
 import { chooseAmong } from "../../src/client/admin/choose-member.ts";
 

@@ -4,7 +4,7 @@ import { afterAll, expect, it } from "vitest";
 import { keyCommands, shellLine } from "../../src/console/commands.ts";
 import type { Entry } from "../../src/index.ts";
 import { startCluster } from "../../src/local/testing/index.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { MAIN } from "../harness/paths.ts";
 import { bytes, HOSTILE_KEYS } from "./hostile.ts";
 
 const cluster = await startCluster();

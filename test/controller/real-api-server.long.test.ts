@@ -20,7 +20,7 @@ import { makeBootstrap } from "../../src/controller/reconcile/bootstrap-config-m
 import { everythingIn, superfluous } from "../support/argo-cd.ts";
 import { clusterOf, HAS_HELM, only, render } from "../chart/helm.ts";
 import { HAS_CLUSTER, kubectl } from "../chart/kubectl.ts";
-import { until } from "../../tools/harness/kubernetes/until.ts";
+import { until } from "../harness/kubernetes/until.ts";
 import { MutatingWebhook } from "./mutating-webhook.ts";
 import { systemClock } from "../../src/base/system/system-clock.ts";
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 import { INSTALL_MS, privateClone } from "../support/private-clone.ts";
 import { HAS_DOCKER } from "./has-docker.ts";
 

@@ -2,7 +2,7 @@ import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { deleteCommand } from "../../src/controller/plan/volume-advice.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 
 const IGNORED = new Set(["node_modules", "dist", ".git", ".synod", ".history"]);
 

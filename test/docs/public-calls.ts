@@ -1,7 +1,7 @@
 // Reads the doc comments from the client reference. reference.test.ts checks that this page matches the source.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 import { markdownOf, type Part, partsOf } from "../../tools/reference/public-names.ts";
 
 const [EXPORTED = ""] = readFileSync(join(ROOT, "docs/reference/client-reference.md"), "utf8").split(

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import document from "../../docs/openapi.json" with { type: "json" };
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 
 const read = (page: string): string => readFileSync(join(ROOT, "docs/reference", page), "utf8");
 const routesIn = (text: string): string[] => text.match(/\/v1\/[\w/-]+/g) ?? [];

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { VERSION } from "../../src/server/process/version.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
-import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { IMAGE } from "../harness/kubernetes/images.ts";
 import { Keys } from "./support/keys.ts";
-import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { blocksIn, Terminal } from "./support/terminal.ts";
 import { needs, scene } from "./support/scene.ts";
 

@@ -2,11 +2,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Members } from "../../src/api/types.ts";
 import { podName } from "../../src/controller/resource/names.ts";
-import { changeLeader } from "../../tools/harness/kubernetes/change-leader.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { changeLeader } from "../harness/kubernetes/change-leader.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
 import { freeze } from "./support/signals.ts";
-import { until } from "../../tools/harness/kubernetes/until.ts";
+import { until } from "../harness/kubernetes/until.ts";
 
 const START_BOUND_MS = 120_000;
 /** The controller makes the kubelets update the Secret. By themselves they take up to 90 s. */

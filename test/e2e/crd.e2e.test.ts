@@ -2,13 +2,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { CHART, helm, imageValues } from "../../tools/harness/kubernetes/helm.ts";
-import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
-import { kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
+import { CHART, helm, imageValues } from "../harness/kubernetes/helm.ts";
+import { IMAGE } from "../harness/kubernetes/images.ts";
+import { kubectl } from "../harness/kubernetes/kubectl.ts";
 import { otherClusters } from "./support/other-clusters.ts";
-import { applyCrd, CRD } from "../../tools/harness/kubernetes/prepare.ts";
+import { applyCrd, CRD } from "../harness/kubernetes/prepare.ts";
 import { NEW_FIELD, writePreviousChart } from "./support/previous-chart.ts";
-import { run } from "../../tools/harness/kubernetes/run-command.ts";
+import { run } from "../harness/kubernetes/run-command.ts";
 import { blocksIn } from "./support/terminal.ts";
 import { scene } from "./support/scene.ts";
 

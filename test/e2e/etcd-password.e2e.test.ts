@@ -6,11 +6,11 @@ import { findEtcd } from "../etcd/etcd-process.ts";
 import { connect, DENIED, FOREIGN, logIn, NO_USER, OWN, protect } from "../etcd/logins/users.ts";
 import { etcdctl, startEtcd } from "../etcd/snapshot/migration.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
-import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
-import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { IMAGE } from "../harness/kubernetes/images.ts";
+import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { needs, scene } from "./support/scene.ts";
-import { until } from "../../tools/harness/kubernetes/until.ts";
+import { until } from "../harness/kubernetes/until.ts";
 
 const BOUND_MS = 180_000;
 const ETCD = { rootPasswordSecret: { name: "etcd-root" } };

@@ -4,10 +4,10 @@ import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { commandsOf, REPOSITORY } from "../examples/commands.ts";
 import { FLAWLESS } from "../examples/witness.ts";
-import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { IMAGE } from "../harness/kubernetes/images.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
-import { until } from "../../tools/harness/kubernetes/until.ts";
+import { until } from "../harness/kubernetes/until.ts";
 
 const START_BOUND_MS = 120_000;
 /** Longer than the TTL of every example. */

@@ -4,13 +4,13 @@ import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { drawKey, makeSecret } from "../../src/controller/reconcile/key-secret.ts";
 import { claimName, podName } from "../../src/controller/resource/names.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
-import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
-import { apply } from "../../tools/harness/kubernetes/kubectl.ts";
+import { IMAGE } from "../harness/kubernetes/images.ts";
+import { apply } from "../harness/kubernetes/kubectl.ts";
 import { Keys } from "./support/keys.ts";
-import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
-import { until } from "../../tools/harness/kubernetes/until.ts";
+import { until } from "../harness/kubernetes/until.ts";
 import { serviceAccount } from "../../src/controller/manifests/desired-objects.ts";
 
 const START_BOUND_MS = 120_000;

@@ -2,13 +2,13 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
-import { ControllerUnderTest } from "../../tools/harness/kubernetes/controller-under-test.ts";
+import { IMAGE } from "../harness/kubernetes/images.ts";
+import { ControllerUnderTest } from "../harness/kubernetes/controller-under-test.ts";
 import { Keys } from "./support/keys.ts";
-import { kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
+import { kubectl } from "../harness/kubernetes/kubectl.ts";
 import { otherClusters } from "./support/other-clusters.ts";
-import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
+import { ROOT } from "../harness/paths.ts";
 import { scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;

@@ -2,10 +2,10 @@ import { join } from "node:path";
 import { defaultFetch, readBody } from "../../src/security/credentials/fetch-with.ts";
 import { requestTo } from "../../src/console/server/link-token.ts";
 import { beforeAll, describe, expect, test } from "vitest";
-import { Program } from "../../tools/harness/program.ts";
-import { changeLeader } from "../../tools/harness/kubernetes/change-leader.ts";
-import { LoadRun } from "../../tools/harness/kubernetes/load-run.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { Program } from "../harness/program.ts";
+import { changeLeader } from "../harness/kubernetes/change-leader.ts";
+import { LoadRun } from "../harness/kubernetes/load-run.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;

@@ -1,8 +1,8 @@
 import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
-import { apply, kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
-import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
-import { synod } from "../../tools/harness/process/separate-members.ts";
+import { apply, kubectl } from "../harness/kubernetes/kubectl.ts";
+import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../harness/kubernetes/release.ts";
+import { synod } from "../harness/process/separate-members.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
 import { type Acknowledged, Ledger } from "./support/ledger.ts";
 import { needs, scene } from "./support/scene.ts";

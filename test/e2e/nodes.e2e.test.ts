@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import type { ConditionType } from "../../src/controller/resource/paxos-cluster.ts";
-import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
+import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { cutOff } from "./support/cut.ts";
-import { LoadRun } from "../../tools/harness/kubernetes/load-run.ts";
+import { LoadRun } from "../harness/kubernetes/load-run.ts";
 import { nodeNames, pinnedTo } from "./support/nodes.ts";
-import type { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import type { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
 
 const BOUND_MS = 120_000;

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { KubernetesObject } from "@kubernetes/client-node";
 import { beforeAll, describe, expect, test } from "vitest";
-import type { List } from "../../tools/harness/kubernetes/api.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import type { List } from "../harness/kubernetes/api.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;

@@ -10,8 +10,8 @@ import { chartFile, imageFile, packageFile, type Plan } from "../../tools/releas
 import { findTool } from "../../tools/install/path.ts";
 import { tryEtcdImage } from "../etcd/command/try-image.ts";
 import { hasNetworks } from "../support/own-network.ts";
-import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
-import { SLOW } from "../../tools/harness/kubernetes/cluster/test-cluster.ts";
+import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
+import { SLOW } from "../harness/kubernetes/cluster/test-cluster.ts";
 import { scene } from "./support/scene.ts";
 
 /** No node can pull from this registry, so the image must come from the archive. */

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { encodeKeys } from "../../src/backup/revert/key-file.ts";
 import { archivedKeys } from "../../src/controller/pods/archived-keys.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { Person, undoLines } from "../backup/revert/person.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
 import { needs, scene } from "./support/scene.ts";

@@ -1,9 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { beforeAll, describe, expect, test } from "vitest";
-import { IMAGE, MISSING_IMAGE, SECOND_IMAGE } from "../../tools/harness/kubernetes/images.ts";
-import { podState } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import { LoadRun } from "../../tools/harness/kubernetes/load-run.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { IMAGE, MISSING_IMAGE, SECOND_IMAGE } from "../harness/kubernetes/images.ts";
+import { podState } from "../harness/kubernetes/paxos-under-test.ts";
+import { LoadRun } from "../harness/kubernetes/load-run.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;

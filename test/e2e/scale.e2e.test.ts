@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { Keys } from "./support/keys.ts";
 import { nodeNames, pinnedTo } from "./support/nodes.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
 import { freeze } from "./support/signals.ts";
-import { until } from "../../tools/harness/kubernetes/until.ts";
+import { until } from "../harness/kubernetes/until.ts";
 
 const SCALE_BOUND_MS = 120_000;
 

@@ -6,11 +6,11 @@ import { ETCD_PORT, MEMBER_PORT } from "../../src/base/defaults.ts";
 import { filesOf } from "../../src/controller/credentials/files.ts";
 import { audienceOf } from "../../src/controller/resource/access.ts";
 import { HANGS_MS, shortRun } from "../stress/short-run.ts";
-import { SEED } from "../../tools/harness/seed.ts";
-import { apply } from "../../tools/harness/kubernetes/kubectl.ts";
-import type { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import type { Place } from "../../tools/harness/kubernetes/place.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { SEED } from "../harness/seed.ts";
+import { apply } from "../harness/kubernetes/kubectl.ts";
+import type { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
+import type { Place } from "../harness/kubernetes/place.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { needs, scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;

@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { deleteCommand } from "../../src/controller/plan/volume-advice.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
-import { CHART, helm, HELMS, imageValues } from "../../tools/harness/kubernetes/helm.ts";
-import { IMAGE, MISSING_IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { CHART, helm, HELMS, imageValues } from "../harness/kubernetes/helm.ts";
+import { IMAGE, MISSING_IMAGE } from "../harness/kubernetes/images.ts";
 import { writeParentChart } from "./support/parent-chart.ts";
-import { run } from "../../tools/harness/kubernetes/run-command.ts";
+import { run } from "../harness/kubernetes/run-command.ts";
 import { scene } from "./support/scene.ts";
-import { until } from "../../tools/harness/kubernetes/until.ts";
+import { until } from "../harness/kubernetes/until.ts";
 
 const NAME = "shop-synod";
 const KINDS = "synod,all,pvc,secret,configmap,networkpolicy,serviceaccount,role";

@@ -1,8 +1,8 @@
 import { appendFileSync, cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../../tools/harness/kubernetes/images.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../harness/kubernetes/images.ts";
+import { ROOT } from "../harness/paths.ts";
 import { buildDemoImages, PROMETHEUS } from "./support/demo-images.ts";
 import { firstNode, openLaptop } from "./support/laptop.ts";
 import { needs, scene } from "./support/scene.ts";

@@ -1,15 +1,15 @@
 import { describe, expect, test } from "vitest";
 import { everythingIn, superfluous } from "../support/argo-cd.ts";
 import { render } from "../chart/helm.ts";
-import { imageValues } from "../../tools/harness/kubernetes/helm.ts";
-import { IMAGE, NEXT_IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { imageValues } from "../harness/kubernetes/helm.ts";
+import { IMAGE, NEXT_IMAGE } from "../harness/kubernetes/images.ts";
 import { Keys } from "./support/keys.ts";
-import { LoadRun } from "../../tools/harness/kubernetes/load-run.ts";
-import { withMemberUrl } from "../../tools/harness/kubernetes/member-connection.ts";
-import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
-import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { LoadRun } from "../harness/kubernetes/load-run.ts";
+import { withMemberUrl } from "../harness/kubernetes/member-connection.ts";
+import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
-import { until } from "../../tools/harness/kubernetes/until.ts";
+import { until } from "../harness/kubernetes/until.ts";
 
 const START_BOUND_MS = 120_000;
 const ROLL_BOUND_MS = 180_000;

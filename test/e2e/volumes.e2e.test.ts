@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
+import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { firstNode, openLaptop } from "./support/laptop.ts";
 import { needs, scene } from "./support/scene.ts";
 import { blocksIn, type Terminal } from "./support/terminal.ts";

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
 import { untilHealthy } from "./until-healthy.ts";
 

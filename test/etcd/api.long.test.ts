@@ -7,10 +7,10 @@ import { ClientConnection } from "../../src/client/connection.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { SynodClient } from "../../src/index.ts";
-import { TestCluster, until } from "../../tools/harness/process/cluster.ts";
-import { holdLock } from "../../tools/harness/hold-lock.ts";
+import { TestCluster, until } from "../harness/process/cluster.ts";
+import { holdLock } from "../harness/hold-lock.ts";
 import { findEtcd } from "./etcd-process.ts";
-import { GrpcClient, type OpenCall, type Reply } from "../../tools/harness/etcd/grpc-client.ts";
+import { GrpcClient, type OpenCall, type Reply } from "../harness/etcd/grpc-client.ts";
 
 const cluster = new TestCluster({
   nodes: 3,

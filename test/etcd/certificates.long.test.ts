@@ -4,7 +4,7 @@ import { createCa, issueClientCertificate, issueServerCertificate } from "../../
 import { joinPem } from "../../src/security/certificates/pem.ts";
 import { shortId } from "../../src/etcd/proto/integers.ts";
 import { ca, FILES, SecureCluster } from "../security/access/secure-cluster.ts";
-import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
+import { GrpcClient } from "../harness/etcd/grpc-client.ts";
 
 const RULES = [
   { commonName: "app", prefix: "app/", may: "write" },

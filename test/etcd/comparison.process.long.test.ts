@@ -4,7 +4,7 @@ import { CASES } from "./cases.ts";
 import { comparable, DIFFERENCES, forEtcd, isRefusedOnlyHere } from "./differences.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
 import { EtcdStore } from "./etcd-store.ts";
-import { Gateway } from "../../tools/harness/etcd/gateway.ts";
+import { Gateway } from "../harness/etcd/gateway.ts";
 import { requests } from "./random-requests.ts";
 import { type Answer, type Request, textOf } from "./requests.ts";
 import { SynodStore } from "./synod-store.ts";

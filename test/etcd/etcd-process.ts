@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 const HOST = "127.0.0.1";
 

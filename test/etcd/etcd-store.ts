@@ -11,7 +11,7 @@ import {
   type Header,
   rangeOf,
 } from "./etcd-json.ts";
-import { EtcdError, type Gateway } from "../../tools/harness/etcd/gateway.ts";
+import { EtcdError, type Gateway } from "../harness/etcd/gateway.ts";
 import { type Answer, compareIds, refused, type Request } from "./requests.ts";
 
 interface Answered {

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
-import { type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
-import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
-import { peakMib } from "../../tools/harness/program.ts";
+import { type TestCluster, withCluster } from "../harness/process/cluster.ts";
+import { GrpcClient } from "../harness/etcd/grpc-client.ts";
+import { peakMib } from "../harness/program.ts";
 
 const MEMORY_MIB = 512;
 const KIB = 1024;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { shortId } from "../../src/etcd/proto/integers.ts";
-import { until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
+import { until, withCluster } from "../harness/process/cluster.ts";
+import { GrpcClient } from "../harness/etcd/grpc-client.ts";
 
 const key = Buffer.from("counter");
 const STRICT = { hasleader: "true" };

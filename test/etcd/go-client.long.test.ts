@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { expect, it, onTestFinished } from "vitest";
 import { checkHistory } from "../../src/simulation/linearizability/checker.ts";
 import type { Operation } from "../../src/simulation/linearizability/operation.ts";
-import { type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
+import { type TestCluster, withCluster } from "../harness/process/cluster.ts";
 import { buildGoProgram, hasGo } from "../support/go-program.ts";
 
 interface Records {

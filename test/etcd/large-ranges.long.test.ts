@@ -1,8 +1,8 @@
 import { constants } from "node:http2";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
-import { GrpcClient, type OpenCall, type Reply } from "../../tools/harness/etcd/grpc-client.ts";
+import { GrpcClient, type OpenCall, type Reply } from "../harness/etcd/grpc-client.ts";
 import { untilHealthy } from "./until-healthy.ts";
 
 /** This leaves clients 32 MiB, so no copy of the large range fits. */

@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { constants } from "node:http2";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { GrpcClient, type OpenCall, type Reply } from "../../tools/harness/etcd/grpc-client.ts";
-import { metric } from "../../tools/harness/process/http.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { GrpcClient, type OpenCall, type Reply } from "../harness/etcd/grpc-client.ts";
+import { metric } from "../harness/process/http.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
 import { untilHealthy } from "./until-healthy.ts";
 

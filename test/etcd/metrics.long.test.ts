@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { findTool } from "../../tools/install/path.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
-import { until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { Gateway } from "../../tools/harness/etcd/gateway.ts";
-import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
+import { until, withCluster } from "../harness/process/cluster.ts";
+import { Gateway } from "../harness/etcd/gateway.ts";
+import { GrpcClient } from "../harness/etcd/grpc-client.ts";
 
 const program = findTool("prometheus");
 const key = Buffer.from("a");

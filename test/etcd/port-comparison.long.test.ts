@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
 import { compact, watch } from "./builders.ts";
 import { CASES } from "./cases.ts";
 import { comparable, forEtcd, isRefusedOnlyHere } from "./differences.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
 import { EtcdStore } from "./etcd-store.ts";
-import { Gateway } from "../../tools/harness/etcd/gateway.ts";
+import { Gateway } from "../harness/etcd/gateway.ts";
 import { requests } from "./random-requests.ts";
 import { type Request, textOf } from "./requests.ts";
 import { untilHealthy } from "./until-healthy.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { Program } from "../harness/program.ts";
 import { temporaryDirectory } from "./command/machine.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { MAIN } from "../harness/paths.ts";
 import { findEtcd } from "./etcd-process.ts";
 import { untilHealthy } from "./until-healthy.ts";
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LIMITS } from "../../src/base/limits.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
-import { Gateway } from "../../tools/harness/etcd/gateway.ts";
-import { GrpcClient, type Reply } from "../../tools/harness/etcd/grpc-client.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
+import { Gateway } from "../harness/etcd/gateway.ts";
+import { GrpcClient, type Reply } from "../harness/etcd/grpc-client.ts";
 import { untilHealthy } from "./until-healthy.ts";
 
 const MOST = LIMITS.highestTxnOps.value;

@@ -1,4 +1,4 @@
-import { until } from "../../tools/harness/process/cluster.ts";
+import { until } from "../harness/process/cluster.ts";
 
 /** Resolves when the member at this etcd URL has a leader. */
 export async function untilHealthy(url: string): Promise<void> {

@@ -7,10 +7,10 @@ import { MAX_QUEUED_PASSWORDS, Passwords } from "../../src/etcd/users/passwords.
 import { Job } from "../../src/net/scheduler/job.ts";
 import { Lane } from "../../src/net/scheduler/lane.ts";
 import { ACCESS, ca, FILES, SecureCluster } from "../security/access/secure-cluster.ts";
-import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { get, metric, put } from "../../tools/harness/process/http.ts";
+import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
+import { get, metric, put } from "../harness/process/http.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
-import type { GrpcClient, OpenCall, Reply } from "../../tools/harness/etcd/grpc-client.ts";
+import type { GrpcClient, OpenCall, Reply } from "../harness/etcd/grpc-client.ts";
 import { connect, DENIED, FOREIGN, INVALID_TOKEN, logIn, NO_USER, OWN, protect } from "./logins/users.ts";
 
 const MEMBERS = { disk: "real", etcd: true, electionTimeoutMs: 2_000 } as const;

@@ -3,7 +3,7 @@ import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
 import { saveFence } from "../../src/engine/storage/directory/fence-file.ts";
 import { startNode } from "../../src/etcd/process/start-node.ts";
 import { METHODS } from "../../src/etcd/router.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { bootstrapAlone } from "../support/bootstrap-alone.ts";
 import { temporaryDirectory } from "./command/machine.ts";
 

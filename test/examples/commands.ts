@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../harness/program.ts";
 
 export const REPOSITORY = join(import.meta.dirname, "../..");
 

@@ -2,9 +2,9 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
-import { Scratch } from "../../tools/harness/program.ts";
+import { Scratch } from "../harness/program.ts";
 import { commandsOf, REPOSITORY, Terminal } from "./commands.ts";
 
 let cluster: Cluster;

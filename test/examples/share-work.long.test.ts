@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { startCluster } from "../../src/local/testing/index.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../harness/program.ts";
 import { serve } from "../support/serve.ts";
 import { REPOSITORY } from "./commands.ts";
 import { type Delivery, FLAWLESS, Witness } from "./witness.ts";

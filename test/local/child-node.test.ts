@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { ChildNode } from "../../src/local/child-node.ts";
-import { Scratch } from "../../tools/harness/program.ts";
+import { Scratch } from "../harness/program.ts";
 
 const RUN = new URL("../../src/server/process/run.ts", import.meta.url).href;
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from "vitest";
 import { PeerProxies } from "../../src/local/peer-proxies.ts";
 import { readJson } from "../../src/local/json-file.ts";
-import { Scratch } from "../../tools/harness/program.ts";
+import { Scratch } from "../harness/program.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

@@ -5,8 +5,8 @@ import { afterEach, expect, it } from "vitest";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { findPorts } from "../../src/local/ports.ts";
 import { tryPorts } from "../../src/server/process/try-ports.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { Scratch } from "../../tools/harness/program.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { Scratch } from "../harness/program.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

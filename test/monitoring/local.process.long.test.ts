@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { call } from "../../tools/harness/process/http.ts";
-import { underLoad } from "../../tools/harness/process/load-run.ts";
+import { type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
+import { call } from "../harness/process/http.ts";
+import { underLoad } from "../harness/process/load-run.ts";
 import { metricsIn } from "../../tools/dashboards/read.ts";
 import { Prometheus } from "./prometheus.ts";
 import { readAlerts } from "./rules.ts";

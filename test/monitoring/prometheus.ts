@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { call } from "../../tools/harness/process/http.ts";
+import { call } from "../harness/process/http.ts";
 import { readRules } from "./rules.ts";
 
 export interface Sample {

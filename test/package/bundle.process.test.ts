@@ -4,9 +4,9 @@ import { afterEach, describe, expect, it } from "vitest";
 import synod from "../../package.json" with { type: "json" };
 import { bundle } from "../../tools/bundle/bundle.mjs";
 import { EXTERNALS } from "../../tools/bundle/externals.mjs";
-import { Program, Scratch } from "../../tools/harness/program.ts";
-import { memberProgram } from "../../tools/harness/process/separate-members.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { Program, Scratch } from "../harness/program.ts";
+import { memberProgram } from "../harness/process/separate-members.ts";
+import { ROOT } from "../harness/paths.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

@@ -6,7 +6,7 @@ import { ROOT, run } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { createCa } from "../../src/security/certificates/issue.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../harness/program.ts";
 import { ca, FILES, secret, SecureCluster } from "../security/access/secure-cluster.ts";
 
 const RUNTIMES = [

@@ -2,7 +2,7 @@ import { delimiter, dirname } from "node:path";
 import { realpathSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findTool } from "../../tools/install/path.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../harness/program.ts";
 import { stop } from "../docs/snippets/reader.ts";
 import { INSTALL_MS, privateClone } from "../support/private-clone.ts";
 

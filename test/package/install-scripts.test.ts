@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, it } from "vitest";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 
 const read = (file: string) => load(readFileSync(join(ROOT, file), "utf8")) as Record<string, object>;
 

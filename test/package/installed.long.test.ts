@@ -3,9 +3,9 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import manifest from "../../package.json" with { type: "json" };
-import { findOldNode } from "../../tools/harness/program.ts";
+import { findOldNode } from "../harness/program.ts";
 import { packReplica } from "../../tools/replica-package/build.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { Program, Scratch } from "../../tools/harness/program.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { Program, Scratch } from "../harness/program.ts";
 import { ROOT, run } from "../../tools/programs.ts";
 
 const FIRST = readFileSync(join(import.meta.dirname, "job-queue.js"), "utf8");

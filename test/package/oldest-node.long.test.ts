@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { packReplica } from "../../tools/replica-package/build.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { MAIN } from "../harness/paths.ts";
+import { Program } from "../harness/program.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { ROOT, run } from "../../tools/programs.ts";
 

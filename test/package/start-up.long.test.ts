@@ -4,10 +4,10 @@ import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { Program, Scratch } from "../../tools/harness/program.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { Program, Scratch } from "../harness/program.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { startApi } from "../server/http/fixture.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 
 const RUNS = 9;
 const TICK_MS = 10;

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { inTemporaryDirectory, ROOT, run } from "../../tools/programs.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../harness/program.ts";
 import { serve } from "../support/serve.ts";
 
 const TOOLS = ["esbuild@0.28.2", "jest@30.5.2", "vitest@5.1.1", "next@16.5.0", "react@19.3.1", "react-dom@19.3.1"];

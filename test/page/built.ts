@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll } from "vitest";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 
 /** Builds the page and the talk for the tests of a file, and returns the URL of one of them. */
 export function useBuilt(file: "page.html" | "talk.html"): string {

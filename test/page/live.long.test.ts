@@ -3,11 +3,11 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 import { serveLive } from "../../src/local/dev/live-server.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { serveManager } from "../../src/local/dev/manager-api.ts";
-import { Scratch } from "../../tools/harness/program.ts";
+import { Scratch } from "../harness/program.ts";
 import { axeFindings, HAS_BROWSER, setHidden, stopClock, useBrowser } from "./browser.ts";
 import { LIVE_SLIDE, SLIDES } from "./slides.ts";
 import { layoutFaults } from "./layout.ts";
-import { SYNOD } from "../../tools/harness/process/separate-members.ts";
+import { SYNOD } from "../harness/process/separate-members.ts";
 
 const scratch = new Scratch();
 afterAll(() => scratch.clean());

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Locator } from "playwright-core";
 import { describe, expect, it } from "vitest";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 import { HAS_BROWSER, useBrowser } from "./browser.ts";
 import { useBuilt } from "./built.ts";
 import { LIVE_SLIDE, SLIDES } from "./slides.ts";

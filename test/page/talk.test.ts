@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 import { SLIDES } from "./slides.ts";
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 import { LINES, SOURCE } from "./source.ts";
 
 it("`npm run paxos` prints a run in which the second proposer adopts the chosen value", () => {

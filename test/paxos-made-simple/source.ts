@@ -3,7 +3,7 @@ import { stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
 import { compileFunction } from "node:vm";
 import type * as Paxos from "../../src/paxos-made-simple/paxos.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { ROOT } from "../harness/paths.ts";
 
 export const SOURCE: string = readFileSync(join(ROOT, "src/paxos-made-simple/paxos.ts"), "utf8");
 export const LINES: readonly string[] = SOURCE.split("\n");

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { SEED } from "../../tools/harness/seed.ts";
+import { SEED } from "../harness/seed.ts";
 import { RandomRun, traceOf } from "./random-run.ts";
 
 /** SYNOD_RANDOM_RUNS sets the number of runs, SYNOD_SEED the first seed. */

@@ -1,10 +1,10 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { withCluster } from "../../tools/harness/process/cluster.ts";
-import { get, put } from "../../tools/harness/process/http.ts";
-import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { withCluster } from "../harness/process/cluster.ts";
+import { get, put } from "../harness/process/http.ts";
+import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
 
 /**
  * Increments `x` and then `y` in a loop until it is aborted. `y` always equals `x` or is one behind. Resolves with the

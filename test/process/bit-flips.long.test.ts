@@ -5,9 +5,9 @@ import type { Consistency } from "../../src/api/service.ts";
 import type { Status } from "../../src/api/types.ts";
 import { LogOutput } from "../../src/server/process/log-output.ts";
 import { startNode } from "../../src/etcd/process/start-node.ts";
-import { until, withCluster } from "../../tools/harness/process/cluster.ts";
+import { until, withCluster } from "../harness/process/cluster.ts";
 import { filesOf, type Place, spread, flipBit } from "./damage.ts";
-import { call, put } from "../../tools/harness/process/http.ts";
+import { call, put } from "../harness/process/http.ts";
 
 const KEYS = 20;
 const valueOf = (index: number): string => `value ${index} `.padEnd(2_000, "v");

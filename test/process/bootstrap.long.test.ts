@@ -5,8 +5,8 @@ import { findEtcd } from "../etcd/etcd-process.ts";
 import { Site } from "./bootstrap/site.ts";
 import { ETCD_THINGS, OWN_THINGS } from "./bootstrap/things.ts";
 import { hasOwnApi, WAYS } from "./bootstrap/ways.ts";
-import { STEP_TIMEOUT_MS } from "../../tools/harness/process/cluster.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { STEP_TIMEOUT_MS } from "../harness/process/cluster.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 /** Names the step that hangs. */
 function step<T>(name: string, work: Promise<T>): Promise<T> {

@@ -1,8 +1,8 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { type Disk, type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { get, metric, put } from "../../tools/harness/process/http.ts";
+import { type Disk, type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
+import { get, metric, put } from "../harness/process/http.ts";
 
 const WRITES = 120;
 const VALUE_BYTES = 4_096;

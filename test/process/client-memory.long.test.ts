@@ -2,12 +2,12 @@ import { connect } from "node:http2";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import { encode, messageType } from "../../src/etcd/proto/schema.ts";
-import { Gateway } from "../../tools/harness/etcd/gateway.ts";
-import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
+import { Gateway } from "../harness/etcd/gateway.ts";
+import { GrpcClient } from "../harness/etcd/grpc-client.ts";
 import { message, open } from "../net/grpc/test-server.ts";
-import { until } from "../../tools/harness/process/cluster.ts";
-import { call, metric, put } from "../../tools/harness/process/http.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { until } from "../harness/process/cluster.ts";
+import { call, metric, put } from "../harness/process/http.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;

@@ -4,10 +4,10 @@ import { expect, it, onTestFinished } from "vitest";
 import type { Status } from "../../src/api/types.ts";
 import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
 import { readFence } from "../../src/engine/storage/directory/fence-file.ts";
-import { until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { call, get, put } from "../../tools/harness/process/http.ts";
-import { withSettings } from "../../tools/harness/process/member-hook.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { until, withCluster } from "../harness/process/cluster.ts";
+import { call, get, put } from "../harness/process/http.ts";
+import { withSettings } from "../harness/process/member-hook.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
 
 const statusOf = async (url: string): Promise<Status> => JSON.parse((await call(`${url}/v1/status`)).body) as Status;
 

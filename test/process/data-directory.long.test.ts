@@ -1,9 +1,9 @@
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { call, get, put } from "../../tools/harness/process/http.ts";
-import { memberProgram, SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
+import { call, get, put } from "../harness/process/http.ts";
+import { memberProgram, SeparateMembers, synod } from "../harness/process/separate-members.ts";
 import { AdminClient } from "../../src/client/admin/admin.ts";
 import { contentsOf } from "../support/directory-contents.ts";
 

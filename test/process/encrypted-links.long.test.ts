@@ -5,11 +5,11 @@ import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import type { StartProxy } from "../../src/local/peer-proxies.ts";
 import { readKeyDir } from "../../src/security/cluster-key/key-directory.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
-import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
-import { get, put } from "../../tools/harness/process/http.ts";
+import { STEP_TIMEOUT_MS, until } from "../harness/process/cluster.ts";
+import { get, put } from "../harness/process/http.ts";
 import { canPreload, shiftedClock } from "./preload.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { Wire } from "./wire.ts";
 
 const NAMES = ["a", "b", "c"] as const;

@@ -1,6 +1,6 @@
 import { it } from "vitest";
-import { type Disk, type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
-import { type LoadRun, type LoadRunOptions, underLoad } from "../../tools/harness/process/load-run.ts";
+import { type Disk, type TestCluster, withCluster } from "../harness/process/cluster.ts";
+import { type LoadRun, type LoadRunOptions, underLoad } from "../harness/process/load-run.ts";
 
 /** So little that a member that was down gets the entries it missed from the disk of a peer. */
 const CHOSEN_BYTES = 4 * 1024;

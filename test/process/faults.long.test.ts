@@ -1,5 +1,5 @@
 import { describe } from "vitest";
-import type { Disk } from "../../tools/harness/process/cluster.ts";
+import type { Disk } from "../harness/process/cluster.ts";
 import { faultTest } from "./fault-test.ts";
 import { killLeader, pauseLeader, restartAll, stopEachInTurn } from "./faults.ts";
 

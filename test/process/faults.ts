@@ -1,5 +1,5 @@
-import type { TestCluster } from "../../tools/harness/process/cluster.ts";
-import type { LoadRun } from "../../tools/harness/process/load-run.ts";
+import type { TestCluster } from "../harness/process/cluster.ts";
+import type { LoadRun } from "../harness/process/load-run.ts";
 
 /** Whether the cluster still has a quorum without one member. */
 function toleratesLoss(cluster: TestCluster): boolean {

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { call, get, put } from "../../tools/harness/process/http.ts";
+import { until, withCluster } from "../harness/process/cluster.ts";
+import { call, get, put } from "../harness/process/http.ts";
 import { damageLog } from "./damage.ts";
-import { synod, withNewcomers } from "../../tools/harness/process/separate-members.ts";
+import { synod, withNewcomers } from "../harness/process/separate-members.ts";
 
 it("a member with a damaged log is fenced, the others keep working, and `synod member replace` replaces it", () =>
   withCluster({ nodes: 3, disk: "real" }, (cluster) =>

@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { FrameType, PREFACE } from "../../tools/harness/http2-frames.ts";
+import { FrameType, PREFACE } from "../harness/http2-frames.ts";
 import { FILES, SecureCluster } from "../security/access/secure-cluster.ts";
 import { frame, repeat, request } from "../net/grpc/raw-client.ts";
 

@@ -3,9 +3,9 @@ import { cp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { MAIN } from "../../tools/harness/paths.ts";
-import { STEP_TIMEOUT_MS, type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
-import { call, get, put } from "../../tools/harness/process/http.ts";
+import { MAIN } from "../harness/paths.ts";
+import { STEP_TIMEOUT_MS, type TestCluster, withCluster } from "../harness/process/cluster.ts";
+import { call, get, put } from "../harness/process/http.ts";
 
 const PATIENCE = { timeout: STEP_TIMEOUT_MS };
 

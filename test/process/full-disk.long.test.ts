@@ -1,9 +1,9 @@
 import { rm } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
-import { TestCluster, until } from "../../tools/harness/process/cluster.ts";
-import { type Answer, call, get, put } from "../../tools/harness/process/http.ts";
+import { TestCluster, until } from "../harness/process/cluster.ts";
+import { type Answer, call, get, put } from "../harness/process/http.ts";
 import { mountable, SmallDisk } from "./small-disk.ts";
-import { memberProgram } from "../../tools/harness/process/separate-members.ts";
+import { memberProgram } from "../harness/process/separate-members.ts";
 
 const MIB = 1024 * 1024;
 const del = (url: string, key: string): Promise<Answer> => call(`${url}/v1/kv/${key}`, { method: "DELETE" });

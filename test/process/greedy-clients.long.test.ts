@@ -4,9 +4,9 @@ import WebSocket from "ws";
 import { writeReadRequest } from "../../src/api/client-protocol.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { getQuery } from "../../src/store/queries.ts";
-import { withCluster } from "../../tools/harness/process/cluster.ts";
-import { put } from "../../tools/harness/process/http.ts";
-import { peakMib } from "../../tools/harness/program.ts";
+import { withCluster } from "../harness/process/cluster.ts";
+import { put } from "../harness/process/http.ts";
+import { peakMib } from "../harness/program.ts";
 
 const MEMORY_MIB = 256;
 const LARGE = 1_500_000;

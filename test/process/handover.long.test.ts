@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { DiskThread } from "../../src/engine/storage/disk/disk-thread.ts";
 import { ballotsEqual } from "../../src/paxos/ballot.ts";
-import { type ClusterOptions, until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { put } from "../../tools/harness/process/http.ts";
-import { LoadRun } from "../../tools/harness/process/load-run.ts";
+import { type ClusterOptions, until, withCluster } from "../harness/process/cluster.ts";
+import { put } from "../harness/process/http.ts";
+import { LoadRun } from "../harness/process/load-run.ts";
 import { type CheckedStep, replay, violations } from "./replay.ts";
 import { straceWrapper, whyNoStrace } from "./strace.ts";
 import { TracedRun } from "./traced-run.ts";

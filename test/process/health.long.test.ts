@@ -9,9 +9,9 @@ import type { MemberCalls } from "../../src/controller/member-api/member-calls.t
 import { plan } from "../../src/controller/plan/plan.ts";
 import { observeMembers } from "../../src/controller/reconcile/observe-members.ts";
 import { observe, planned, pod } from "../controller/plan/observation.ts";
-import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
-import { call, get, metric, put } from "../../tools/harness/process/http.ts";
-import { type SeparateMember, SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { STEP_TIMEOUT_MS, until } from "../harness/process/cluster.ts";
+import { call, get, metric, put } from "../harness/process/http.ts";
+import { type SeparateMember, SeparateMembers, synod } from "../harness/process/separate-members.ts";
 import { blockSyncs, whyNoAttach } from "./strace.ts";
 
 const REASON = "its disk does not respond";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
-import { type Answer, call, get, put } from "../../tools/harness/process/http.ts";
+import { type TestCluster, withCluster } from "../harness/process/cluster.ts";
+import { type Answer, call, get, put } from "../harness/process/http.ts";
 
 const KEY = { "idempotency-key": "order-1" };
 

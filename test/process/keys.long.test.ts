@@ -3,15 +3,15 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { fingerprint } from "../../src/security/cluster-key/key.ts";
 import { key, keyText } from "../security/cluster-key/keys.ts";
-import { type Program, Scratch } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/process/cluster.ts";
-import { call, get, put } from "../../tools/harness/process/http.ts";
+import { type Program, Scratch } from "../harness/program.ts";
+import { until } from "../harness/process/cluster.ts";
+import { call, get, put } from "../harness/process/http.ts";
 import {
   memberProgram,
   type SeparateMember,
   SeparateMembers,
   synod as run,
-} from "../../tools/harness/process/separate-members.ts";
+} from "../harness/process/separate-members.ts";
 import { foundCluster } from "../../src/local/bootstrap-cluster.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isAlive, Program, Scratch } from "../../tools/harness/program.ts";
+import { isAlive, Program, Scratch } from "../harness/program.ts";
 import { type Cluster, startCluster } from "../../src/local/testing/index.ts";
-import { until } from "../../tools/harness/process/cluster.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { until } from "../harness/process/cluster.ts";
+import { MAIN } from "../harness/paths.ts";
 
 const TTL = "5";
 /** Ignores SIGTERM, and so does its child. Writes both process ids to a file. */

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { MAIN } from "../harness/paths.ts";
 
 /* A member must start, serve and stop even if nobody reads its log output, or if writing it fails. */
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { until, withCluster } from "../../tools/harness/process/cluster.ts";
+import { until, withCluster } from "../harness/process/cluster.ts";
 
 it("a member that restarts while its peers are down logs each peer and cause once, and one pre-vote", () =>
   withCluster({ nodes: 3, disk: "real" }, async (cluster) => {

@@ -1,4 +1,4 @@
-import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
 
 /**
  * Starts two members that listen on all addresses, makes them a cluster at the loopback address in the first argument,

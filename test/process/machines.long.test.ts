@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../harness/program.ts";
 import { canPreload, failingCall } from "./preload.ts";
-import { synod } from "../../tools/harness/process/separate-members.ts";
+import { synod } from "../harness/process/separate-members.ts";
 import { hasNetworks, inNetwork } from "../support/own-network.ts";
 
 const CLUSTER = [process.execPath, join(import.meta.dirname, "loopback-cluster.ts")];

@@ -3,12 +3,12 @@ import type { Members } from "../../src/api/types.ts";
 import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
 import { AdminClient } from "../../src/client/admin/admin.ts";
 import type { Configuration } from "../../src/paxos/configuration.ts";
-import type { Summary } from "../../tools/harness/judge.ts";
+import type { Summary } from "../harness/judge.ts";
 import { STEPS, type Step, StepKiller } from "./step-killer.ts";
-import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { get, put } from "../../tools/harness/process/http.ts";
-import { type LoadRun, underLoad } from "../../tools/harness/process/load-run.ts";
-import { withNewcomers } from "../../tools/harness/process/separate-members.ts";
+import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
+import { get, put } from "../harness/process/http.ts";
+import { type LoadRun, underLoad } from "../harness/process/load-run.ts";
+import { withNewcomers } from "../harness/process/separate-members.ts";
 
 /** A client that uses all running members in turn, and retries after errors that may be temporary. */
 function retrying(cluster: TestCluster): AdminClient {

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { beforeAll, expect, it } from "vitest";
-import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { type Answer, call, get, metric, put } from "../../tools/harness/process/http.ts";
+import { type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
+import { type Answer, call, get, metric, put } from "../harness/process/http.ts";
 
 const MIB = 1024 * 1024;
 const MEMORY_MIB = 208;

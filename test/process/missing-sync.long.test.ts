@@ -2,9 +2,9 @@ import { readFile } from "node:fs/promises";
 import { expect, it } from "vitest";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { checkHistory } from "../../src/simulation/linearizability/checker.ts";
-import { type ClusterOptions, type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
-import { LoadRun } from "../../tools/harness/process/load-run.ts";
-import { countSkipped, type Sync } from "../../tools/harness/process/syncs.ts";
+import { type ClusterOptions, type TestCluster, withCluster } from "../harness/process/cluster.ts";
+import { LoadRun } from "../harness/process/load-run.ts";
+import { countSkipped, type Sync } from "../harness/process/syncs.ts";
 
 /*
  * Shows that our fault tests would detect a missing sync. The page cache survives a SIGKILL, so a test that only kills

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { MemberClient } from "../../src/engine/calls/member-client.ts";
 import { sendPeerAddresses } from "../../src/controller/plan/addresses.ts";
 import type { MemberId } from "../../src/paxos/ids.ts";
-import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
 
 const NAMES = ["a", "b", "c"];
 

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { FILES, SecureCluster } from "../security/access/secure-cluster.ts";
-import { until } from "../../tools/harness/process/cluster.ts";
-import { synod } from "../../tools/harness/process/separate-members.ts";
+import { until } from "../harness/process/cluster.ts";
+import { synod } from "../harness/process/separate-members.ts";
 
 // With this mask, only synod itself keeps others out. Its processes inherit the mask.
 const mask = process.umask(0);

@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import { expect, it } from "vitest";
-import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
 
 it("asks members directly when the environment has a proxy, and leaves the environment to the commands that it runs", async () => {
   let asked = 0;

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
 import { saveFence } from "../../src/engine/storage/directory/fence-file.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { call, get, put } from "../../tools/harness/process/http.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { Program } from "../harness/program.ts";
+import { until, withCluster } from "../harness/process/cluster.ts";
+import { call, get, put } from "../harness/process/http.ts";
+import { MAIN } from "../harness/paths.ts";
 
 const KEYS = 30;
 const valueOf = (index: number): string => `value ${index} `.padEnd(3_000, "v");

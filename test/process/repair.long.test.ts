@@ -1,10 +1,10 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { until, withCluster } from "../../tools/harness/process/cluster.ts";
+import { until, withCluster } from "../harness/process/cluster.ts";
 import { flipBit } from "./damage.ts";
-import { call, get, put } from "../../tools/harness/process/http.ts";
-import { synod } from "../../tools/harness/process/separate-members.ts";
+import { call, get, put } from "../harness/process/http.ts";
+import { synod } from "../harness/process/separate-members.ts";
 
 it("a leader repairs its snapshot, and a member that lost its disk then gets it", () =>
   withCluster({ nodes: 3, disk: "real" }, async (cluster) => {

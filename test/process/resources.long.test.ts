@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { Scratch } from "../../tools/harness/program.ts";
+import { Scratch } from "../harness/program.ts";
 import { canPreload, missingResources } from "./preload.ts";
 import { type Pair, startPair, WAYS } from "./ways-to-run.ts";
 

@@ -1,10 +1,10 @@
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { statusOf, STEP_TIMEOUT_MS, untilServing } from "../../tools/harness/process/cluster.ts";
-import { get, put } from "../../tools/harness/process/http.ts";
-import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { statusOf, STEP_TIMEOUT_MS, untilServing } from "../harness/process/cluster.ts";
+import { get, put } from "../harness/process/http.ts";
+import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 const NAMES = ["a", "b", "c"];
 

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { withCluster } from "../../tools/harness/process/cluster.ts";
-import { call, put } from "../../tools/harness/process/http.ts";
+import { withCluster } from "../harness/process/cluster.ts";
+import { call, put } from "../harness/process/http.ts";
 
 const FILES = 256;
 /** Larger than half a segment, so that every second write opens a file. */

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { withSlowSyncs } from "../../bench/slow/slow-disk.ts";
-import { SlowNetwork } from "../../tools/harness/process/slow-network.ts";
-import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
-import { type Answer, type Call, call } from "../../tools/harness/process/http.ts";
+import { SlowNetwork } from "../harness/process/slow-network.ts";
+import { type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
+import { type Answer, type Call, call } from "../harness/process/http.ts";
 import { whyNoStrace } from "./strace.ts";
 
 /** Sends a request until the member serves it, as clients do. A busy machine can cause an election at any time. */

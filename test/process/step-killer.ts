@@ -1,7 +1,7 @@
 import type { ServiceEvent } from "../../src/api/service.ts";
 import { followStream } from "../../src/client/admin/event-stream.ts";
 import type { Configuration } from "../../src/paxos/configuration.ts";
-import { STEP_TIMEOUT_MS, type TestCluster } from "../../tools/harness/process/cluster.ts";
+import { STEP_TIMEOUT_MS, type TestCluster } from "../harness/process/cluster.ts";
 
 /** The events of a configuration change, in the order in which the leader reports them. */
 export const STEPS = [

@@ -1,9 +1,9 @@
 import { Agent } from "node:http";
 import { expect, it } from "vitest";
-import { withCluster } from "../../tools/harness/process/cluster.ts";
-import { underLoad } from "../../tools/harness/process/load-run.ts";
-import { isListening } from "../../tools/harness/program.ts";
-import { openEverything } from "../../tools/harness/process/open-connections.ts";
+import { withCluster } from "../harness/process/cluster.ts";
+import { underLoad } from "../harness/process/load-run.ts";
+import { isListening } from "../harness/program.ts";
+import { openEverything } from "../harness/process/open-connections.ts";
 
 const title = "a member with open connections of every kind stops gracefully, frees its port, and can restart on it";
 it(title, () =>

@@ -1,8 +1,8 @@
 import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { DiskThread } from "../../src/engine/storage/disk/disk-thread.ts";
-import { withCluster } from "../../tools/harness/process/cluster.ts";
-import { call, put } from "../../tools/harness/process/http.ts";
+import { withCluster } from "../harness/process/cluster.ts";
+import { call, put } from "../harness/process/http.ts";
 import { reliances } from "./durability-check.ts";
 import { replay, violations } from "./replay.ts";
 import { sentToPeers } from "./sent-stream.ts";

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { expect } from "vitest";
 import type { MemberId } from "../../src/paxos/ids.ts";
-import { MAIN } from "../../tools/harness/paths.ts";
-import { fileWith, type TestCluster } from "../../tools/harness/process/cluster.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { MAIN } from "../harness/paths.ts";
+import { fileWith, type TestCluster } from "../harness/process/cluster.ts";
+import { Program } from "../harness/program.ts";
 import { isComplete, parseTrace, straceWrapper, type SystemCall } from "./strace.ts";
 
 /** The system calls of one process, from its start to its orderly end. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
-import { fillForCatalogue } from "../../tools/stress/catalogue.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { GrpcClient } from "../harness/etcd/grpc-client.ts";
+import { fillForCatalogue } from "../stress/catalogue.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));

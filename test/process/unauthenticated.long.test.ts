@@ -7,8 +7,8 @@ import type { Message } from "../../src/paxos/messages.ts";
 import { encodeHello } from "../../src/engine/transport/hello.ts";
 import { SendQueue } from "../../src/engine/transport/send-queue.ts";
 import { STORE } from "../../src/store/store-state.ts";
-import { type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
-import { get, put } from "../../tools/harness/process/http.ts";
+import { type TestCluster, withCluster } from "../harness/process/cluster.ts";
+import { get, put } from "../harness/process/http.ts";
 import { EMPTY_HISTORY } from "../engine/member/forks/report.ts";
 
 const UNAUTHENTICATED = memberId("f".repeat(32));

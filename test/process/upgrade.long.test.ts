@@ -3,10 +3,10 @@ import { expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import { fetchStatus } from "../../src/engine/calls/member-client.ts";
 import { NEXT_VERSION } from "../support/next-release/next-version.ts";
-import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
-import { call, get, put } from "../../tools/harness/process/http.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { STEP_TIMEOUT_MS, until } from "../harness/process/cluster.ts";
+import { call, get, put } from "../harness/process/http.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 

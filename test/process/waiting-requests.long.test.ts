@@ -2,8 +2,8 @@ import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { LIMITS } from "../../src/base/limits.ts";
 import { SynodClient } from "../../src/client/client.ts";
-import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
-import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { GrpcClient } from "../harness/etcd/grpc-client.ts";
+import { SeparateMembers } from "../harness/process/separate-members.ts";
 
 /** One more than a page holds. */
 const COUNT = LIMITS.listedLeases.value + 1;

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import type { Change } from "../../src/client/watches/change.ts";
-import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
+import { type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
 
 const KEYS = 40;
 const WRITES_PER_FAULT = 500;

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { freePorts } from "../../tools/harness/free-ports.ts";
-import { SYNOD } from "../../tools/harness/process/separate-members.ts";
-import { clusterFile, Program, type Scratch } from "../../tools/harness/program.ts";
+import { freePorts } from "../harness/free-ports.ts";
+import { SYNOD } from "../harness/process/separate-members.ts";
+import { clusterFile, Program, type Scratch } from "../harness/program.ts";
 
 /** A cluster of two. So a write proves that both members work. */
 export interface Pair {

@@ -2,19 +2,11 @@
 import { globSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import {
-  ALL_BYTES,
-  connect,
-  type Contents,
-  PARTS,
-  readContents,
-  RULES,
-  writeOnce,
-} from "../../tools/fixtures/contents.ts";
-import { contentsFile, dataFile, FIXTURES } from "../../tools/fixtures/files.ts";
-import { keyDir, NAMES, startMembers, type Urls } from "../../tools/fixtures/members.ts";
-import { PLAIN_DATA, startDiary } from "../../tools/fixtures/replica.ts";
-import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
+import { ALL_BYTES, connect, type Contents, PARTS, readContents, RULES, writeOnce } from "../fixtures/contents.ts";
+import { contentsFile, dataFile, FIXTURES } from "../../tools/release/fixtures.ts";
+import { keyDir, NAMES, startMembers, type Urls } from "../fixtures/members.ts";
+import { PLAIN_DATA, startDiary } from "../fixtures/replica.ts";
+import { SeparateMembers, synod } from "../harness/process/separate-members.ts";
 import { run } from "../../tools/programs.ts";
 
 const VERSIONS = [...new Set(globSync("*/*", { cwd: FIXTURES }).map(dirname))];

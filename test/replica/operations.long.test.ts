@@ -2,7 +2,7 @@ import { globSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { defineMachine, type Machine } from "../../src/replica/index.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../harness/program.ts";
 import { ROOT } from "../../tools/programs.ts";
 import { BLOCKS } from "../docs/snippets/blocks.ts";
 import { counter } from "./one-log.ts";

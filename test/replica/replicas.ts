@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { type Machine, type MemberOptions, startReplica } from "../../src/replica/index.ts";
-import { Scratch } from "../../tools/harness/program.ts";
+import { Scratch } from "../harness/program.ts";
 
 export const KEY = "c4".repeat(32);
 

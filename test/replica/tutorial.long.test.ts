@@ -1,9 +1,9 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFailed } from "vitest";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 import { packReplica } from "../../tools/replica-package/build.ts";
-import { Program, Scratch } from "../../tools/harness/program.ts";
+import { Program, Scratch } from "../harness/program.ts";
 import { run } from "../../tools/programs.ts";
 import { BLOCKS } from "../docs/snippets/blocks.ts";
 import { type Balances, checkBank, type Operation, type Outcome, type Transfer } from "./bank-history.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { CommandError, run } from "../../tools/harness/kubernetes/run-command.ts";
-import { SEED } from "../../tools/harness/seed.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { CommandError, run } from "../harness/kubernetes/run-command.ts";
+import { SEED } from "../harness/seed.ts";
+import { ROOT } from "../harness/paths.ts";
 
 /** A run that takes this long hangs. */
 export const HANGS_MS = 10 * 60_000;
@@ -10,7 +10,7 @@ const TTL_MS = 30_000;
 
 /** Runs `npm run check stress` for two minutes, and prints its output. Rejects with the harm that it has found. */
 export async function shortRun(options: readonly string[] = [], env: Record<string, string> = {}): Promise<void> {
-  const command = [join(ROOT, "tools/stress/main.ts"), "--seed", String(SEED), "--ttl-ms", String(TTL_MS), ...options];
+  const command = [join(ROOT, "test/stress/main.ts"), "--seed", String(SEED), "--ttl-ms", String(TTL_MS), ...options];
   try {
     process.stdout.write(await run(process.execPath, command, { env, timeoutMs: HANGS_MS }));
   } catch (error) {

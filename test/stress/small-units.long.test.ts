@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { it, onTestFinished } from "vitest";
-import { startCluster } from "../../tools/stress/cluster.ts";
-import { StressRun } from "../../tools/stress/stress-run.ts";
+import { startCluster } from "./cluster.ts";
+import { StressRun } from "./stress-run.ts";
 
 it("a neighbour keeps its lock of 10 s in a flood of each small unit", async () => {
   const directory = mkdtempSync(join(tmpdir(), "synod-floods-"));

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import type { TestProject } from "vitest/node";
-import { MAIN } from "../../tools/harness/paths.ts";
+import { MAIN } from "../harness/paths.ts";
 
 /** `synod` rebuilds a stale bundle when it starts. No test should spend its own time on that. */
 export function setup(project: TestProject): void {

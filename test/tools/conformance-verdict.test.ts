@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { goOutcomes, type Outcomes, pytestOutcomes } from "../../tools/conformance/outcomes.ts";
-import { succeeded } from "../../tools/conformance/report.ts";
-import { failures } from "../../tools/conformance/verdict.ts";
+import { goOutcomes, type Outcomes, pytestOutcomes } from "../conformance/outcomes.ts";
+import { succeeded } from "../conformance/report.ts";
+import { failures } from "../conformance/verdict.ts";
 
 const TEST = { suite: "e2e", test: "T" } as const;
 const QUIRKS = [{ suite: "e2e", reason: "odd", tests: "T/odd*" }] as const;

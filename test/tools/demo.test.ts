@@ -1,8 +1,8 @@
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { findOldNode, Program, Scratch } from "../../tools/harness/program.ts";
-import { ROOT } from "../../tools/harness/paths.ts";
+import { findOldNode, Program, Scratch } from "../harness/program.ts";
+import { ROOT } from "../harness/paths.ts";
 import { writeStandIns } from "../support/stand-ins.ts";
 
 /* These tests are about the script's choices. test/e2e/demo.e2e.test.ts runs it with Helm, kubectl and a cluster. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { freePorts } from "../../tools/harness/free-ports.ts";
+import { freePorts } from "../harness/free-ports.ts";
 
 // Among 600 random ports, some repeat in all but one run of 3,000.
 it.runIf(process.platform === "linux")("no two tests get the same port, even before they listen on it", async () => {

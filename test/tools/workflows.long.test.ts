@@ -53,7 +53,7 @@ it("a pinned tool hides another version on PATH, but the other programs of its p
   }));
 
 it("the minikube job runs the README's commands, and loads the image that they build", async () => {
-  expect(await run(process.execPath, [join(ROOT, "tools/minikube-commands.ts")])).toMatch(
+  expect(await run(process.execPath, [join(ROOT, "test/docs/minikube-commands.ts")])).toMatch(
     /^set -ex\ndocker build -t (\S+) \.\nminikube start\nminikube image load \1\nhelm upgrade --install .*\n/,
   );
 });

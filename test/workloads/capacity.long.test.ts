@@ -1,6 +1,6 @@
 import { Agent } from "node:https";
 import { expect, it, onTestFinished } from "vitest";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../harness/program.ts";
 import { ca } from "../security/access/secure-cluster.ts";
 import { atOnce, ChartMember, inParallel, limitsReachedBy, type Workload } from "./chart-member.ts";
 

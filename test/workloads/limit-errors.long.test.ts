@@ -7,7 +7,7 @@ import { limitError } from "../../src/base/limit-errors.ts";
 import { type ClientOptions, SynodClient } from "../../src/index.ts";
 import { Ledger } from "../../src/net/ledger/ledger.ts";
 import type { ApiOptions } from "../../src/server/http/server.ts";
-import { synod } from "../../tools/harness/process/separate-members.ts";
+import { synod } from "../harness/process/separate-members.ts";
 import { ROOT } from "../../tools/programs.ts";
 import { errorOf, startApi } from "../server/http/fixture.ts";
 

@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { requireFixtures } from "../fixtures/files.ts";
+import { requireFixtures } from "./fixtures.ts";
 import { ROOT, run } from "../programs.ts";
 import { buildChart } from "./chart.ts";
 import { buildImage } from "./image.ts";

@@ -6,10 +6,10 @@ import { openStore, readBackup } from "../../../src/backup/archive/backup-locati
 import { problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
 import { keyToText } from "../../../src/store/key.ts";
 import { NO_LEASE } from "../../../src/store/records.ts";
-import { type TestCluster, withCluster } from "../../../tools/harness/process/cluster.ts";
-import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
-import { Program, Scratch } from "../../../tools/harness/program.ts";
-import { SEED } from "../../../tools/harness/seed.ts";
+import { type TestCluster, withCluster } from "../../harness/process/cluster.ts";
+import { SYNOD } from "../../harness/process/separate-members.ts";
+import { Program, Scratch } from "../../harness/program.ts";
+import { SEED } from "../../harness/seed.ts";
 import { listKeys } from "../../store/helpers.ts";
 import { MINIO, S3Server } from "../files/s3-server.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { call, metric } from "../../../tools/harness/process/http.ts";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { call, metric } from "../../harness/process/http.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { end, withArchiving } from "./archiving.ts";
 
 it("uploads nothing for a lease, and dates the next write without an archiver, across restarts", () =>

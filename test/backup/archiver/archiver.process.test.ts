@@ -1,6 +1,6 @@
 import { mkdirSync, renameSync } from "node:fs";
 import { expect, it } from "vitest";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { end, withArchiving } from "./archiving.ts";
 
 it("archives writes, stores the rest on SIGTERM, and resumes without a full backup", () =>

@@ -11,9 +11,9 @@ import {
   type TestCluster,
   until,
   withCluster,
-} from "../../../tools/harness/process/cluster.ts";
-import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
-import { Program } from "../../../tools/harness/program.ts";
+} from "../../harness/process/cluster.ts";
+import { SYNOD } from "../../harness/process/separate-members.ts";
+import { Program } from "../../harness/program.ts";
 import { BUCKET, S3Server } from "../files/s3-server.ts";
 
 /** Runs `synod backup run` until the test ends. Its output is shown if the test fails. */

@@ -2,7 +2,7 @@ import { connect } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { DEFAULT_SEGMENT_BYTES, DEFAULT_SNAPSHOT_BYTES } from "../../../src/base/defaults.ts";
 import { parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
-import { peakMib } from "../../../tools/harness/program.ts";
+import { peakMib } from "../../harness/program.ts";
 import { MINIO } from "../files/s3-server.ts";
 import { type Archiving, end, withArchiving } from "./archiving.ts";
 

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { freePorts } from "../../../tools/harness/free-ports.ts";
-import { SeparateMembers, synod } from "../../../tools/harness/process/separate-members.ts";
+import { freePorts } from "../../harness/free-ports.ts";
+import { SeparateMembers, synod } from "../../harness/process/separate-members.ts";
 import { end, startArchiver, withArchiving } from "./archiving.ts";
 
 it("shows a drill that archives beside production, refuses to guess, and obeys the command that it names", () =>

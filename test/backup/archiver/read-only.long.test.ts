@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { mountable, SmallDisk } from "../../process/small-disk.ts";
 import { MINIO } from "../files/s3-server.ts";
 import { type Archiving, withArchiving } from "./archiving.ts";

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { S3 } from "@aws-sdk/client-s3";
 import { vi } from "vitest";
-import { freePorts } from "../../../tools/harness/free-ports.ts";
-import { Program } from "../../../tools/harness/program.ts";
+import { freePorts } from "../../harness/free-ports.ts";
+import { Program } from "../../harness/program.ts";
 import { findTool } from "../../../tools/install/path.ts";
 
 export const MINIO = findTool("minio");

@@ -1,8 +1,8 @@
 import { symlinkSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { MAIN } from "../../../tools/harness/paths.ts";
-import { Program, Scratch } from "../../../tools/harness/program.ts";
+import { MAIN } from "../../harness/paths.ts";
+import { Program, Scratch } from "../../harness/program.ts";
 
 /** Somebody who types commands in a directory of their own. */
 export class Person {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { type ErrorCode, ERRORS } from "../../../src/base/errors/table.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { ROOT } from "../../harness/paths.ts";
 
 const CODES = Object.keys(ERRORS) as ErrorCode[];
 const ENTRY = /^- `(SYNOD_ERR_[A-Z_]+)` \((\d{3})(, retryable)?(, outcome unknown)?\): (.+)$/;

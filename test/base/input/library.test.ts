@@ -4,7 +4,7 @@ import * as library from "../../../src/index.ts";
 import type { FakeService } from "../../server/http/fake-service.ts";
 import { startApi } from "../../server/http/fixture.ts";
 import { AMBIGUOUS_TRANSACTIONS, isRecord, mistakesIn, wholeTransaction, wrongJson } from "./mistakes.ts";
-import { holdLock } from "../../../tools/harness/hold-lock.ts";
+import { holdLock } from "../../harness/hold-lock.ts";
 import { systemClock } from "../../../src/base/system/system-clock.ts";
 
 const { SynodClient, SynodError } = library;

@@ -4,8 +4,8 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { buildProgram } from "../../../src/cli/program.ts";
 import { findTerminal } from "../../../src/cli/child-command/terminal.ts";
 import { startApi } from "../../server/http/fixture.ts";
-import { findOldNode, Program } from "../../../tools/harness/program.ts";
-import { MAIN } from "../../../tools/harness/paths.ts";
+import { findOldNode, Program } from "../../harness/program.ts";
+import { MAIN } from "../../harness/paths.ts";
 
 const LOCK_VARIABLES = ["SYNOD_ENDPOINT", "SYNOD_FENCING_TOKEN", "SYNOD_LOCK_KEY"];
 

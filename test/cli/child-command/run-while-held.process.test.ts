@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type HeldLock, runWhileHeld } from "../../../src/cli/child-command/run-while-held.ts";
-import { isAlive, Scratch } from "../../../tools/harness/program.ts";
+import { isAlive, Scratch } from "../../harness/program.ts";
 import { eventually } from "../../server/http/fixture.ts";
 
 const scratch = new Scratch();

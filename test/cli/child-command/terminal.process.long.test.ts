@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { SynodClient } from "../../../src/index.ts";
 import { startApi } from "../../server/http/fixture.ts";
-import { MAIN } from "../../../tools/harness/paths.ts";
-import { isAlive, Program } from "../../../tools/harness/program.ts";
+import { MAIN } from "../../harness/paths.ts";
+import { isAlive, Program } from "../../harness/program.ts";
 
 /** Runs `synod ARGS -- sh -c JOB` in a shell on a real pseudo-terminal, beside a process that must survive. */
 async function onTerminal(args: string, job: string): Promise<{ terminal: Program; url: string }> {

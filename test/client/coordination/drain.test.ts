@@ -3,7 +3,7 @@ import { systemClock } from "../../../src/base/system/system-clock.ts";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import { type Client, type HeldLock, type SynodClient, SynodError } from "../../../src/index.ts";
 import { startApi } from "../../server/http/fixture.ts";
-import { holdLock } from "../../../tools/harness/hold-lock.ts";
+import { holdLock } from "../../harness/hold-lock.ts";
 import { start } from "../start.ts";
 
 const LONG = { ttlMs: 3_600_000 };

@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import { Coordination } from "../../../src/client/coordination/coordination.ts";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import { eventually } from "../../server/http/fixture.ts";
-import { holdLock } from "../../../tools/harness/hold-lock.ts";
+import { holdLock } from "../../harness/hold-lock.ts";
 import { start } from "../start.ts";
 import { namesUpTo } from "./crew.ts";
 

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { untilAborted } from "../../../src/base/time/abort-signals.ts";
 import type { HeldLock, SynodClient, Tick } from "../../../src/index.ts";
-import { holdLock } from "../../../tools/harness/hold-lock.ts";
+import { holdLock } from "../../harness/hold-lock.ts";
 import { start } from "../start.ts";
 
 const LOST = { code: "SYNOD_ERR_LOCK_LOST" };

@@ -10,7 +10,7 @@ import { runTask } from "../../../src/controller/backup-jobs/tasks.ts";
 import { backupBytes } from "../../../src/api/backup-format.ts";
 import { readDirectory } from "../../../src/engine/member/disk/read-directory.ts";
 import { STORE } from "../../../src/store/store-state.ts";
-import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
+import { SYNOD } from "../../harness/process/separate-members.ts";
 import { factsOf } from "../../backup/files/facts.ts";
 import { Machine, put } from "../../store/helpers.ts";
 

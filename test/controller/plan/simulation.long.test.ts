@@ -3,7 +3,7 @@ import type { Action } from "../../../src/controller/plan/actions.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import { ordinalOf, podName } from "../../../src/controller/resource/names.ts";
-import { SEED } from "../../../tools/harness/seed.ts";
+import { SEED } from "../../harness/seed.ts";
 import { resource } from "./resource.ts";
 import { World } from "./world.ts";
 import { perform, Refused } from "./world-actions.ts";

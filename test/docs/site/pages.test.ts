@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { CONTENTS, HOME, isPage, mapLinks, slugOf, urlOf } from "../../../tools/site/links.ts";
 import { collect, read } from "../../../tools/site/pages.ts";
 import { type Entry, sidebarOf } from "../../../tools/site/sidebar.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { ROOT } from "../../harness/paths.ts";
 
 const DOCS = globSync("docs/**/*.md", { cwd: ROOT }).filter((path) => isPage(path) && path !== CONTENTS);
 const slugsIn = (entry: Entry): string[] => ("slug" in entry ? [entry.slug] : entry.items.flatMap(slugsIn));

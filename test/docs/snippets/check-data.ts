@@ -5,7 +5,7 @@ import { load } from "js-yaml";
 import openApi from "../../../docs/openapi.json" with { type: "json" };
 import values from "../../../helm/synod/values.schema.json" with { type: "json" };
 import { parseAccessFile } from "../../../src/security/access/access-file.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { ROOT } from "../../harness/paths.ts";
 
 /** A snippet shows only some fields, but each of them must exist. */
 const crd = JSON.parse(

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import { startCluster } from "../../../src/local/testing/index.ts";
-import { Program } from "../../../tools/harness/program.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { Program } from "../../harness/program.ts";
+import { ROOT } from "../../harness/paths.ts";
 import { BLOCKS } from "./blocks.ts";
 
 const invoicesOf = ({ output }: Program): number[] => (output.match(/(?<=sends invoice )\d+/g) ?? []).map(Number);

@@ -1,9 +1,9 @@
 import { copyFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { signalGroup } from "../../../src/cli/child-command/process-group.ts";
-import { Program } from "../../../tools/harness/program.ts";
+import { Program } from "../../harness/program.ts";
 import { inNetwork } from "../../support/own-network.ts";
-import { MAIN, ROOT } from "../../../tools/harness/paths.ts";
+import { MAIN, ROOT } from "../../harness/paths.ts";
 
 /**
  * Somebody with a clone, who runs `npm run dev-local` and types commands in other terminals. They have a network of

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { findTool } from "../../../tools/install/path.ts";
-import { Scratch } from "../../../tools/harness/program.ts";
+import { Scratch } from "../../harness/program.ts";
 import { hasNetworks } from "../../support/own-network.ts";
 import { findSnippets } from "./find-snippets.ts";
 import { Reader, stop } from "./reader.ts";

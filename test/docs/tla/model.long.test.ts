@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { ROOT } from "../../harness/paths.ts";
 
-/** Exit code of `tools/check-model.ts` if there is no Java or no checker. */
+/** Exit code of `test/docs/tla/check-model.ts` if there is no Java or no checker. */
 const CANNOT_RUN = 77;
 /** Only a safeguard against hanging. It takes a few minutes on two idle cores, and took 44 on two busy ones. */
 const MODEL_MS = 60 * 60_000;
@@ -21,7 +21,9 @@ const SOUND = ["sound", "sound-one-slot", "sound-plain"];
 
 it("holds as designed, and violates Agreement with each planted mistake", { timeout: MODEL_MS }, async ({ skip }) => {
   expect(NAMES).toEqual(expect.arrayContaining([...DEMANDED, ...SOUND]));
-  const check = spawn(process.execPath, [join(ROOT, "tools/check-model.ts")], { stdio: ["ignore", "pipe", "inherit"] });
+  const check = spawn(process.execPath, [join(ROOT, "test/docs/tla/check-model.ts")], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   let output = "";
   check.stdout.setEncoding("utf8").on("data", (text: string) => {
     output += text;

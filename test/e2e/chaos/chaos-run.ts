@@ -1,9 +1,9 @@
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import type { Summary } from "../../../tools/harness/judge.ts";
-import { testCluster } from "../../../tools/harness/kubernetes/cluster/chosen.ts";
-import { LoadRun } from "../../../tools/harness/kubernetes/load-run.ts";
-import { Place } from "../../../tools/harness/kubernetes/place.ts";
-import { Release } from "../../../tools/harness/kubernetes/release.ts";
+import type { Summary } from "../../harness/judge.ts";
+import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
+import { LoadRun } from "../../harness/kubernetes/load-run.ts";
+import { Place } from "../../harness/kubernetes/place.ts";
+import { Release } from "../../harness/kubernetes/release.ts";
 import type { Fault, Stage } from "./fault.ts";
 import type { FaultRow } from "./report.ts";
 import { runFault } from "./run-fault.ts";

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { SEED } from "../../../tools/harness/seed.ts";
+import { SEED } from "../../harness/seed.ts";
 import { ChaosRun } from "./chaos-run.ts";
 import { shuffledFaults } from "./faults.ts";
 import { reportTable } from "./report.ts";

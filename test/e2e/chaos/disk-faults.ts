@@ -2,9 +2,9 @@ import { rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Status } from "../../../src/api/types.ts";
 import { claimName, ordinalOf } from "../../../src/controller/resource/names.ts";
-import { run } from "../../../tools/harness/kubernetes/run-command.ts";
+import { run } from "../../harness/kubernetes/run-command.ts";
 import { signalPod } from "../support/signals.ts";
-import { until } from "../../../tools/harness/kubernetes/until.ts";
+import { until } from "../../harness/kubernetes/until.ts";
 import type { Fault, Stage } from "./fault.ts";
 
 const FILLER = "filler";

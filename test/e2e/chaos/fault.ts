@@ -1,8 +1,8 @@
 import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import type { Ability } from "../../../tools/harness/kubernetes/cluster/test-cluster.ts";
-import type { ControllerUnderTest } from "../../../tools/harness/kubernetes/controller-under-test.ts";
-import type { LoadRun } from "../../../tools/harness/kubernetes/load-run.ts";
-import type { PaxosUnderTest } from "../../../tools/harness/kubernetes/paxos-under-test.ts";
+import type { Ability } from "../../harness/kubernetes/cluster/test-cluster.ts";
+import type { ControllerUnderTest } from "../../harness/kubernetes/controller-under-test.ts";
+import type { LoadRun } from "../../harness/kubernetes/load-run.ts";
+import type { PaxosUnderTest } from "../../harness/kubernetes/paxos-under-test.ts";
 
 /** The cluster and tools that a fault works with. */
 export interface Stage {

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { MISSING_IMAGE, SECOND_IMAGE } from "../../../tools/harness/kubernetes/images.ts";
-import { podState } from "../../../tools/harness/kubernetes/paxos-under-test.ts";
+import { MISSING_IMAGE, SECOND_IMAGE } from "../../harness/kubernetes/images.ts";
+import { podState } from "../../harness/kubernetes/paxos-under-test.ts";
 import type { Fault } from "./fault.ts";
 
 /** How long to check that a broken roll-out does not continue with the next member. */

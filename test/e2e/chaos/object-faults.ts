@@ -1,5 +1,5 @@
 import { fingerprintOf } from "../../../src/controller/member-api/cluster-keys.ts";
-import { until } from "../../../tools/harness/kubernetes/until.ts";
+import { until } from "../../harness/kubernetes/until.ts";
 import type { Fault, Stage } from "./fault.ts";
 
 const REMADE_BOUND_MS = 30_000;

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { testCluster } from "../../../tools/harness/kubernetes/cluster/chosen.ts";
+import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 import { signalPod } from "../support/signals.ts";
-import { until } from "../../../tools/harness/kubernetes/until.ts";
+import { until } from "../../harness/kubernetes/until.ts";
 import type { Fault } from "./fault.ts";
 
 const API_SERVER_DOWN_MS = 10_000;

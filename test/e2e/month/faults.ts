@@ -1,6 +1,6 @@
 // The procedures for pods, volumes, nodes and sizes. None of them may lose a write.
 import { expect } from "vitest";
-import { testCluster } from "../../../tools/harness/kubernetes/cluster/chosen.ts";
+import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 import { BOUND_MS, POLL, printed, setBucketKey, type Site, untilArchived } from "./site.ts";
 
 const TUTORIAL = "docs/tutorials/kubernetes.md";

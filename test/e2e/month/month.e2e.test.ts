@@ -1,6 +1,6 @@
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import { SEED } from "../../../tools/harness/seed.ts";
+import { SEED } from "../../harness/seed.ts";
 import { needs, scene } from "../support/scene.ts";
 import { DISASTERS } from "./disasters.ts";
 import { FAULTS, spreadMembers } from "./faults.ts";

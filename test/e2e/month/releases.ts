@@ -1,6 +1,6 @@
 // The procedures that use Helm.
 import { expect } from "vitest";
-import { MISSING_IMAGE } from "../../../tools/harness/kubernetes/images.ts";
+import { MISSING_IMAGE } from "../../harness/kubernetes/images.ts";
 import { whileDrained } from "./faults.ts";
 import { CHART_PAGE, install, printed, type Site } from "./site.ts";
 

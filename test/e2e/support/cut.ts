@@ -1,5 +1,5 @@
 import type { V1Pod } from "@kubernetes/client-node";
-import { testCluster } from "../../../tools/harness/kubernetes/cluster/chosen.ts";
+import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 
 /** The iptables chain of the tests. It comes before all other rules. */
 const CHAIN = "TEST-CHAOS";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../../../tools/harness/kubernetes/images.ts";
+import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../../harness/kubernetes/images.ts";
 import { findTool } from "../../../tools/install/path.ts";
 
 export const PROMETHEUS = findTool("prometheus");

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import type { TestProject } from "vitest/node";
-import { prepareCluster } from "../../../tools/harness/kubernetes/prepare.ts";
-import { buildSmallImage, NEXT_IMAGE, SECOND_IMAGE } from "../../../tools/harness/kubernetes/images.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { prepareCluster } from "../../harness/kubernetes/prepare.ts";
+import { buildSmallImage, NEXT_IMAGE, SECOND_IMAGE } from "../../harness/kubernetes/images.ts";
+import { ROOT } from "../../harness/paths.ts";
 
 /** Builds all images before the first test, because a build stalls the disk under the members of other tests. */
 export async function setup({ vitest }: TestProject): Promise<void> {

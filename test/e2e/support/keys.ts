@@ -1,6 +1,6 @@
 import { MEMBER_PORT } from "../../../src/base/defaults.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { PaxosUnderTest } from "../../../tools/harness/kubernetes/paxos-under-test.ts";
+import type { PaxosUnderTest } from "../../harness/kubernetes/paxos-under-test.ts";
 
 /**
  * Runs the CLI inside a member's pod to write and read keys directly on that member. A Service would need a second to

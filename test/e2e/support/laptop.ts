@@ -1,9 +1,9 @@
 import { cpSync, readFileSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
-import { CHART } from "../../../tools/harness/kubernetes/helm.ts";
-import { PREFIX } from "../../../tools/harness/kubernetes/images.ts";
-import { kubectl } from "../../../tools/harness/kubernetes/kubectl.ts";
+import { CHART } from "../../harness/kubernetes/helm.ts";
+import { PREFIX } from "../../harness/kubernetes/images.ts";
+import { kubectl } from "../../harness/kubernetes/kubectl.ts";
 import { DEMO_IMAGES } from "./demo-images.ts";
 import { Terminal } from "./terminal.ts";
 

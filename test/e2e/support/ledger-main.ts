@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SynodClient } from "synod";
-import { CONTROL_PORT, type LoadSettings } from "../../../tools/harness/kubernetes/load/settings.ts";
+import { CONTROL_PORT, type LoadSettings } from "../../harness/kubernetes/load/settings.ts";
 
 /** A write of a new key. Without a revision, it was not acknowledged. */
 export interface Write {

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { expect } from "vitest";
-import { withCredentials } from "../../../tools/harness/kubernetes/client-pod.ts";
-import { apply } from "../../../tools/harness/kubernetes/kubectl.ts";
-import { loadPod, loadProgram } from "../../../tools/harness/kubernetes/load/pod.ts";
-import { CONTROL_PORT } from "../../../tools/harness/kubernetes/load/settings.ts";
-import type { PaxosUnderTest } from "../../../tools/harness/kubernetes/paxos-under-test.ts";
-import type { Place } from "../../../tools/harness/kubernetes/place.ts";
+import { withCredentials } from "../../harness/kubernetes/client-pod.ts";
+import { apply } from "../../harness/kubernetes/kubectl.ts";
+import { loadPod, loadProgram } from "../../harness/kubernetes/load/pod.ts";
+import { CONTROL_PORT } from "../../harness/kubernetes/load/settings.ts";
+import type { PaxosUnderTest } from "../../harness/kubernetes/paxos-under-test.ts";
+import type { Place } from "../../harness/kubernetes/place.ts";
 import type { Write } from "./ledger-main.ts";
 
 export type Acknowledged = Required<Write>;

@@ -1,7 +1,7 @@
 import type { KubernetesListObject, KubernetesObject, V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { apply, kubectl } from "../../../tools/harness/kubernetes/kubectl.ts";
-import type { PaxosUnderTest } from "../../../tools/harness/kubernetes/paxos-under-test.ts";
-import type { Place } from "../../../tools/harness/kubernetes/place.ts";
+import { apply, kubectl } from "../../harness/kubernetes/kubectl.ts";
+import type { PaxosUnderTest } from "../../harness/kubernetes/paxos-under-test.ts";
+import type { Place } from "../../harness/kubernetes/place.ts";
 
 /** Moves the volumes, the bootstrap record and the key of a deleted cluster into another namespace, like a restore. */
 export async function moveVolumes(from: PaxosUnderTest, to: Place): Promise<void> {

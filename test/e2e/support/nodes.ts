@@ -1,4 +1,4 @@
-import { kubectl } from "../../../tools/harness/kubernetes/kubectl.ts";
+import { kubectl } from "../../harness/kubernetes/kubectl.ts";
 
 /** The names of all nodes, in order. */
 export async function nodeNames(): Promise<readonly string[]> {

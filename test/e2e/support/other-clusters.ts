@@ -1,6 +1,6 @@
 import type { KubernetesListObject, V1Namespace } from "@kubernetes/client-node";
 import type { PaxosCluster } from "../../../src/controller/resource/paxos-cluster.ts";
-import { Api } from "../../../tools/harness/kubernetes/api.ts";
+import { Api } from "../../harness/kubernetes/api.ts";
 
 /**
  * Existing PaxosClusters as "namespace/name", except those in namespaces that are being deleted. A test with a

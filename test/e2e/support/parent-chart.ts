@@ -1,8 +1,8 @@
 import { cp, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { clientPod } from "../../../tools/harness/kubernetes/client-pod.ts";
-import { CHART } from "../../../tools/harness/kubernetes/helm.ts";
-import { IMAGE } from "../../../tools/harness/kubernetes/images.ts";
+import { clientPod } from "../../harness/kubernetes/client-pod.ts";
+import { CHART } from "../../harness/kubernetes/helm.ts";
+import { IMAGE } from "../../harness/kubernetes/images.ts";
 
 /** Writes a chart with synod as a dependency. Its pod `app` cannot start before the cluster `shop-synod` exists. */
 export async function writeParentChart(directory: string, namespace: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CHART } from "../../../tools/harness/kubernetes/helm.ts";
+import { CHART } from "../../harness/kubernetes/helm.ts";
 
 /** The field of the spec that the previous chart's CRD lacks. */
 export const NEW_FIELD = "restartedAt";

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, type TestContext } from "vitest";
-import { testCluster } from "../../../tools/harness/kubernetes/cluster/chosen.ts";
-import type { Ability } from "../../../tools/harness/kubernetes/cluster/test-cluster.ts";
-import { Place } from "../../../tools/harness/kubernetes/place.ts";
+import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
+import type { Ability } from "../../harness/kubernetes/cluster/test-cluster.ts";
+import { Place } from "../../harness/kubernetes/place.ts";
 
 /**
  * Creates a namespace before the tests of a file, and deletes it afterwards. Returns a function, because the namespace

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAllYaml, loadYaml } from "@kubernetes/client-node";
-import { CHART, helm, imageValues, KUBE_VERSION } from "../../../tools/harness/kubernetes/helm.ts";
-import { IMAGE } from "../../../tools/harness/kubernetes/images.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { CHART, helm, imageValues, KUBE_VERSION } from "../../harness/kubernetes/helm.ts";
+import { IMAGE } from "../../harness/kubernetes/images.ts";
+import { ROOT } from "../../harness/paths.ts";
 
 type Scrape = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
 import type { V1Pod } from "@kubernetes/client-node";
-import { testCluster } from "../../../tools/harness/kubernetes/cluster/chosen.ts";
+import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 
 /** The path of a process's cgroup contains the id of its container. Any process may end while this runs. */
 const SCRIPT = `for id in $(grep -lsF "$2" /proc/[0-9]*/cgroup | cut -d/ -f3); do kill -s "$1" "$id"; echo "$id"; done`;

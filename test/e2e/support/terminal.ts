@@ -1,8 +1,8 @@
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { kubectl } from "../../../tools/harness/kubernetes/kubectl.ts";
-import { MAIN, ROOT } from "../../../tools/harness/paths.ts";
-import { Program, Scratch } from "../../../tools/harness/program.ts";
+import { kubectl } from "../../harness/kubernetes/kubectl.ts";
+import { MAIN, ROOT } from "../../harness/paths.ts";
+import { Program, Scratch } from "../../harness/program.ts";
 import { findTool } from "../../../tools/install/path.ts";
 
 /** The blocks of shell commands below a heading of a page, up to the next heading. */

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { fetchStatus } from "../../../src/engine/calls/member-client.ts";
 import { BOOTSTRAP_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
-import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
+import { SeparateMembers } from "../../harness/process/separate-members.ts";
 import { PATIENCE } from "./listed-members.ts";
 
 it("the second attempt to found a local cluster completes the first", () =>

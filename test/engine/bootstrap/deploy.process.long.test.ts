@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { expect, it } from "vitest";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { ROOT } from "../../harness/paths.ts";
 import { listedMembers } from "./listed-members.ts";
 
 const UNIT = join(ROOT, "deploy/synod.service");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { sampleBackup } from "../../backup/files/backup-source.ts";
 import { file, directory, freeUrl, PATIENCE, start } from "../../etcd/peer-port/members.ts";
 import { listedMembers } from "./listed-members.ts";

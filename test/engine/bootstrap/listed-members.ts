@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
-import { SeparateMembers, SYNOD } from "../../../tools/harness/process/separate-members.ts";
-import { freePorts } from "../../../tools/harness/free-ports.ts";
+import { SeparateMembers, SYNOD } from "../../harness/process/separate-members.ts";
+import { freePorts } from "../../harness/free-ports.ts";
 
 export const PATIENCE = { timeout: 60_000, interval: 100 };
 

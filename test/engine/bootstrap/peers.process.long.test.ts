@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { SynodClient } from "../../../src/client/client.ts";
 import { BOOTSTRAP_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { listedMembers, PATIENCE } from "./listed-members.ts";
 
 async function running(names?: string[]) {

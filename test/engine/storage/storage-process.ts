@@ -1,7 +1,7 @@
 import { slot } from "../../../src/paxos/ids.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
-import { VolatileFileSystem } from "../../../tools/harness/process/volatile-file-system.ts";
+import { VolatileFileSystem } from "../../harness/process/volatile-file-system.ts";
 import { accepted, BOOTSTRAP, snapshotHandle, stream } from "./fixtures.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { patientMember, READY } from "../members/processes.ts";
 
 const KEY = { key: btoa("owner") };

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { certified, type Flags, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
 
 const FORCE = { "force-new-cluster": "true" };

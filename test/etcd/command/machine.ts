@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished } from "vitest";
 import { inNetwork } from "../../support/own-network.ts";
-import { MAIN, ROOT } from "../../../tools/harness/paths.ts";
+import { MAIN, ROOT } from "../../harness/paths.ts";
 
 export const READY = "ready to serve client requests";
 

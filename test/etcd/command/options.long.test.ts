@@ -10,7 +10,7 @@ import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { OPTIONS } from "../../../src/etcd/command/option-table.ts";
 import { readJwtOption } from "../../../src/etcd/users/jwt-option.ts";
 import type { NodeOptions } from "../../../src/etcd/process/start-node.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { ROOT } from "../../harness/paths.ts";
 import { temporaryDirectory } from "./machine.ts";
 
 /** Words in capitals are variables. */

@@ -6,7 +6,7 @@ import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { METHODS } from "../../../src/etcd/router.ts";
 import { readSnapshotFile } from "../../../src/etcd/snapshot/read-snapshot.ts";
-import { Program } from "../../../tools/harness/program.ts";
+import { Program } from "../../harness/program.ts";
 import { findEtcd } from "../etcd-process.ts";
 import { etcdMember, READY } from "../members/processes.ts";
 import { etcdctl, startEtcd } from "../snapshot/migration.ts";

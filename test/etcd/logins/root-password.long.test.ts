@@ -2,9 +2,9 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { METHODS } from "../../../src/etcd/router.ts";
-import { until } from "../../../tools/harness/process/cluster.ts";
+import { until } from "../../harness/process/cluster.ts";
 import { ca, FILES, SecureCluster } from "../../security/access/secure-cluster.ts";
-import type { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
+import type { GrpcClient } from "../../harness/etcd/grpc-client.ts";
 import { grpcAt, HttpClient, PortMember } from "../port/port-member.ts";
 import { connect, INVALID_TOKEN, logIn, NO_USER, OWN } from "./users.ts";
 

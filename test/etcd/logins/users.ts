@@ -1,6 +1,6 @@
 import type { SecureClientSessionOptions } from "node:http2";
 import { onTestFinished } from "vitest";
-import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
+import { GrpcClient } from "../../harness/etcd/grpc-client.ts";
 
 export const DENIED = "7 etcdserver: permission denied";
 export const NO_USER = "3 etcdserver: user name is empty";

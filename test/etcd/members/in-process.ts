@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import type { NodeOptions } from "../../../src/etcd/process/start-node.ts";
 import { type Flags, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
-import type { Reply } from "../../../tools/harness/etcd/grpc-client.ts";
+import type { Reply } from "../../harness/etcd/grpc-client.ts";
 
 export type Member = Awaited<ReturnType<typeof start>>;
 

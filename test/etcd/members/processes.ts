@@ -2,10 +2,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFailed, onTestFinished } from "vitest";
-import { Program } from "../../../tools/harness/program.ts";
-import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
-import { freePorts } from "../../../tools/harness/free-ports.ts";
-import type { Reply } from "../../../tools/harness/etcd/grpc-client.ts";
+import { Program } from "../../harness/program.ts";
+import { SYNOD } from "../../harness/process/separate-members.ts";
+import { freePorts } from "../../harness/free-ports.ts";
+import type { Reply } from "../../harness/etcd/grpc-client.ts";
 
 export const READY = /ready to serve client requests/;
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished } from "vitest";
-import { freePorts } from "../../../tools/harness/free-ports.ts";
+import { freePorts } from "../../harness/free-ports.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { type NodeOptions, startNode } from "../../../src/etcd/process/start-node.ts";

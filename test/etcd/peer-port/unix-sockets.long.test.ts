@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { Program } from "../../../tools/harness/program.ts";
-import { MAIN } from "../../../tools/harness/paths.ts";
+import { Program } from "../../harness/program.ts";
+import { MAIN } from "../../harness/paths.ts";
 import { CA, issue } from "./authority.ts";
 import { certified, directory, PATIENCE, start } from "./members.ts";
 

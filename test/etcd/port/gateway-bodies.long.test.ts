@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
-import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
+import { SeparateMembers } from "../../harness/process/separate-members.ts";
 import { EtcdProcess, findEtcd } from "../etcd-process.ts";
 import { MALFORMED, WELL_FORMED } from "./gateway-bodies.ts";
-import { Gateway } from "../../../tools/harness/etcd/gateway.ts";
+import { Gateway } from "../../harness/etcd/gateway.ts";
 import { untilHealthy } from "../until-healthy.ts";
 
 /** Sends all bodies. Returns those with an unexpected status, and the key `a` after each request. */

@@ -8,12 +8,12 @@ import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { expect, onTestFinished } from "vitest";
-import { freePorts } from "../../../tools/harness/free-ports.ts";
+import { freePorts } from "../../harness/free-ports.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { type RunningNode, startNode } from "../../../src/etcd/process/start-node.ts";
 import { root, server } from "../../support/chain.ts";
-import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
+import { GrpcClient } from "../../harness/etcd/grpc-client.ts";
 
 export async function freeAddresses(count: number): Promise<string[]> {
   const ports = await freePorts(count);

@@ -2,9 +2,9 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
-import { Program } from "../../../tools/harness/program.ts";
+import { Program } from "../../harness/program.ts";
 import { type EtcdOptions, EtcdProcess } from "../etcd-process.ts";
-import { MAIN } from "../../../tools/harness/paths.ts";
+import { MAIN } from "../../harness/paths.ts";
 
 export async function tool(name: string, ...args: string[]): Promise<string> {
   return (await promisify(execFile)(name, args)).stdout;

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { requestTo } from "../../../src/console/server/link-token.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import {
   type ClusterFile,
   clusterFile,
@@ -13,9 +13,9 @@ import {
   isListening,
   Program,
   Scratch,
-} from "../../../tools/harness/program.ts";
-import { MAIN } from "../../../tools/harness/paths.ts";
-import { STEP_TIMEOUT_MS } from "../../../tools/harness/process/cluster.ts";
+} from "../../harness/program.ts";
+import { MAIN } from "../../harness/paths.ts";
+import { STEP_TIMEOUT_MS } from "../../harness/process/cluster.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

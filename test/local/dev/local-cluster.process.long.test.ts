@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { LocalCluster, type LocalClusterOptions } from "../../../src/local/local-cluster.ts";
 import { requestTo } from "../../../src/console/server/link-token.ts";
 import { serveManager } from "../../../src/local/dev/manager-api.ts";
-import { clusterFile, isAlive, isListening, Scratch } from "../../../tools/harness/program.ts";
+import { clusterFile, isAlive, isListening, Scratch } from "../../harness/program.ts";
 import { fakeEntry } from "./fake-entry.ts";
 
 const scratch = new Scratch();

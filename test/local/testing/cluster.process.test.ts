@@ -3,8 +3,8 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { type Cluster, startCluster } from "../../../src/local/testing/index.ts";
-import { isListening, Program, Scratch } from "../../../tools/harness/program.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { isListening, Program, Scratch } from "../../harness/program.ts";
+import { ROOT } from "../../harness/paths.ts";
 
 describe("a test cluster of three members", () => {
   let cluster: Cluster;

@@ -9,10 +9,10 @@ import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
 import type { KeyRange } from "../../../src/store/key-range.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
-import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
+import { GrpcClient } from "../../harness/etcd/grpc-client.ts";
 import { untilHealthy } from "../../etcd/until-healthy.ts";
-import { metric } from "../../../tools/harness/process/http.ts";
-import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
+import { metric } from "../../harness/process/http.ts";
+import { SeparateMembers } from "../../harness/process/separate-members.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 const WATCHES = 3_000;

@@ -10,7 +10,7 @@ import { Listener } from "../../../src/net/listener/listener.ts";
 import { pacedSocketOf } from "../../../src/net/listener/paced-socket.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
 import { remoteAddressOf } from "../../../src/net/tcp-socket.ts";
-import { type Seal, shakeHands } from "../../../tools/stress/tls-records.ts";
+import { type Seal, shakeHands } from "../../stress/tls-records.ts";
 import { eventually } from "../../server/http/fixture.ts";
 import { server as leaf } from "../../support/chain.ts";
 

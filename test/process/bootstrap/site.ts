@@ -4,10 +4,10 @@ import { expect, onTestFinished } from "vitest";
 import { SynodClient } from "../../../src/index.ts";
 import type { LocalNode } from "../../../src/local/local-node.ts";
 import { findPorts, HOST } from "../../../src/local/ports.ts";
-import { Program } from "../../../tools/harness/program.ts";
+import { Program } from "../../harness/program.ts";
 import { temporaryDirectory } from "../../etcd/command/machine.ts";
-import { until } from "../../../tools/harness/process/cluster.ts";
-import { SYNOD } from "../../../tools/harness/process/separate-members.ts";
+import { until } from "../../harness/process/cluster.ts";
+import { SYNOD } from "../../harness/process/separate-members.ts";
 
 /** A response of etcd's JSON gateway. */
 export interface EtcdAnswer {

@@ -4,7 +4,7 @@ import { drawClusterId } from "../../../src/engine/cluster/cluster-id.ts";
 import { bootstrapOf, makeBootstrap } from "../../../src/controller/reconcile/bootstrap-config-map.ts";
 import type { PaxosCluster } from "../../../src/controller/resource/paxos-cluster.ts";
 import { memberId } from "../../../src/paxos/ids.ts";
-import { STEP_TIMEOUT_MS } from "../../../tools/harness/process/cluster.ts";
+import { STEP_TIMEOUT_MS } from "../../harness/process/cluster.ts";
 import type { Site } from "./site.ts";
 
 /** A new cluster begins with nothing, a state under new revisions, or a state whose revisions go on. */

@@ -5,15 +5,15 @@ import { join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
-import { freePorts } from "../../../tools/harness/free-ports.ts";
+import { freePorts } from "../../harness/free-ports.ts";
 import { SynodClient } from "../../../src/client/client.ts";
 import { type Member, type MemberOptions, startMember } from "../../../src/replica/embedded/index.ts";
 import { parseKeys } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
 import { LOCK_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
-import { Program, Scratch } from "../../../tools/harness/program.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { Program, Scratch } from "../../harness/program.ts";
+import { ROOT } from "../../harness/paths.ts";
 import { recordSpans } from "../../support/spans.ts";
 
 const PATIENT = { timeoutMs: 120_000 };

@@ -12,7 +12,7 @@ import { LogOutput } from "../../../src/server/process/log-output.ts";
 import { type NodeOptions, type RunningNode, startNode } from "../../../src/etcd/process/start-node.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { twoStepWriter } from "../../../src/engine/storage/disk/two-step-writer.ts";
-import { STEP_TIMEOUT_MS, until } from "../../../tools/harness/process/cluster.ts";
+import { STEP_TIMEOUT_MS, until } from "../../harness/process/cluster.ts";
 import { ACCESS, ca, KEY, keys, TLS_PEM } from "./secure-cluster.ts";
 import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
 

@@ -10,7 +10,7 @@ import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { SynodClient } from "../../../src/client/client.ts";
 import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
 import { LocalCluster } from "../../../src/local/local-cluster.ts";
-import { STEP_TIMEOUT_MS, until } from "../../../tools/harness/process/cluster.ts";
+import { STEP_TIMEOUT_MS, until } from "../../harness/process/cluster.ts";
 import { canPreload, shiftedClock } from "../../process/preload.ts";
 import { ca, FILES, issuer, secret, SecureCluster, TLS_PEM } from "./secure-cluster.ts";
 

@@ -10,12 +10,12 @@ import type { SynodClient } from "../../../src/client/client.ts";
 import { ClientConnection } from "../../../src/client/connection.ts";
 import { endpointUrl } from "../../../src/client/endpoint.ts";
 import { fetchWith, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
-import { holdLock } from "../../../tools/harness/hold-lock.ts";
+import { holdLock } from "../../harness/hold-lock.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { type Command, encodeCommand } from "../../../src/store/commands.ts";
 import { FakeService } from "../../server/http/fake-service.ts";
 import { ca, FILES, secret, SecureCluster } from "./secure-cluster.ts";
-import { MAIN } from "../../../tools/harness/paths.ts";
+import { MAIN } from "../../harness/paths.ts";
 
 const FORBIDDEN = { code: "SYNOD_ERR_FORBIDDEN" };
 const WRITERS = ["all", "locks"];

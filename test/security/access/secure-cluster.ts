@@ -11,8 +11,8 @@ import type { TokenCredentials } from "../../../src/security/credentials/credent
 import { fetchWith, readBody, type FetchOptions } from "../../../src/security/credentials/fetch-with.ts";
 import { MemberClient } from "../../../src/engine/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
-import { STEP_TIMEOUT_MS, until } from "../../../tools/harness/process/cluster.ts";
-import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
+import { STEP_TIMEOUT_MS, until } from "../../harness/process/cluster.ts";
+import { SeparateMembers } from "../../harness/process/separate-members.ts";
 import { AUDIENCE, Issuer, ISSUER } from "./issuer.ts";
 
 export const KEY = "7a".repeat(32);

@@ -5,7 +5,7 @@ import WebSocket from "ws";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { PEER_PATH } from "../../../src/engine/transport/address.ts";
 import { rawExchange } from "../../server/http/fixture.ts";
-import { until } from "../../../tools/harness/process/cluster.ts";
+import { until } from "../../harness/process/cluster.ts";
 import { FILES, SecureCluster } from "./secure-cluster.ts";
 
 let cluster: SecureCluster;

@@ -18,7 +18,7 @@ import { MemberCalls } from "../../../src/controller/member-api/member-calls.ts"
 import { fetchByName } from "../../../src/server/process/peer-transport.ts";
 import { NameLookup } from "../../../src/net/name-lookup.ts";
 import { startKeyedApi } from "../../server/http/key-gate.ts";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { key, keyText } from "./keys.ts";
 
 const keys = new KeyRing([key(1)]);

@@ -1,6 +1,6 @@
 import { EventHistory } from "../../../src/server/service/event-history.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import { SEED } from "../../../tools/harness/seed.ts";
+import { SEED } from "../../harness/seed.ts";
 import { backupBytes } from "../../../src/api/backup-format.ts";
 import type {
   Backup,

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { DIRECTORY } from "../../engine/storage/fixtures.ts";
-import { call, get, put } from "../../../tools/harness/process/http.ts";
+import { call, get, put } from "../../harness/process/http.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 async function start(disk: SimulatedDisk, name = "one") {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { keepRunning, type Reopening } from "../../../src/server/process/keep-running.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
-import { Scratch } from "../../../tools/harness/program.ts";
+import { Scratch } from "../../harness/program.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 async function loneMember() {

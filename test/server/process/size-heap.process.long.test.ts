@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 import { heapFlags, NODE_FLAGS } from "../../../src/server/process/size-heap.ts";
-import { findOldNode, Program, Scratch } from "../../../tools/harness/program.ts";
-import { MAIN } from "../../../tools/harness/paths.ts";
+import { findOldNode, Program, Scratch } from "../../harness/program.ts";
+import { MAIN } from "../../harness/paths.ts";
 import { foundCluster } from "../../../src/local/bootstrap-cluster.ts";
 
 const MEMBER = ["node", "--name", "a", "--data", "data", "--listen", "127.0.0.1:0"];

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { planHeap } from "../../../src/engine/member/memory-plan.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { COMPILE_FLAGS, heapFlags } from "../../../src/server/process/size-heap.ts";
-import { MAIN } from "../../../tools/harness/paths.ts";
+import { MAIN } from "../../harness/paths.ts";
 
 const MIB = 2 ** 20;
 

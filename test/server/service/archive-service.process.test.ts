@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { type ArchiveReport, decodePage } from "../../../src/api/archiving.ts";
 import { MAX_ARCHIVES } from "../../../src/store/archive-table.ts";
-import { metric } from "../../../tools/harness/process/http.ts";
-import { synod } from "../../../tools/harness/process/separate-members.ts";
+import { metric } from "../../harness/process/http.ts";
+import { synod } from "../../harness/process/separate-members.ts";
 import { withArchiving } from "../../backup/archiver/archiving.ts";
 
 it("judges each archive by its own reports, and dates a write by its stamp", () =>

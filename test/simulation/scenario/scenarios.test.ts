@@ -3,7 +3,7 @@ import { basename, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { playScenario } from "../../../src/simulation/scenario/player.ts";
 import { parseScript } from "../../../src/simulation/scenario/script.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { ROOT } from "../../harness/paths.ts";
 
 const DIRECTORY = join(ROOT, "docs/scenarios");
 const UPDATE = process.env["SYNOD_UPDATE_TRACES"] === "1";

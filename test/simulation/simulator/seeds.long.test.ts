@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { simulateStore } from "../../../src/simulation/simulator/simulation.ts";
-import { SEED } from "../../../tools/harness/seed.ts";
+import { SEED } from "../../harness/seed.ts";
 import { CORPUS } from "./corpus.ts";
 import { expectSeedsToPass } from "./seeds.ts";
 

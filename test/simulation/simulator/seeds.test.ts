@@ -1,5 +1,5 @@
 import { it } from "vitest";
-import { SEED } from "../../../tools/harness/seed.ts";
+import { SEED } from "../../harness/seed.ts";
 import { expectSeedsToPass } from "./seeds.ts";
 
 it(`a simulated cluster stays safe under faults and recovers afterwards, SYNOD_SEED=${SEED}`, async () => {

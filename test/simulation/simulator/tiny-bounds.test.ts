@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { MAX_OPEN_ROUNDS } from "../../../src/paxos/read-index.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { simulateStore } from "../../../src/simulation/simulator/simulation.ts";
-import { ROOT } from "../../../tools/harness/paths.ts";
+import { ROOT } from "../../harness/paths.ts";
 
 /** Constants that are named like a bound but that no seed shrinks, by the reason. */
 const FIXED = {

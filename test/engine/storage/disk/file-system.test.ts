@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
-import { VolatileFileSystem } from "../../../../tools/harness/process/volatile-file-system.ts";
+import { VolatileFileSystem } from "../../../harness/process/volatile-file-system.ts";
 
 let directory = "";
 

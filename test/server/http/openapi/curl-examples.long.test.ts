@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import document from "../../../../docs/openapi.json" with { type: "json" };
-import { SeparateMembers } from "../../../../tools/harness/process/separate-members.ts";
-import { ROOT } from "../../../../tools/harness/paths.ts";
+import { SeparateMembers } from "../../../harness/process/separate-members.ts";
+import { ROOT } from "../../../harness/paths.ts";
 
 const PAGE = readFileSync(join(ROOT, "docs/reference/http-api.md"), "utf8");
 const MARK = "=== next command ===";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { run } from "../../../../tools/programs.ts";
 import { findTool } from "../../../../tools/install/path.ts";
-import { SeparateMembers } from "../../../../tools/harness/process/separate-members.ts";
+import { SeparateMembers } from "../../../harness/process/separate-members.ts";
 
 /** The seed is fixed, so that a failure comes from a change. Set these two to search further. */
 const { SYNOD_OPENAPI_SEED: seed = "1", SYNOD_OPENAPI_EXAMPLES: examples = "25" } = process.env;

@@ -4,7 +4,7 @@ import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { BaseSequencer, createVitest, type TestCase, type TestSpecification } from "vitest/node";
 import { NODE_FLAGS } from "../../src/server/process/size-heap.ts";
-import { CI_SUITES, files } from "../suites/table.ts";
+import { CI_SUITES, files } from "../../tools/suites/table.ts";
 import { instrumented, type Mutant, mutantsOf, mutated } from "./mutants.ts";
 
 // `npm run check mutants`. See docs/contributing/mutants.md.
@@ -70,7 +70,7 @@ const vitest = await createVitest(
     // Another process would run the code without the mutant.
     exclude: ["**/*.process.test.ts", ...LONG_TESTS_OUTSIDE_CI],
     globalSetup: "test/support/build-first.ts",
-    setupFiles: [join(ROOT, "tools/harness/seed-fast-check.ts"), join(import.meta.dirname, "setup.ts")],
+    setupFiles: [join(ROOT, "test/harness/seed-fast-check.ts"), join(import.meta.dirname, "setup.ts")],
     execArgv: [...NODE_FLAGS],
     reporters: [{}],
     silent: true,

@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { chromium, type Page } from "playwright-core";
-import { DASHBOARD_FILES } from "../dashboards/files.ts";
-import { Program } from "../harness/program.ts";
-import { until } from "../harness/kubernetes/until.ts";
-import { readDashboard } from "../dashboards/read.ts";
-import { ROOT, run } from "../programs.ts";
-import { addToolsToPath } from "../install/path.ts";
+import { DASHBOARD_FILES } from "../../../tools/dashboards/files.ts";
+import { Program } from "../../harness/program.ts";
+import { until } from "../../harness/kubernetes/until.ts";
+import { readDashboard } from "../../../tools/dashboards/read.ts";
+import { ROOT, run } from "../../../tools/programs.ts";
+import { addToolsToPath } from "../../../tools/install/path.ts";
 import { faultyPanels, panelOf } from "./panels.ts";
 
 /** Prometheus has to start and find its targets. Rates then need a few scrapes. */

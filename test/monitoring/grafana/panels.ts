@@ -1,5 +1,5 @@
 import type { Locator, Page } from "playwright-core";
-import type { Dashboard } from "../dashboards/read.ts";
+import type { Dashboard } from "../../../tools/dashboards/read.ts";
 
 /** The test ids are those of Grafana's own end-to-end tests. */
 export const panelOf = (page: Page, title: string): Locator => page.getByTestId(`data-testid Panel header ${title}`);

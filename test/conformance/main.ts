@@ -59,7 +59,7 @@ async function plan(choice: Choice): Promise<{ tasks: Task[]; results: Result[] 
     });
     tasks.push(...jobs.flatMap((job) => choice.servers.map((server) => ({ suite, server, job }))));
   }
-  if (tasks.length === 0) throw new Error("No test matches, or tools/conformance/exceptions.ts leaves them all out.");
+  if (tasks.length === 0) throw new Error("No test matches, or test/conformance/exceptions.ts leaves them all out.");
   return { tasks, results };
 }
 

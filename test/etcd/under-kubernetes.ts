@@ -1,8 +1,8 @@
 // Runs three members with TLS as the store of a Kubernetes API server, and prints the flags for that server. Then it
 // kills and restarts one member every 45 seconds, until Ctrl-C. Every other victim is the leader.
 import { setTimeout as pause } from "node:timers/promises";
-import { setDefaultCredentials } from "../src/security/credentials/credentials.ts";
-import { LocalCluster } from "../src/local/local-cluster.ts";
+import { setDefaultCredentials } from "../../src/security/credentials/credentials.ts";
+import { LocalCluster } from "../../src/local/local-cluster.ts";
 
 const KILL_EVERY_MS = 45_000;
 const DOWN_MS = 3_000;

@@ -1,6 +1,6 @@
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { KIND_NODE_IMAGE } from "../../../install/table.ts";
+import { KIND_NODE_IMAGE } from "../../../../tools/install/table.ts";
 import { ZONE_LABEL } from "../../../../src/controller/resource/names.ts";
 import { kubectl } from "../kubectl.ts";
 import { run } from "../run-command.ts";
