@@ -19,7 +19,7 @@ export async function findEtcd(): Promise<boolean> {
   }
 }
 
-/** Turns on etcd's authentication. Its one user has all rights, like the token of a secure local synod. */
+/** Turns on etcd's authentication. Its one user has all permissions, like the token of a secure local synod. */
 export async function requireLogin(url: string): Promise<void> {
   await call(url, "/v3/auth/user/add", ROOT);
   await call(url, "/v3/auth/user/grant", { user: ROOT.name, role: "root" });

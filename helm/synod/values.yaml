@@ -40,7 +40,7 @@ rbac:
   # Create the Roles and RoleBindings that the controller needs.
   create: true
   # Let the controller read nodes, and publish the cluster's CA in the namespaces of cluster.security.access. Set it to
-  # false if you may not create a ClusterRole. controller.clusterWide always has these rights.
+  # false if you may not create a ClusterRole. controller.clusterWide always has these permissions.
   clusterRole: true
   # Let the built-in roles admin and edit manage PaxosClusters, and let view read them. It needs rbac.clusterRole.
   aggregate: true

@@ -76,7 +76,7 @@ export interface Backup {
   readonly keyspace: FrozenKeyspace;
   /**
    * Throws `SYNOD_ERR_BUSY` if the member needs to reclaim the memory that this state holds, and `SYNOD_ERR_FORBIDDEN`
-   * if the caller has lost its right to it.
+   * if the caller has lost permission to read it.
    */
   readonly checkMemory: () => void;
   readonly release: () => void;
@@ -91,7 +91,7 @@ export interface Service {
    * Takes a backup that includes every write acknowledged before this call. Rejects with the same errors as a read. The
    * member keeps this state in memory until `release` is called, even if not all of it was read.
    *
-   * A caller that asks only for the `keyspace` may get no `bytes`. The right to read all keys is enough for that. A
+   * A caller that asks only for the `keyspace` may get no `bytes`. The permission to read all keys is enough for that. A
    * `local` backup needs no quorum, and has only the writes that this member has applied.
    */
   backup(only?: "keyspace", consistency?: Consistency): Promise<Backup>;

@@ -13,7 +13,7 @@ import type { Method, Target } from "./target.ts";
 /** How long a drained node stays cordoned. The member stops meanwhile, and its next pod looks for another node. */
 const CORDON_MS = 10_000;
 
-/** A PaxosCluster, with the rights of the kubeconfig's user. */
+/** A PaxosCluster, with the permissions of the kubeconfig's user. */
 export class KubernetesTarget implements Target {
   readonly description: string;
   readonly tunnelled = true;

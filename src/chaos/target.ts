@@ -32,7 +32,7 @@ export interface Target extends Disposable {
 const SILENCE: readonly string[] = ["SYNOD_ERR_UNREACHABLE", "SYNOD_ERR_TIMEOUT", "SYNOD_ERR_OUTCOME_UNKNOWN"];
 const OWN_TROUBLE: readonly string[] = ["SYNOD_ERR_KUBERNETES", "SYNOD_ERR_QUOTA"];
 
-/** Whether a request's error speaks against the cluster, and not against this command's connection or rights. */
+/** Whether a request's error speaks against the cluster, and not against this command's connection or permissions. */
 export function blamesCluster(code: string, { tunnelled }: Target): boolean {
   return SILENCE.includes(code) ? !tunnelled : ERRORS[code as ErrorCode]?.status >= 500 && !OWN_TROUBLE.includes(code);
 }

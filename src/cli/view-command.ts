@@ -8,7 +8,7 @@ import { parseKubernetesName } from "./value-parsers.ts";
 /** Shows a cluster running on Kubernetes in a local browser. */
 export function viewCommand(): Command {
   const command = new Command("view")
-    .description("watch a cluster on Kubernetes in a browser, with the rights of your kubeconfig")
+    .description("watch a cluster on Kubernetes in a browser, with the permissions of your kubeconfig")
     .option("--kubernetes <name>", "name of the PaxosCluster", parseKubernetesName);
   return withKubernetesOptions(command).action(view);
 }

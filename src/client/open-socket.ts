@@ -65,7 +65,7 @@ async function refusalOf(url: string, response: IncomingMessage): Promise<Error>
   return answeredError(new URL(url), status, body);
 }
 
-/** Whether the error says that the client's credentials, its rights or its proxy keep it out. */
+/** Whether the error says that the client's credentials, its permissions or its proxy keep it out. */
 export function isDenial(error: unknown): error is SynodError {
   return error instanceof SynodError && ACCESS_STATUSES.has(error.kind.status);
 }

@@ -21,7 +21,7 @@ type ResultOf<C extends Command> = Extract<Result, { type: (typeof COMMANDS)[C["
 type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;
 
 /**
- * One call's view of the replicated state, restricted to its rights. Its methods fail with a `SynodError` or an
+ * One call's view of the replicated state, restricted to its permissions. Its methods fail with a `SynodError` or an
  * `EtcdError`.
  */
 export class CallContext {
@@ -110,7 +110,7 @@ export class CallContext {
   }
 
   /**
-   * Checks the rights after the read, which may have waited for entries that revoke them. `convert` runs in the read's
+   * Checks the permissions after the read, which may have waited for entries that revoke them. `convert` runs in the read's
    * turn, so its time counts, and no answer waits for it. It must not throw.
    */
   readAndConvert<Q extends Query, T>(

@@ -11,7 +11,7 @@ export function credentialsIn(keyDir: string): string {
   return join(keyDir, "credentials");
 }
 
-/** Writes a new CA, a certificate and access rules. Clients get a token and a certificate with all rights. */
+/** Writes a new CA, a certificate and access rules. Clients get a token and a certificate with all permissions. */
 export async function secureKeyDir(keyDir: string, host: string): Promise<void> {
   const { createCa, issueClientCertificate, issueServerCertificate } =
     await import("../security/certificates/issue.ts");

@@ -43,7 +43,7 @@ import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
 import { weightOfCommand } from "./transactions/weight.ts";
 import { CALLER_CODE, callerOf, withoutCaller } from "./etcd-users/caller.ts";
-import { applyUserRules, isReadOnly } from "./etcd-users/check-rights.ts";
+import { applyUserRules, isReadOnly } from "./etcd-users/check-permissions.ts";
 import type { TokenTable } from "./etcd-users/token-table.ts";
 import type { Users } from "./etcd-users/user-table.ts";
 import { type ArchiveTable, markOf } from "./archive-table.ts";
@@ -254,7 +254,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#applyParsed(command);
   }
 
-  /** Rights are checked as of this point in the log, not as of the time the request arrived. */
+  /** Permissions are checked as of this point in the log, not as of the time the request arrived. */
   #applyForCaller(bytes: Uint8Array): Execution<StoreResult> {
     const command = withoutCaller(bytes);
     this.#fields.parse(command);

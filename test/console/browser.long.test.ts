@@ -245,7 +245,7 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       locks: /holds\s+anna/,
       "leases?id=abc": /1 lease.*You see 1 key/s,
       watches: /token:reader\s+prefix locks\/mine/,
-      usage: /locks\/\s+1\s.*needs the right to read all keys/s,
+      usage: /locks\/\s+1\s.*needs permission to read all keys/s,
       "keys?key=locks/door/abc": /door\/\s+1\s+abc\s+1 key.*anna/s,
     })) {
       await go(page, address);

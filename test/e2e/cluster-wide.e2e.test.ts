@@ -81,7 +81,7 @@ describe.skipIf(others.length > 0)(
       }
     });
 
-    test("has only the rights it needs", async () => {
+    test("has only the permissions it needs", async () => {
       const { namespace } = here().place;
       const account = `system:serviceaccount:${namespace}:${release.name}-controller`;
       const [elsewhere = ""] = places.map((place) => place.namespace);
@@ -99,7 +99,7 @@ describe.skipIf(others.length > 0)(
       const yes = [
         ["get", "secrets"],
         ["create", "secrets"],
-        // `whenDeleted` changes the owner of the key and the CA. Some platforms require this right for that.
+        // `whenDeleted` changes the owner of the key and the CA. Some platforms require this permission for that.
         ["delete", "secrets"],
         ["list", "paxosclusters.synod.dev"],
         ["patch", "paxosclusters.synod.dev/status"],

@@ -152,7 +152,7 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
     const upgrade = ["upgrade", "synod", CHART, "-n", cluster.namespace, "--reset-then-reuse-values", "--wait"];
     await helm(upgrade, { demo: { enabled: false } });
     await expect.poll(() => cluster.kubectl("get", "all,cm", "-l", "app.kubernetes.io/component=demo")).toBe("");
-    // These rules give the writer's token no rights.
+    // These rules give the writer's token no permissions.
     const notes = await helm(upgrade, { demo: { enabled: true }, cluster: { security: { access: [] } } }, "helm4");
     expect(await members()).toBe(before);
 

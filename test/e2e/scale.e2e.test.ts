@@ -58,7 +58,7 @@ describe("growing, shrinking and stopping on a single node", () => {
     expect(await new Keys(cluster).get("size")).toBe("one");
   });
 
-  test("needs no right to read nodes", () => {
+  test("needs no permission to read nodes", () => {
     expect(release.cluster.condition("Spread")?.message).toContain("may not read nodes");
   });
 

@@ -31,7 +31,7 @@ function clientWith(certificate: object, at = url): GrpcClient {
   return client;
 }
 
-test("a client certificate has the rights of its common name", async () => {
+test("a client certificate has the permissions of its common name", async () => {
   const client = clientWith(app);
   for (const _ of [1, 2]) await client.call("KV/Put", { key });
   expect((await client.call("KV/Range", { key })).kvs[0].version).toBe(2);

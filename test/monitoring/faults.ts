@@ -188,7 +188,7 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
     "the controller and all pods are gone": [NO_CONTROLLER, gone(ALL)],
     "one of two installations loses its controller": [NO_CONTROLLER, OTHER_CONTROLLER],
     "nobody holds the Lease": [{ [LEASE]: 0 }, without("desired")],
-    "the controller lacks a right": [ERRORS],
+    "the controller lacks a permission": [ERRORS],
   },
   "MemberDown/c BackupFailed": { "a node is lost, and the bucket fails too": [LOST_NODE, UNARCHIVED] },
   "MemberDown/c ConditionUnhealthy": {

@@ -1588,7 +1588,7 @@ spec:
                       description: With false, passwords and data on this port are not encrypted, and the condition Secure is False. By default, true.
                       type: boolean
                 security:
-                  description: The rights of clients, and the cluster's certificates and key.
+                  description: The permissions of clients, and the cluster's certificates and key.
                   type: object
                   properties:
                     access:

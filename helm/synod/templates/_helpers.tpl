@@ -196,7 +196,7 @@ imagePullSecrets:
 
 {{/*
 What a pod of the chart needs to use the cluster. It gets the CA, and a token for this cluster only. Other rules than the default may give that token no
-rights, so it then gets the cluster key.
+permissions, so it then gets the cluster key.
 */}}
 {{- define "synod.client" -}}
 {{- $cluster := include "synod.clusterName" . -}}

@@ -42,7 +42,7 @@ export async function revert(prefix: string, flags: RevertFlags, command: Comman
   const { revision, time, archive, undo, kubernetes } = flags;
   const { guards } = writeOptionsOf(flags);
   await using client = connectRaw(flags.endpoint);
-  // This read finds a member that serves, and a missing right, before the long work begins.
+  // This read finds a member that serves, and a missing permission, before the long work begins.
   await client.read({ ...rangeOf(prefix), type: "range", revision: 0, limit: 1, only: "count" }, {});
   const { clusterLeft } = client;
   const cluster = await clusterOf(client);

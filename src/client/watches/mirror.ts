@@ -26,7 +26,7 @@ export interface Mirror<Value = string> extends ReadonlyMap<string, Value>, Disp
   readonly isCurrent: boolean;
   /**
    * Why the mirror stands still although the cluster answers, or null. While a value does not fit the format, the
-   * mirror keeps the last state in which all did. It stops for good if it loses the right to read, or is closed.
+   * mirror keeps the last state in which all did. It stops for good if it loses permission to read, or is closed.
    */
   readonly error: SynodError | null;
   /** Calls `listener` with the keys that may differ after each change. Returns a function that stops this. */
@@ -207,7 +207,7 @@ class CatchUp implements Continuity {
   begun(): void {
     if (this.#revision !== Infinity) return;
     this.#asking = new AbortController();
-    // An error that lasts, such as a lost right, also ends the watch. The mirror reports that.
+    // An error that lasts, such as a lost permission, also ends the watch. The mirror reports that.
     this.#ask(this.#asking.signal).catch(() => {});
   }
 

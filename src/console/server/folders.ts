@@ -87,7 +87,7 @@ async function walk(reader: Reader, prefix: ByteString, from: ByteString, plan: 
   return { children, more: true };
 }
 
-/** Above the viewer's rights, the readable prefixes are the folders. */
+/** Above the viewer's permissions, the readable prefixes are the folders. */
 async function walkRoots(reader: Reader, prefix: ByteString, from: ByteString, plan: Plan): Promise<Walk> {
   const names = reader.partsOf(prefix).filter((name) => name >= from);
   const children = await reader.map(names.slice(0, plan.steps), async (name) => {

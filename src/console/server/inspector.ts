@@ -1,38 +1,38 @@
-import type { CallerRights } from "../../api/types.ts";
+import type { CallerPermissions } from "../../api/types.ts";
 import { RawClient } from "../../client/raw-client.ts";
 import { byteStringOf, keyFromText } from "../../store/key.ts";
 import { memberAt, type Node, whyNobody } from "./members.ts";
 import { Reader, type Source } from "./reader.ts";
 
-/** The members check every read themselves, so old rights cannot reveal anything. */
-const RIGHTS_MS = 5_000;
+/** The members check every read themselves, so old permissions cannot reveal anything. */
+const PERMISSIONS_MS = 5_000;
 
 /** The console's connection to a cluster. It opens on first use, with the credentials of this process. */
 export class Inspector {
   readonly #nodes: () => readonly Node[];
   #connected: { readonly endpoints: string; readonly client: RawClient } | undefined;
-  #rights: { readonly atMs: number; readonly answer: Promise<CallerRights> } | undefined;
+  #permissions: { readonly atMs: number; readonly answer: Promise<CallerPermissions> } | undefined;
 
   constructor(nodes: () => readonly Node[]) {
     this.#nodes = nodes;
   }
 
   /** The prefixes are byte strings. */
-  async rights(): Promise<Pick<CallerRights, "identity" | "read">> {
-    if (this.#rights === undefined || performance.now() - this.#rights.atMs > RIGHTS_MS)
-      this.#rights = {
+  async permissions(): Promise<Pick<CallerPermissions, "identity" | "read">> {
+    if (this.#permissions === undefined || performance.now() - this.#permissions.atMs > PERMISSIONS_MS)
+      this.#permissions = {
         atMs: performance.now(),
-        answer: Promise.any(this.#nodes().map(({ url }) => memberAt(url).rights())),
+        answer: Promise.any(this.#nodes().map(({ url }) => memberAt(url).permissions())),
       };
-    const { identity, read } = await this.#rights.answer.catch(({ errors }: AggregateError) => {
-      this.#rights = undefined;
+    const { identity, read } = await this.#permissions.answer.catch(({ errors }: AggregateError) => {
+      this.#permissions = undefined;
       throw whyNobody(errors);
     });
     return { identity, read: read.map((prefix) => byteStringOf(keyFromText(prefix))) };
   }
 
   async reader(signal: AbortSignal): Promise<Reader> {
-    const { read } = await this.rights();
+    const { read } = await this.permissions();
     signal.throwIfAborted();
     const reader = new Reader(this.#source(), read, signal);
     await reader.confirm();

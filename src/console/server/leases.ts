@@ -66,7 +66,7 @@ export async function readLeases(reader: Reader, prefix: ByteString): Promise<Le
   return { leases: leases.filter((lease) => lease !== null), more: more || leases.length < ids.length };
 }
 
-/** A viewer with rights to some prefixes learns only of the keys that a search of `prefix` finds. */
+/** A viewer with permissions on some prefixes learns only of the keys that a search of `prefix` finds. */
 export async function readLease(reader: Reader, id: LeaseId, prefix: ByteString): Promise<LeaseKeys> {
   if (reader.mayRead("")) {
     const { lease, keys, more } = await reader.read<"lease">({ type: "lease", id, keys: true });

@@ -90,7 +90,7 @@ function handlersOf(
       return { ...(await call.inTurn(() => read(reader, call))), isStale: reader.isStale };
     };
   return {
-    viewer: async () => ({ ...(await inspector.rights()), cluster: options.cluster, synod: options.command() }),
+    viewer: async () => ({ ...(await inspector.permissions()), cluster: options.cluster, synod: options.command() }),
     level: reading((reader, { prefix = "", from = "" }) => readLevel(reader, prefix, from)),
     history: reading((reader, { key = "", revision = 0 }) => readHistory(reader, keyOf(key), revision)),
     value: reading((reader, { key = "", revision = 0 }) => readValue(reader, keyOf(key), revision)),

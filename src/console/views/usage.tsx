@@ -29,7 +29,7 @@ export function Usage({ address, viewer }: ViewProps) {
       </section>
       <section>
         <h2>By client</h2>
-        {viewer.read.includes("") ? <ByClient /> : <p class="empty">This needs the right to read all keys.</p>}
+        {viewer.read.includes("") ? <ByClient /> : <p class="empty">This needs permission to read all keys.</p>}
       </section>
     </div>
   );

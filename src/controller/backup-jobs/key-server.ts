@@ -25,7 +25,7 @@ export interface KeysTask {
   readonly location: string;
   readonly point: PointFlags;
   readonly port: number;
-  /** The SHA-256 of the caller's secret. The rights to read the job and to forward a port must not give the keys. */
+  /** The SHA-256 of the caller's secret. The permissions to read the job and to forward a port must not give the keys. */
   readonly secretHash: string;
 }
 

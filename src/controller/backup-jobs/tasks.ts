@@ -66,7 +66,7 @@ export interface ArchiveReport extends Pick<BackupFacts, "cluster" | "revision" 
 export type VolumeReport = DirectoryReport | { readonly unusable: string };
 export type RestoreReport = Pick<BackupFacts, "rules">;
 
-/** Leaves the report or the error in `file`, which becomes the pod's termination message. So a job needs no rights. */
+/** Leaves the report or the error in `file`, which becomes the pod's termination message. So a job needs no permissions. */
 export async function runInPod(task: Task, file: string, narrator: Narrator): Promise<void> {
   try {
     await writeFile(file, packMessage((await runTask(task, narrator)) ?? {}));

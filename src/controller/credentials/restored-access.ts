@@ -8,7 +8,7 @@ import type { Files } from "./files.ts";
 
 const COPY_FILE = "restored-access.json";
 
-/** Empty without restored rules. If the spec replaces them, the copy follows it, so that no revoked right returns. */
+/** Empty without restored rules. If the spec replaces them, the copy follows it, so that no revoked permission returns. */
 export function copyRestoredAccess(cluster: PaxosCluster): Files {
   return { [COPY_FILE]: cluster.status?.restoredAccess === undefined ? "" : JSON.stringify(clientRules(cluster)) };
 }

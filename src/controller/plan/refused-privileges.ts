@@ -6,7 +6,7 @@ import type { Problem } from "./step.ts";
 
 const MAX_SHOWN_CHARS = 1_000;
 
-/** Why the pods of this spec would get rights that nobody has granted. The controller then applies no workload. */
+/** Why the pods of this spec would get permissions that nobody has granted. The controller then applies no workload. */
 export function refusalsOf(observed: Observed): readonly Problem[] {
   const messages = [...refusedPrivileges(observed), ...foreignAccounts(observed)];
   return messages.map((message) => ({ reason: "Blocked", message, stalls: true }));

@@ -38,7 +38,7 @@ export async function runJob<Result extends object>(target: Target, job: Job<Res
   const startMs = performance.now();
   return target.until(report, async (cluster) => {
     const wanted = taskJob(cluster, { ...job, name, labels, limits }, await client.assignsUsers());
-    // To block the owner's deletion, the person would need a right that only the controller has.
+    // To block the owner's deletion, the person would need a permission that only the controller has.
     for (const owner of wanted.metadata.ownerReferences ?? []) owner.blockOwnerDeletion = false;
     const { metadata, status } =
       (await client.get<V1Job>(target.at("Job", name))) ?? (await client.create<V1Job>(wanted));

@@ -1,4 +1,4 @@
-// Kubernetes creates the pods with the controller's rights, and not with those of the spec's author. So a spec may use
+// Kubernetes creates the pods with the controller's permissions, and not with those of the spec's author. So a spec may use
 // only what is known to be harmless. The lists follow the restricted Pod Security Standard.
 import type { V1PodSecurityContext, V1SecurityContext, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
 import type { PaxosClusterSpec } from "./paxos-cluster.ts";

@@ -227,7 +227,7 @@ export const accessRule = object(
       maxLength: 1024,
     }),
     may: required(
-      oneOf("The right. write includes read, and backup allows a copy of all keys.", ["read", "write", "backup"]),
+      oneOf("The permission. write includes read, and backup allows a copy of all keys.", ["read", "write", "backup"]),
     ),
     maxBytes: int64(
       "The client cannot make the keys under the prefix larger than this. synod usage shows their size.",
@@ -251,7 +251,7 @@ export const accessRule = object(
   },
 );
 
-const security = object("The rights of clients, and the cluster's certificates and key.", {
+const security = object("The permissions of clients, and the cluster's certificates and key.", {
   access: list(
     `The access rules. They add up, and everything else is refused. By default, all ServiceAccounts of this namespace
     and all etcd.clients may read and write all keys. A rule with an unknown field or a null value grants nothing, and

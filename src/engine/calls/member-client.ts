@@ -4,7 +4,7 @@ import { isMemberId, isMemberName } from "../../paxos/ids.ts";
 import { defaultFetch } from "../../security/credentials/fetch-with.ts";
 import { type Answer, type Call, type Fetch, send } from "./http-call.ts";
 import type {
-  CallerRights,
+  CallerPermissions,
   ClientLoad,
   MemberIdentity,
   Members,
@@ -72,8 +72,8 @@ export class MemberClient {
     return this.#read("/v1/members");
   }
 
-  rights(): Promise<CallerRights> {
-    return this.#read("/v1/rights");
+  permissions(): Promise<CallerPermissions> {
+    return this.#read("/v1/permissions");
   }
 
   watches(): Promise<OpenWatches & { readonly member: string }> {

@@ -240,7 +240,7 @@ export interface ClientLoad {
 }
 
 /** The identity of a caller, and the prefixes of the keys that it may use. The empty prefix covers all keys. */
-export interface CallerRights {
+export interface CallerPermissions {
   readonly identity: string | null;
   readonly read: readonly string[];
   readonly write: readonly string[];

@@ -35,7 +35,7 @@ export interface Chunk<T = Uint8Array> {
   readonly more: boolean;
 }
 
-/** Checks the caller's rights again. Fails if the revision has been compacted since the previous chunk. */
+/** Checks the caller's permissions again. Fails if the revision has been compacted since the previous chunk. */
 export function readChunk<T extends { readonly length: number }>(
   context: CallContext,
   { query, chunkItems }: Cursor,

@@ -6,7 +6,7 @@ import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
 
 /** As with gRPC, a response of this size is never refused. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
-/** A response that exceeds the ledger must advance this far in this time, because others wait for that right. */
+/** A response that exceeds the ledger must advance this far in this time, because others wait to do the same. */
 const OVERDRAFT_MS = 10_000;
 const OVERDRAFT_BYTES = 1024 * 1024;
 

@@ -65,7 +65,7 @@ export function restricted(method: Method): Method {
   return { ...method, serve: after(replay, after(rootPassword, after(signature, serve))) };
 }
 
-/** A client can open a call while it has the right, and send the request long after it has lost it. */
+/** A client can open a call while it has the permission, and send the request long after it has lost it. */
 function whileRoot(context: CallContext, listener: CallListener): CallListener {
   return {
     message(bytes) {
@@ -106,7 +106,7 @@ function signature(context: CallContext): Promise<void> | undefined {
 
 /** While authentication is enabled, a connection is unauthenticated until one of its calls has a valid user. */
 function admitConnection({ call, member, identity }: CallContext): void {
-  if (!call.account.isUnauthenticated || typeof identity.rights === "string") return;
+  if (!call.account.isUnauthenticated || typeof identity.permissions === "string") return;
   if (!call.account.admit(member.auth.users.enabled ? `user:${identity.caller.user}` : null))
     throw new EtcdError(
       Code.unavailable,
@@ -116,10 +116,10 @@ function admitConnection({ call, member, identity }: CallContext): void {
 
 function check({ identity }: CallContext, audience: Audience): Reason | null {
   if (audience === "anyone") return null;
-  const { rights } = identity;
-  if (audience === "named" && rights === "permissionDenied") return null;
-  if (typeof rights === "string") return rights;
-  return audience === "root" && !rights.root ? "permissionDenied" : null;
+  const { permissions } = identity;
+  if (audience === "named" && permissions === "permissionDenied") return null;
+  if (typeof permissions === "string") return permissions;
+  return audience === "root" && !permissions.root ? "permissionDenied" : null;
 }
 
 /** Pauses a call until the member is ready for it. Its requests wait in the transport, which limits them. */

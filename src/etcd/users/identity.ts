@@ -4,7 +4,7 @@ import type { Query, QueryResult } from "../../store/queries.ts";
 import type { StoreState } from "../../store/store-state.ts";
 import { ANONYMOUS, type UserCaller, MAX_NAME_BYTES } from "../../store/etcd-users/caller.ts";
 import { TokenTable } from "../../store/etcd-users/token-table.ts";
-import { type UserRights, UserTable } from "../../store/etcd-users/user-table.ts";
+import { type UserPermissions, UserTable } from "../../store/etcd-users/user-table.ts";
 import { commonNameOf } from "../port/common-name.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
 import type { Tokens } from "./tokens.ts";
@@ -44,19 +44,19 @@ export class Identity {
     return this.token !== "" && this.#fromToken() === null;
   }
 
-  /** The user's rights, or the reason why the user has none. */
-  get rights(): UserRights | Reason {
+  /** The user's permissions, or the reason why the user has none. */
+  get permissions(): UserPermissions | Reason {
     if (this.#member.rootPassword?.isPending === true) return "noRootPassword";
     const { users } = this.#member.auth;
-    const rights = users.rightsOf(users.enabled ? this.caller : ANONYMOUS);
-    return typeof rights === "string" && this.token !== "" ? "invalidToken" : rights;
+    const permissions = users.permissionsOf(users.enabled ? this.caller : ANONYMOUS);
+    return typeof permissions === "string" && this.token !== "" ? "invalidToken" : permissions;
   }
 
   /** Null if the user may read every possible key of the range. */
   checkRange(range: KeyRange): Reason | null {
-    const { rights } = this;
-    if (typeof rights === "string") return rights;
-    return rights.root || rights.read.covers(range) ? null : "permissionDenied";
+    const { permissions } = this;
+    if (typeof permissions === "string") return permissions;
+    return permissions.root || permissions.read.covers(range) ? null : "permissionDenied";
   }
 
   /** Like `checkRange`, but throws an `AuthError`. */
@@ -73,10 +73,10 @@ export class Identity {
   /** Null if the user may see the result of a query. */
   checkResult(query: Query, result: QueryResult): Reason | null {
     if (query.type === "range") return this.checkRange(query);
-    const { rights } = this;
-    if (typeof rights === "string") return rights;
-    if (rights.root || result.type !== "lease") return null;
-    return result.keys.every((key) => rights.read.covers(oneKey(key))) ? null : "permissionDenied";
+    const { permissions } = this;
+    if (typeof permissions === "string") return permissions;
+    if (permissions.root || result.type !== "lease") return null;
+    return result.keys.every((key) => permissions.read.covers(oneKey(key))) ? null : "permissionDenied";
   }
 
   #fromToken(): UserCaller | null {

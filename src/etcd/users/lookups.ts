@@ -46,11 +46,11 @@ export async function getRole({ role: name }: RoleRequest, context: CallContext)
 async function readUsers(context: CallContext, isOwn: (self: User) => boolean = () => false): Promise<Users> {
   await context.member.catchUp();
   const { users } = context.member.auth;
-  const { rights, caller } = context.identity;
-  if (typeof rights === "string") throw new AuthError(rights);
+  const { permissions, caller } = context.identity;
+  if (typeof permissions === "string") throw new AuthError(permissions);
   const self = users.user(caller.user);
   if (self !== undefined && isOwn(self)) return users;
-  if (!rights.root) throw new AuthError("permissionDenied");
+  if (!permissions.root) throw new AuthError("permissionDenied");
   // Permissions reveal key names, so the access rules must let this connection read all keys.
   await context.read({ type: "range", ...ALL_KEYS, revision: 0, limit: 1, only: "keys" }, "local");
   return users;

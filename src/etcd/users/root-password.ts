@@ -52,7 +52,7 @@ export class RootPassword {
     );
   }
 
-  /** While this holds, nobody has any rights. So the root password of a restored state never works. */
+  /** While this holds, nobody has any permissions. So the root password of a restored state never works. */
   get isPending(): boolean {
     return !this.#hasMatched || !this.#member.auth.users.enabled;
   }

@@ -30,7 +30,7 @@ export class WatchGuard {
     clearInterval(this.#timer);
   }
 
-  /** Changes whenever anybody's rights may have changed. */
+  /** Changes whenever anybody's permissions may have changed. */
   get stamp(): number {
     const { enabled, revision } = this.#member.auth.users;
     return enabled ? revision : 0;

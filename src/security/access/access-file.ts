@@ -20,7 +20,7 @@ export const TLS_FILE = "tls.pem";
 export const CA_FILE = "ca.crt";
 
 /** `write` includes `read`. `backup` covers all keys, so it takes no prefix. */
-export type Right = "read" | "write" | "backup";
+export type Permission = "read" | "write" | "backup";
 
 /** The identity that a rule applies to. A namespace without `serviceAccount` means all of its ServiceAccounts. */
 export type Subject =
@@ -28,8 +28,8 @@ export type Subject =
   | { readonly token: string }
   | { readonly commonName: string };
 
-/** Grants a right on the keys that start with the UTF-8 bytes of `prefix`. Without a prefix, it covers all keys. */
-export type AccessRule = Subject & RuleLimits & { readonly prefix?: string; readonly may: Right };
+/** Grants a permission on the keys that start with the UTF-8 bytes of `prefix`. Without a prefix, it covers all keys. */
+export type AccessRule = Subject & RuleLimits & { readonly prefix?: string; readonly may: Permission };
 
 /** Limits for each identity that a rule applies to. If several rules have a limit, all of them hold. */
 export interface RuleLimits {
@@ -67,7 +67,7 @@ export interface AccessFile {
 
 const ruleFields = object<
   Partial<Record<"namespace" | "serviceAccount" | "token" | "commonName" | "prefix", string>> &
-    RuleLimits & { may: Right }
+    RuleLimits & { may: Permission }
 >(
   {
     namespace: nonEmptyText,

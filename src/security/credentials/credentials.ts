@@ -14,7 +14,7 @@ export interface TokenCredentials {
   readonly servername?: string | undefined;
 }
 
-/** Gives all rights, also those of an administrator. Embedded members admit nobody else. */
+/** Gives all permissions, also those of an administrator. Embedded members admit nobody else. */
 export interface KeyCredentials {
   /** The cluster key, as 64 hex digits. While you replace it, give the new key and the old one. */
   readonly key: string | readonly string[];

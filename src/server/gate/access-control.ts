@@ -1,33 +1,33 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import type { CallerRights, ClientLoad, OpenWatches } from "../../api/types.ts";
+import type { CallerPermissions, ClientLoad, OpenWatches } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Service } from "../../api/service.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
 
 /**
- * The access that a route requires. `client`: any right, because the caller's service checks the keys. `backup`: the
- * backup right. `archiver`: the same, for a route that is called every second. `clusterKey`: the route changes members
+ * The access that a route requires. `client`: any permission, because the caller's service checks the keys. `backup`: the
+ * backup permission. `archiver`: the same, for a route that is called every second. `clusterKey`: the route changes members
  * or leadership.
  */
 export type Need = "client" | "backup" | "archiver" | "clusterKey";
 
 /** The sender of a request, once it is admitted. */
 export interface Caller {
-  /** The member, limited to this caller's rights. */
+  /** The member, limited to this caller's permissions. */
   readonly service: Service;
   /** Callers with the same identity share their turns and their memory. Null if the caller has none. */
   readonly identity: string | null;
   /** Its identity, or else its address. Shares, load and watches count under this name. */
   readonly client: string;
-  /** Throws a `SynodError` unless the caller has this right. `action` names the request in the log. */
+  /** Throws a `SynodError` unless the caller has this permission. `action` names the request in the log. */
   require(need: Need, action: string): void;
   /** The requests of all clients to this member. Throws a `SynodError` unless the caller may read all keys. */
   load(): readonly ClientLoad[];
   /** The watches on this member. A caller that may not read all keys gets only its own. */
   openWatches(): OpenWatches;
-  ownRights(): CallerRights;
-  /** Calls `end` once, when the caller's token expires or its rights change. Returns a function that cancels this. */
+  ownPermissions(): CallerPermissions;
+  /** Calls `end` once, when the caller's token expires or its permissions change. Returns a function that cancels this. */
   onRevoked(end: () => void): () => void;
 }
 
@@ -58,6 +58,6 @@ export interface AccessControl {
 export function revokedError(): SynodError {
   return new SynodError(
     "SYNOD_ERR_STOPPING",
-    "The token of this connection expired, or its rights changed. The request was not executed. Connect again.",
+    "The token of this connection expired, or its permissions changed. The request was not executed. Connect again.",
   );
 }

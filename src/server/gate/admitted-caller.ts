@@ -1,7 +1,7 @@
 import { strangerAt } from "../../base/shares.ts";
 import type { Caller, Need } from "./access-control.ts";
 import type { Service } from "../../api/service.ts";
-import type { CallerRights, ClientLoad, OpenWatches } from "../../api/types.ts";
+import type { CallerPermissions, ClientLoad, OpenWatches } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { Lane } from "../../net/scheduler/lane.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
@@ -11,7 +11,7 @@ import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
 import type { Policy } from "./policy.ts";
 import { nameOf, type Principal } from "../../security/access/principal.ts";
-import { Rights } from "./rights.ts";
+import { Permissions } from "./permissions.ts";
 
 /** The state that all callers of one member share. */
 export interface CallerHost {
@@ -28,7 +28,7 @@ const MAX_LOGGED_KEY_BYTES = 128;
 /** A caller can have tens of thousands of watches, so ending them takes several turns (rule 26, bounded work). */
 const REVOCATIONS = new Lane("revocations");
 
-/** A principal, its current rights, and the open connections that must close when it loses a right. */
+/** A principal, its current permissions, and the open connections that must close when it loses a permission. */
 export class AdmittedCaller implements Caller, Authority {
   readonly principal: Principal;
   readonly service: Service;
@@ -40,9 +40,9 @@ export class AdmittedCaller implements Caller, Authority {
   readonly #address: string | undefined;
   #ends: Set<() => void> | undefined;
   #policy: Policy;
-  #rights: Rights;
-  /** The rights at the last `review`. */
-  #reviewed: Rights;
+  #permissions: Permissions;
+  /** The permissions at the last `review`. */
+  #reviewed: Permissions;
 
   constructor(host: CallerHost, principal: Principal, address: string | undefined) {
     this.principal = principal;
@@ -52,26 +52,26 @@ export class AdmittedCaller implements Caller, Authority {
     this.#address = address;
     this.client = this.identity ?? strangerAt(address);
     this.#policy = host.policy;
-    this.#rights = host.policy.rightsOf(principal);
-    this.#reviewed = this.#rights;
+    this.#permissions = host.policy.permissionsOf(principal);
+    this.#reviewed = this.#permissions;
     this.service = new AuthorizedService(host.service, this);
   }
 
-  get rights(): Rights {
+  get permissions(): Permissions {
     if (this.#policy !== this.#host.policy) {
       this.#policy = this.#host.policy;
-      this.#rights = this.#policy.rightsOf(this.principal);
+      this.#permissions = this.#policy.permissionsOf(this.principal);
     }
-    return this.#rights;
+    return this.#permissions;
   }
 
   require(need: Need, action: string): void {
-    const { rights } = this;
+    const { permissions } = this;
     if (need === "client") {
-      if (rights.isEmpty) throw this.deny({ action });
-    } else if (need === "archiver" && rights.backup) {
+      if (permissions.isEmpty) throw this.deny({ action });
+    } else if (need === "archiver" && permissions.backup) {
       this.#host.audit.recurring(this.#entry(action));
-    } else if (need === "clusterKey" ? rights.administer : rights.backup) {
+    } else if (need === "clusterKey" ? permissions.administer : permissions.backup) {
       this.record(action);
     } else if (need !== "clusterKey" && this.scope !== null) {
       throw this.deny({ action });
@@ -86,16 +86,16 @@ export class AdmittedCaller implements Caller, Authority {
   }
 
   load(): readonly ClientLoad[] {
-    if (!this.rights.read.isAll) throw this.deny({ action: "see the load of other clients" });
+    if (!this.permissions.read.isAll) throw this.deny({ action: "see the load of other clients" });
     return this.#host.load.all();
   }
 
   openWatches(): OpenWatches {
-    return this.watches.list(this.rights.read.isAll ? undefined : this.client);
+    return this.watches.list(this.permissions.read.isAll ? undefined : this.client);
   }
 
-  ownRights(): CallerRights {
-    return { identity: this.identity, read: this.rights.read.prefixes, write: this.rights.write.prefixes };
+  ownPermissions(): CallerPermissions {
+    return { identity: this.identity, read: this.permissions.read.prefixes, write: this.permissions.write.prefixes };
   }
 
   get watches(): WatchTable {
@@ -118,7 +118,7 @@ export class AdmittedCaller implements Caller, Authority {
 
   onRevoked(end: () => void): () => void {
     const ends = (this.#ends ??= new Set());
-    if (ends.size === 0) this.#reviewed = this.rights;
+    if (ends.size === 0) this.#reviewed = this.permissions;
     ends.add(end);
     this.#host.connected.add(this);
     return () => {
@@ -134,9 +134,9 @@ export class AdmittedCaller implements Caller, Authority {
     const { principal } = this;
     const isExpired = "expiresMs" in principal && principal.expiresMs <= nowMs;
     this.#policy = this.#host.policy;
-    this.#rights = isExpired ? Rights.NONE : this.#policy.rightsOf(principal);
-    const isIntact = !this.#rights.isEmpty && this.#rights.keeps(this.#reviewed);
-    this.#reviewed = this.#rights;
+    this.#permissions = isExpired ? Permissions.NONE : this.#policy.permissionsOf(principal);
+    const isIntact = !this.#permissions.isEmpty && this.#permissions.keeps(this.#reviewed);
+    this.#reviewed = this.#permissions;
     if (isIntact) return;
     this.#host.connected.delete(this);
     this.revocations += 1;

@@ -2,7 +2,7 @@ import type { Command } from "../../store/commands.ts";
 import { type KeyRange, oneKey } from "../../store/key-range.ts";
 import type { Query } from "../../store/queries.ts";
 import type { Operation, Transaction } from "../../store/transactions/transaction.ts";
-import type { Rights } from "./rights.ts";
+import type { Permissions } from "./permissions.ts";
 
 /** A denied action. `action` completes "X may not …". `key` is a key that the caller sent. */
 export interface Denial {
@@ -14,21 +14,21 @@ export interface Denial {
  * Checks a command from a caller without write access to all keys. Null means allowed. Commands that are not listed
  * here are denied. The state machine checks that the caller owns the leases and the session that it uses.
  */
-export function authorizeCommand(rights: Rights, command: Command): Denial | null {
+export function authorizeCommand(permissions: Permissions, command: Command): Denial | null {
   switch (command.type) {
     case "put":
     case "delete":
-      return authorizeRange(rights, "write", oneKey(command.key));
+      return authorizeRange(permissions, "write", oneKey(command.key));
     case "transaction":
       // Even a read-only transaction is written to the log, and its result may be kept in the state.
-      return authorizeTransaction(rights, command.transaction) ?? forWriters(rights, "run transactions");
+      return authorizeTransaction(permissions, command.transaction) ?? forWriters(permissions, "run transactions");
     case "openSession":
     case "closeSession":
-      return forWriters(rights, "use sessions");
+      return forWriters(permissions, "use sessions");
     case "grantLease":
     case "renewLease":
     case "revokeLease":
-      return forWriters(rights, "use leases");
+      return forWriters(permissions, "use leases");
     case "changeUsers":
       // Readers must log in too. Any other change could lock clients out of keys that this caller may not write.
       return command.change.kind === "logIn" ? null : { action: "change etcd's users" };
@@ -38,41 +38,41 @@ export function authorizeCommand(rights: Rights, command: Command): Denial | nul
 }
 
 /** Checks a query from a caller without write access to all keys. A lease's keys are checked later, in the result. */
-export function authorizeQuery(rights: Rights, query: Query): Denial | null {
+export function authorizeQuery(permissions: Permissions, query: Query): Denial | null {
   const { type } = query;
-  if (query.type === "range") return authorizeRange(rights, "read", query);
-  if (type === "lease") return rights.read.isEmpty ? { action: "read leases" } : null;
-  if (type === "leases") return rights.read.isAll ? null : { action: "list all leases" };
+  if (query.type === "range") return authorizeRange(permissions, "read", query);
+  if (type === "lease") return permissions.read.isEmpty ? { action: "read leases" } : null;
+  if (type === "leases") return permissions.read.isAll ? null : { action: "list all leases" };
   return { action: `send the query ${type}` };
 }
 
-export function authorizeRange(rights: Rights, right: "read" | "write", range: KeyRange): Denial | null {
-  if (rights[right].covers(range)) return null;
-  return { action: range.end.length === 0 ? right : `${right} the whole range from`, key: range.start };
+export function authorizeRange(permissions: Permissions, permission: "read" | "write", range: KeyRange): Denial | null {
+  if (permissions[permission].covers(range)) return null;
+  return { action: range.end.length === 0 ? permission : `${permission} the whole range from`, key: range.start };
 }
 
-function forWriters(rights: Rights, action: string): Denial | null {
-  return rights.write.isEmpty ? { action } : null;
+function forWriters(permissions: Permissions, action: string): Denial | null {
+  return permissions.write.isEmpty ? { action } : null;
 }
 
 /** Checks both branches, so that the verdict does not depend on the state. */
-function authorizeTransaction(rights: Rights, transaction: Transaction): Denial | null {
+function authorizeTransaction(permissions: Permissions, transaction: Transaction): Denial | null {
   let denial: Denial | null = null;
-  for (const compare of transaction.compares) denial ??= authorizeRange(rights, "read", compare);
-  for (const step of [...transaction.success, ...transaction.failure]) denial ??= authorizeStep(rights, step);
+  for (const compare of transaction.compares) denial ??= authorizeRange(permissions, "read", compare);
+  for (const step of [...transaction.success, ...transaction.failure]) denial ??= authorizeStep(permissions, step);
   return denial;
 }
 
 /** Previous values need no check of their own, because `write` includes `read`. */
-function authorizeStep(rights: Rights, step: Operation): Denial | null {
+function authorizeStep(permissions: Permissions, step: Operation): Denial | null {
   switch (step.type) {
     case "put":
-      return authorizeRange(rights, "write", oneKey(step.key));
+      return authorizeRange(permissions, "write", oneKey(step.key));
     case "delete":
-      return authorizeRange(rights, "write", step);
+      return authorizeRange(permissions, "write", step);
     case "range":
-      return authorizeRange(rights, "read", step);
+      return authorizeRange(permissions, "read", step);
     case "transaction":
-      return authorizeTransaction(rights, step);
+      return authorizeTransaction(permissions, step);
   }
 }

@@ -31,15 +31,15 @@ import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "./authorize.ts";
 import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
-import type { KeySet, Rights } from "./rights.ts";
+import type { KeySet, Permissions } from "./permissions.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
 import type { Archiving } from "../../api/archiving.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */
 export interface Authority extends Omit<Caller, "service" | "identity"> {
-  /** The rights at this moment. */
-  readonly rights: Rights;
-  /** How often the caller has lost a right. Its earlier watches get no more keys, although they end later. */
+  /** The permissions at this moment. */
+  readonly permissions: Permissions;
+  /** How often the caller has lost a permission. Its earlier watches get no more keys, although they end later. */
   readonly revocations: number;
   /** The name under which this caller owns leases, sessions and idempotency keys. Null if it has none. */
   readonly scope: string | null;
@@ -57,13 +57,13 @@ const FOREIGN_LEASE: Denial = { action: "use a lease that another client has gra
 const FOREIGN_KEYS: Denial = { action: "read a lease that has keys outside its prefixes, or too many to list" };
 
 /**
- * The member's `Service`, restricted to one caller's rights. Every API calls this, so no route has to check keys
+ * The member's `Service`, restricted to one caller's permissions. Every API calls this, so no route has to check keys
  * itself.
  */
 export class AuthorizedService implements Service {
   readonly #service: Service;
   readonly #caller: Authority;
-  #owner: { readonly rights: Rights; readonly bytes: Uint8Array } | undefined;
+  #owner: { readonly permissions: Permissions; readonly bytes: Uint8Array } | undefined;
 
   constructor(service: Service, caller: Authority) {
     this.#service = service;
@@ -71,11 +71,11 @@ export class AuthorizedService implements Service {
   }
 
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
-    const { rights, counters } = this.#caller;
+    const { permissions, counters } = this.#caller;
     counters.writes += 1;
     counters.writtenBytes += command.length;
-    if (rights.write.isAll) return this.#service.write(this.#owned(command), done);
-    const denial = authorizeCommand(rights, decodeCommand(withoutCaller(command)));
+    if (permissions.write.isAll) return this.#service.write(this.#owned(command), done);
+    const denial = authorizeCommand(permissions, decodeCommand(withoutCaller(command)));
     if (denial !== null) return done(this.#caller.deny(denial));
     this.#service.write(this.#owned(command), (outcome) => {
       const isForeign = "type" in outcome && outcome.type === "refused" && outcome.code === "SYNOD_ERR_FORBIDDEN";
@@ -85,8 +85,8 @@ export class AuthorizedService implements Service {
 
   /** Puts the caller and its limits before a command, unless they cannot affect it. */
   #owned(command: Uint8Array): Uint8Array {
-    const { scope, client, rights } = this.#caller;
-    const { write, maxLeases, quotas } = rights;
+    const { scope, client, permissions } = this.#caller;
+    const { write, maxLeases, quotas } = permissions;
     const traits = traitsOf(command);
     const creates = traits === COMMANDS.openSession || hasIdempotencyKey(command);
     // The leader lets the transactions of different owners take turns.
@@ -94,22 +94,22 @@ export class AuthorizedService implements Service {
       creates || traits === COMMANDS.grantLease || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
     const name = scope ?? (creates && isStranger(client) ? client : null);
     if (name === null || !needsOwner) return command;
-    if (this.#owner?.rights !== rights)
-      this.#owner = { rights, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };
+    if (this.#owner?.permissions !== permissions)
+      this.#owner = { permissions, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };
     return Buffer.concat([this.#owner.bytes, command]);
   }
 
   read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {
-    const { rights, counters } = this.#caller;
+    const { permissions, counters } = this.#caller;
     counters.reads += 1;
-    const denial = rights.write.isAll ? null : authorizeQuery(rights, query);
+    const denial = permissions.write.isAll ? null : authorizeQuery(permissions, query);
     if (denial !== null) return done(this.#caller.deny(denial));
-    if (query.type !== "lease" || rights.read.isAll) return this.#service.read(query, consistency, done, job);
+    if (query.type !== "lease" || permissions.read.isAll) return this.#service.read(query, consistency, done, job);
     this.#service.read(
       query,
       consistency,
       (outcome) => {
-        const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, rights.read);
+        const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, permissions.read);
         done(isForeign ? this.#caller.deny(FOREIGN_KEYS) : outcome);
       },
       job,
@@ -117,12 +117,12 @@ export class AuthorizedService implements Service {
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {
-    const denial = authorizeRange(this.#caller.rights, "read", request);
+    const denial = authorizeRange(this.#caller.permissions, "read", request);
     if (denial !== null) throw this.#caller.deny(denial);
-    const { client, rights, watches, counters, revocations } = this.#caller;
+    const { client, permissions, watches, counters, revocations } = this.#caller;
     counters.watches += 1;
-    if (rights.maxWatches !== null && watches.count(client) >= rights.maxWatches) {
-      const message = `This client has reached the maxWatches of its access rule, which is ${rights.maxWatches}. Close a watch, or raise maxWatches.`;
+    if (permissions.maxWatches !== null && watches.count(client) >= permissions.maxWatches) {
+      const message = `This client has reached the maxWatches of its access rule, which is ${permissions.maxWatches}. Close a watch, or raise maxWatches.`;
       throw atLimit("ruleWatches", new SynodError("SYNOD_ERR_QUOTA", message));
     }
     const watch = this.#service.watch(request, {
@@ -170,19 +170,19 @@ export class AuthorizedService implements Service {
     return this.#service.archiving();
   }
 
-  /** An export can take minutes, so the rights are checked again before each part. */
+  /** An export can take minutes, so the permissions are checked again before each part. */
   async #export(consistency: Consistency | undefined): Promise<Backup> {
     const caller = this.#caller;
-    if (caller.rights.read.isAll) caller.record(EXPORT);
+    if (caller.permissions.read.isAll) caller.record(EXPORT);
     else caller.require("backup", EXPORT);
     const backup = await this.#service.backup("keyspace", consistency);
     const checkMemory = (): void => {
-      if (!caller.rights.read.isAll && !caller.rights.backup) throw caller.deny({ action: EXPORT });
+      if (!caller.permissions.read.isAll && !caller.permissions.backup) throw caller.deny({ action: EXPORT });
       backup.checkMemory();
     };
     // A mere reader gets no password hashes. While authentication is enabled, only the root role gets here.
     const { auth } = backup.keyspace;
-    const seesUsers = auth.enabled || caller.rights.backup || caller.rights.write.isAll;
+    const seesUsers = auth.enabled || caller.permissions.backup || caller.permissions.write.isAll;
     const keyspace = { ...backup.keyspace, auth: seesUsers ? auth : { ...auth, users: [], roles: [] } };
     // The bytes also contain the access rules.
     return { ...backup, keyspace, bytes: [], checkMemory };

@@ -2,7 +2,7 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import type { AccessFile } from "../../security/access/access-file.ts";
 import { Authenticator } from "../../security/access/authenticator.ts";
 import { appliesTo, nameOf, type Principal } from "../../security/access/principal.ts";
-import { Rights } from "./rights.ts";
+import { Permissions } from "./permissions.ts";
 import type { SecurityStatus } from "../../security/access/security-status.ts";
 
 const MAX_CACHED = 4096;
@@ -13,7 +13,7 @@ export class Policy {
   readonly authenticator: Authenticator;
   readonly file: AccessFile | null;
   readonly #keys: KeyRing | null;
-  readonly #rights = new Map<string, Rights>();
+  readonly #permissions = new Map<string, Permissions>();
 
   constructor(file: AccessFile | null, keys: KeyRing | null, nowMs: () => number) {
     this.file = file;
@@ -23,21 +23,21 @@ export class Policy {
   }
 
   /** The principal may have been authenticated under an earlier policy. */
-  rightsOf(principal: Principal): Rights {
+  permissionsOf(principal: Principal): Permissions {
     if (principal.kind === "clusterKey")
-      return this.#keys?.fingerprints.includes(principal.fingerprint) === true ? Rights.EVERYTHING : Rights.NONE;
+      return this.#keys?.fingerprints.includes(principal.fingerprint) === true ? Permissions.EVERYTHING : Permissions.NONE;
     if (principal.kind === "anonymous" || this.file === null) {
-      if (this.clients === "Require") return Rights.NONE;
-      return this.#keys === null ? Rights.EVERYTHING : Rights.ALL_KEYS;
+      if (this.clients === "Require") return Permissions.NONE;
+      return this.#keys === null ? Permissions.EVERYTHING : Permissions.ALL_KEYS;
     }
-    if (principal.kind === "etcdUser") return Rights.ALL_KEYS;
-    return this.authenticator.accepts(principal) ? this.#byRules(this.file, principal) : Rights.NONE;
+    if (principal.kind === "etcdUser") return Permissions.ALL_KEYS;
+    return this.authenticator.accepts(principal) ? this.#byRules(this.file, principal) : Permissions.NONE;
   }
 
-  #byRules({ rules }: AccessFile, principal: Principal): Rights {
+  #byRules({ rules }: AccessFile, principal: Principal): Permissions {
     const name = nameOf(principal);
-    const rights = this.#rights.get(name) ?? new Rights(rules.filter((rule) => appliesTo(rule, principal)));
-    if (this.#rights.size < MAX_CACHED) this.#rights.set(name, rights);
-    return rights;
+    const permissions = this.#permissions.get(name) ?? new Permissions(rules.filter((rule) => appliesTo(rule, principal)));
+    if (this.#permissions.size < MAX_CACHED) this.#permissions.set(name, permissions);
+    return permissions;
   }
 }

@@ -42,13 +42,13 @@ export function statusRoutes(service: Service): readonly Route[] {
         sendInTurn(reply, () => ({ member: service.identity().name, ...caller.openWatches() })),
     }),
     route({
-      id: "getRights",
+      id: "getPermissions",
       summary: "Read which keys the caller may use",
       method: "GET",
-      path: "/v1/rights",
+      path: "/v1/permissions",
       access: "client",
-      responds: responses.rights,
-      handler: (_input, request) => request.caller.ownRights(),
+      responds: responses.permissions,
+      handler: (_input, request) => request.caller.ownPermissions(),
     }),
   ];
 }

@@ -10,9 +10,9 @@ type Outcome = Denial | null;
 
 /** Applies a change if the caller may make it. The checks run in etcd's order, so clients get the same errors. */
 export function changeUsers(table: UserTable, tokens: TokenTable, caller: UserCaller, change: UserChange): Outcome {
-  const rights = table.rightsOf(caller);
-  if (typeof rights === "string") return rights;
-  if (!rights.root && change.kind !== "logIn") return "permissionDenied";
+  const permissions = table.permissionsOf(caller);
+  if (typeof permissions === "string") return permissions;
+  if (!permissions.root && change.kind !== "logIn") return "permissionDenied";
   switch (change.kind) {
     case "logIn":
       if (!table.enabled) return "notEnabled";

@@ -33,13 +33,13 @@ export interface Role {
 }
 
 /** A user's merged permissions. `root` allows everything, whatever the spans say. */
-export interface UserRights {
+export interface UserPermissions {
   readonly root: boolean;
   readonly read: KeySpans;
   readonly write: KeySpans;
 }
 
-const ALL_RIGHTS: UserRights = Object.freeze({ root: true, read: new KeySpans([]), write: new KeySpans([]) });
+const ALL_PERMISSIONS: UserPermissions = Object.freeze({ root: true, read: new KeySpans([]), write: new KeySpans([]) });
 
 const RECORD_KIND = 9;
 /** Bounds on the estimated memory of the table and of one user or role, in bytes. All members must agree on them. */
@@ -47,13 +47,13 @@ const MAX_TABLE_BYTES = LIMITS.usersBytes.value;
 const MAX_ENTRY_BYTES = LIMITS.userBytes.value;
 /** The approximate size of an object without its strings, in bytes. */
 const OBJECT_BYTES = 128;
-/** The rights cache is cleared when it holds this many permissions. */
+/** The cache is cleared when it holds this many permissions. */
 const MAX_CACHED_PERMISSIONS = bound("cachedPermissions", 100_000);
 
 /** The part of the table that code outside the state machine may use. */
 export type Users = Pick<
   UserTable,
-  "enabled" | "isUsed" | "revision" | "user" | "role" | "allUsers" | "allRoles" | "rightsOf"
+  "enabled" | "isUsed" | "revision" | "user" | "role" | "allUsers" | "allRoles" | "permissionsOf"
 >;
 
 /** The whole table at one moment. */
@@ -69,7 +69,7 @@ export class UserTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #users: OrderedMap<string, User> = stringMap();
   readonly #roles: OrderedMap<string, Role> = stringMap();
-  readonly #cache = new Map<string, UserRights>();
+  readonly #cache = new Map<string, UserPermissions>();
   #cachedPermissions = 0;
   #enabled = false;
   #revision = 1;
@@ -126,9 +126,9 @@ export class UserTable implements StateTable {
     return [...users, ...roles].find((entry) => !this.put(entry));
   }
 
-  /** The caller's current rights, or the reason why it has none. */
-  rightsOf(caller: UserCaller): UserRights | Denial {
-    if (!this.#enabled) return ALL_RIGHTS;
+  /** The caller's current permissions, or the reason why it has none. */
+  permissionsOf(caller: UserCaller): UserPermissions | Denial {
+    if (!this.#enabled) return ALL_PERMISSIONS;
     if (caller.user === "") return "noUser";
     const user = this.#users.get(caller.user);
     if (user === undefined) return "permissionDenied";
@@ -136,16 +136,16 @@ export class UserTable implements StateTable {
     return this.#cache.get(user.name) ?? this.#mergeRoles(user);
   }
 
-  #mergeRoles({ name, roles }: User): UserRights {
-    if (roles.includes(ROOT)) return ALL_RIGHTS;
+  #mergeRoles({ name, roles }: User): UserPermissions {
+    if (roles.includes(ROOT)) return ALL_PERMISSIONS;
     const permissions = roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []);
     const read = new KeySpans(permissions.filter(({ access }) => access !== "write"));
     const write = new KeySpans(permissions.filter(({ access }) => access !== "read"));
-    const rights = { root: false, read, write };
+    const merged = { root: false, read, write };
     if (this.#cachedPermissions >= MAX_CACHED_PERMISSIONS.value) this.#clearCache();
     this.#cachedPermissions += permissions.length;
-    this.#cache.set(name, rights);
-    return rights;
+    this.#cache.set(name, merged);
+    return merged;
   }
 
   #clearCache(): void {

@@ -176,7 +176,7 @@ it("writes nothing to a cluster that replaces the one of its preview", async () 
   expect(await person.run("synod kv get p/a")).toBe("second");
 });
 
-it("needs only the rights for its prefix, and frees its quota before it uses it", async () => {
+it("needs only the permissions for its prefix, and frees its quota before it uses it", async () => {
   const secure = await SecureCluster.create(FILES);
   onTestFinished(() => secure.members.remove());
   await secure.start(["a"]);

@@ -59,7 +59,7 @@ const HARMFUL: Case[] = [
 ];
 const BACKUP = { backup: { claimName: "backups" } };
 
-describe("the rights of a cluster's pods", () => {
+describe("the permissions of a cluster's pods", () => {
   it.each(FIELDS)("include a harmless value of %s.%s", (context, field) => {
     expect(VALUES).toHaveProperty(field);
     expect(privilegesOf(resource({ [context]: { [field]: VALUES[field]?.[0] } }).spec)).toEqual([]);

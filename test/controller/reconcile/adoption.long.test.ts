@@ -87,7 +87,7 @@ describe("a recreated PaxosCluster of a cluster with restored access rules", () 
     expect(fixture.cluster.status?.restoredAccess).toEqual(RESTORED);
   });
 
-  it("prefers the rules of its spec, and its successor gets no revoked right back", async () => {
+  it("prefers the rules of its spec, and its successor gets no revoked permission back", async () => {
     expect(await recreate(WITH_DATA, { security: { access: OWN } })).toEqual([OWN, OWN, OWN]);
     expect(await recreate(WITH_DATA, { security: {} })).toEqual([OWN, OWN, OWN]);
   });

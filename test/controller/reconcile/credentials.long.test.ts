@@ -217,7 +217,7 @@ describe("the credentials of a cluster", () => {
     expect(secure()).toMatchObject({ status: "False", reason: "CredentialsUnusable" });
   });
 
-  it("leave somebody else's Secret alone, and still revoke rights", async () => {
+  it("leave somebody else's Secret alone, and still revoke permissions", async () => {
     putSecret("x-ca", { theirs: "yes" });
     setSpec({ security: { access: [] } });
     await pass().then(pass);

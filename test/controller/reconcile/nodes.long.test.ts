@@ -33,7 +33,7 @@ describe("a pass over a cluster whose members share the node a", () => {
     expect(fixture.server.requests.filter(({ path }) => path === NODES)).toHaveLength(1);
   });
 
-  it("works without the right to read nodes, and does not take them for deleted", async () => {
+  it("works without permission to read nodes, and does not take them for deleted", async () => {
     fixture.server.fault = ({ path }) => (path.startsWith(NODES) ? { status: 403 } : null);
     await fixture.reconciler().pass("n/x");
     expect(reasons()).toEqual(expect.arrayContaining(["AsExpected", "AsExpected", "CannotTell"]));

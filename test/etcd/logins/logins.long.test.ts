@@ -64,7 +64,7 @@ describe.skipIf(findEtcd() === null)("beside etcd", () => {
     expect(readSnapshotFile(join(directory, "cost.db")).auth.users[0]?.passwordHash).toMatch(/^\$2b\$05\$/);
   });
 
-  test("every method asks for the same rights", async () => {
+  test("every method asks for the same permissions", async () => {
     const request = { ...FOREIGN, ID: 7, TTL: 600, peerURLs: ["http://127.0.0.1:1"], perm: OWN, role: "root" };
     const calls: (readonly [string, object])[] = [
       ...METHODS.filter(({ path }) => /^\/etcdserverpb\.(?!Watch)/.test(path)).map(

@@ -6,7 +6,7 @@ import { JsonOutput } from "../../../src/etcd/port/json-output.ts";
 import { encode } from "../../../src/etcd/proto/schema.ts";
 import { WATCH_METHOD } from "../../../src/etcd/watch/watch-stream.ts";
 
-test("a response that waits in a pipeline loses the right to exceed the ledger", () => {
+test("a response that waits in a pipeline may no longer exceed the ledger", () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
   const [ledger, socket] = [new Ledger(2 ** 20), new Socket()];

@@ -105,7 +105,7 @@ test("simulate finds an engine that applies a command twice", async () => {
   expect(message).toMatch(/a command was applied twice\n.*a bug in synod/);
 });
 
-test("simulate runs in node:test with mocked timers, without the right to write files, and lets the process end", async () => {
+test("simulate runs in node:test with mocked timers, without permission to write files, and lets the process end", async () => {
   const script = `
     import { test } from "node:test";
     test(async ({ mock }) => {

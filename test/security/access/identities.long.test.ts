@@ -143,7 +143,7 @@ describe("a ServiceAccount token", () => {
     const send = fetchWith({ ca: ca.cert, token });
     const [changes, events] = [await send(`${cluster.url}/v1/watch`, {}), await send(`${cluster.url}/v1/events`, {})];
     await cluster.setAccess();
-    expect(String(await readBody(changes))).toContain("rights changed");
+    expect(String(await readBody(changes))).toContain("permissions changed");
     expect(String(await readBody(events))).toContain("event: leader");
     await expect(watch[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: "SYNOD_ERR_FORBIDDEN" });
   });

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { parseAccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
 import { authorizeCommand } from "../../../src/server/gate/authorize.ts";
-import { Rights } from "../../../src/server/gate/rights.ts";
+import { Permissions } from "../../../src/server/gate/permissions.ts";
 import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import { joinPem } from "../../../src/security/certificates/pem.ts";
@@ -20,8 +20,8 @@ import { AUDIENCE, Issuer, ISSUER, nowS } from "./issuer.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-describe("rights", () => {
-  const rights = new Rights([
+describe("permissions", () => {
+  const permissions = new Permissions([
     { prefix: "b", may: "write" },
     { prefix: "r", may: "read" },
   ]);
@@ -34,13 +34,13 @@ describe("rights", () => {
   });
   const judge = (step: Operation): unknown => {
     const transaction = nest({ success: [nest({ failure: [step] })] });
-    return authorizeCommand(rights, { type: "transaction", transaction, retry: { kind: "none" } });
+    return authorizeCommand(permissions, { type: "transaction", transaction, retry: { kind: "none" } });
   };
 
   it("never cover a range that has a key outside the prefix", () => {
     const any = fc.array(fc.constantFrom(0, 0x61, 0x62, 0x63, 0xff), { maxLength: 2 }).map((list) => Buffer.from(list));
     const holds = (start: Buffer, end: Buffer, key: Buffer): boolean =>
-      !rights.write.covers({ start, end }) || !includesKey({ start, end }, key) || key[0] === 0x62;
+      !permissions.write.covers({ start, end }) || !includesKey({ start, end }, key) || key[0] === 0x62;
     fc.assert(fc.property(any, any, any, holds), { numRuns: 5_000 });
   });
 
@@ -59,7 +59,7 @@ describe("rights", () => {
   });
 
   it("deny unknown commands", () => {
-    expect(authorizeCommand(rights, { type: "unheardOf" } as unknown as Command)).not.toBeNull();
+    expect(authorizeCommand(permissions, { type: "unheardOf" } as unknown as Command)).not.toBeNull();
   });
 });
 

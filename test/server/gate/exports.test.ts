@@ -10,7 +10,7 @@ import { FakeService } from "../http/fake-service.ts";
 
 const ignore = (): void => {};
 
-it.each(["read", "backup"])("an export with the right %s is logged, and ends with that right", async (may) => {
+it.each(["read", "backup"])("an export with the permission %s is logged, and ends with that permission", async (may) => {
   const directory = await mkdtemp(join(tmpdir(), "synod-access-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const setRules = (rules: object[]): Promise<void> =>

@@ -1,19 +1,19 @@
 import { describe, expect, it } from "vitest";
 import type { Service, WriteOutcome } from "../../../src/api/service.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
-import { Rights } from "../../../src/server/gate/rights.ts";
+import { Permissions } from "../../../src/server/gate/permissions.ts";
 import { type Command, encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
 import { Machine, put, withKey } from "../../store/helpers.ts";
 
-const ONE_PREFIX = new Rights([{ prefix: "a", may: "write" }]);
+const ONE_PREFIX = new Permissions([{ prefix: "a", may: "write" }]);
 const KEY = Buffer.from("a");
 
-function writerOf(machine: Machine, scope: string | null, rights: Rights): (command: Uint8Array) => unknown {
+function writerOf(machine: Machine, scope: string | null, permissions: Permissions): (command: Uint8Array) => unknown {
   const member: Pick<Service, "write"> = { write: (command, done) => done(machine.apply(command)) };
   const caller = {
     scope,
     client: scope ?? "address:10.0.0.1",
-    rights,
+    permissions,
     counters: { writes: 0, writtenBytes: 0 },
   } as Authority;
   const service = new AuthorizedService(member as Service, caller);
@@ -26,15 +26,15 @@ function writerOf(machine: Machine, scope: string | null, rights: Rights): (comm
 
 describe.each([
   ["one prefix", ONE_PREFIX],
-  ["all keys", Rights.ALL_KEYS],
-])("the idempotency key of a client that may write %s", (_, rights) => {
+  ["all keys", Permissions.ALL_KEYS],
+])("the idempotency key of a client that may write %s", (_, permissions) => {
   it.each([
     ["a client with a prefix", "token:ben", ONE_PREFIX],
-    ["a writer of all keys", "token:ben", Rights.ALL_KEYS],
-    ["a client without an identity", null, Rights.ALL_KEYS],
+    ["a writer of all keys", "token:ben", Permissions.ALL_KEYS],
+    ["a client without an identity", null, Permissions.ALL_KEYS],
   ])("survives the flood of %s", (_, scope, theirs) => {
     const machine = new Machine({ maxIdempotencyKeys: 4 });
-    const [anna, ben] = [writerOf(machine, "token:anna", rights), writerOf(machine, scope, theirs)];
+    const [anna, ben] = [writerOf(machine, "token:anna", permissions), writerOf(machine, scope, theirs)];
     const first = anna(put("a", "", withKey("0")));
     for (let key = 0; key < 10; key++)
       expect(ben(put("a", "b", withKey(String(key))))).toMatchObject(
@@ -56,6 +56,6 @@ it.each<Command>([
 ])("the idempotency key of a $type belongs to its identity", (command) => {
   const machine = new Machine();
   for (const scope of ["token:anna", "token:ben", null, "token:anna"])
-    writerOf(machine, scope, Rights.ALL_KEYS)(encodeCommand(command));
+    writerOf(machine, scope, Permissions.ALL_KEYS)(encodeCommand(command));
   expect(machine.state.counts.idempotencyKeys).toBe(3);
 });

@@ -10,7 +10,7 @@ import { Lane } from "../../../src/net/scheduler/lane.ts";
 import { Seats } from "../../../src/net/scheduler/seats.ts";
 import type { AccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
-import { Rights } from "../../../src/server/gate/rights.ts";
+import { Permissions } from "../../../src/server/gate/permissions.ts";
 import type { AccessControl, Caller } from "../../../src/server/gate/access-control.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
 import { encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
@@ -29,10 +29,10 @@ const [GREEDY, NEIGHBOUR] = ["10.0.0.1", "10.0.0.2"];
 type Take = (address: string, number: number) => boolean | Promise<boolean>;
 type Write = (command: Uint8Array) => Result;
 
-function writerAt(machine: Machine, address: string, rights = Rights.ALL_KEYS, scope: string | null = null): Write {
+function writerAt(machine: Machine, address: string, permissions = Permissions.ALL_KEYS, scope: string | null = null): Write {
   let result: Result;
   const member: Pick<Service, "write"> = { write: (command) => void (result = machine.apply(command)) };
-  const caller = { scope, client: strangerAt(address), rights, counters: {} } as Authority;
+  const caller = { scope, client: strangerAt(address), permissions, counters: {} } as Authority;
   return (command) => {
     new AuthorizedService(member as Service, caller).write(command, () => {});
     return result;
@@ -159,7 +159,7 @@ it.each([
 it("the results of a client with maxBytes take less than half of the smallest member's quota", () => {
   const reported = reportedLimits();
   const machine = new Machine();
-  const write = writerAt(machine, GREEDY, new Rights([{ prefix: "a", may: "write", maxBytes: 2e6 }]), "token:greedy");
+  const write = writerAt(machine, GREEDY, new Permissions([{ prefix: "a", may: "write", maxBytes: 2e6 }]), "token:greedy");
   const empty = { type: "transaction", compares: [], success: [], failure: [] } as const;
   const nested = { ...empty, success: Array.from({ length: 100 }, () => empty) };
   const transaction = { ...empty, success: Array.from({ length: 10 }, () => nested) };
@@ -174,7 +174,7 @@ it("the results of a client with maxBytes take less than half of the smallest me
 describe("the results that crashed processes leave", () => {
   const empty = { type: "transaction", compares: [], success: [], failure: [] } as const;
   const transaction = { ...empty, success: Array.from({ length: 100 }, () => empty) };
-  const quota = new Rights([{ prefix: "a", may: "write", maxBytes: 2e6 }]);
+  const quota = new Permissions([{ prefix: "a", may: "write", maxBytes: 2e6 }]);
   const runOnce = (write: Write): Result =>
     write(
       encodeCommand({ type: "transaction", transaction, retry: inSession(openSession(write), 1).retry as RetryToken }),

@@ -284,7 +284,7 @@ export function openGate(service: Service): AccessControl {
     require: () => {},
     load: () => [],
     openWatches: () => ({ clients: [], more: false }),
-    ownRights: () => ({ identity: null, read: [""], write: [""] }),
+    ownPermissions: () => ({ identity: null, read: [""], write: [""] }),
     onRevoked: () => () => {},
   };
   return {

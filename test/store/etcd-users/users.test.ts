@@ -65,7 +65,7 @@ function protectedState(): StoreState {
   return state;
 }
 
-describe("rights are checked when a command is applied", () => {
+describe("permissions are checked when a command is applied", () => {
   test.each<[string, Operation, boolean]>([
     ["a write-only key", write("w"), true],
     ["a read-only key", write("r"), false],

@@ -1,4 +1,4 @@
-{{/* src/controller/README.md says why the controller needs each right. It reads Secrets by name and never lists them. */}}
+{{/* src/controller/README.md says why the controller needs each permission. It reads Secrets by name and never lists them. */}}
 {{- define "synod.controllerRules" -}}
 - apiGroups: [synod.dev]
   resources: [paxosclusters]

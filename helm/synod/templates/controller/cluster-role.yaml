@@ -1,4 +1,4 @@
-{{- /* All that a controller for one namespace may do outside of it. It also works without these rights. */}}
+{{- /* All that a controller for one namespace may do outside of it. It also works without these permissions. */}}
 {{- if and .Values.rbac.create .Values.rbac.clusterRole (not .Values.controller.clusterWide) }}
 {{- $name := include "synod.clusterRoleName" . }}
 {{- $metadata := include "synod.metadata" (dict "root" . "name" $name "component" "controller" "global" true) }}

@@ -83,7 +83,7 @@ export function repeated(
   if (silent.length === 0) return null;
   throw badRequest(
     `An interrupted run has replaced the state, but these pods do not answer now: ${silent.map(({ name }) => name).join(", ")}. ` +
-      "Check your right to pods/portforward. If their nodes are off, try again in a minute.",
+      "Check your permission for pods/portforward. If their nodes are off, try again in a minute.",
   );
 }
 
@@ -163,7 +163,7 @@ export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff
   if (present + silent.length >= needed)
     throw badRequest(
       `A quorum may work, because these pods run but do not answer: ${silent.join(", ")}. ` +
-        `Check your right to pods/portforward. If their nodes are off, name those with --nodes-off. ${anyway}`,
+        `Check your permission for pods/portforward. If their nodes are off, name those with --nodes-off. ${anyway}`,
     );
 }
 

@@ -46,7 +46,7 @@ export async function preview(parts: Preview): Promise<Recovery> {
   const { lost, nodesOff } = volumes;
   if (request.verb === "recover") requireLostQuorum(found, volumes);
   const lostClaims = lost.map(({ uid }) => uid);
-  await requireRightToKeep(target, lostClaims);
+  await requirePermissionToKeep(target, lostClaims);
   const source = await (request.verb === "recover" ? fromSurvivor : fromArchive)(parts, volumes);
   const kept = keptName(Date.now());
   if (nodesOff.length > 0)
@@ -75,8 +75,8 @@ export async function preview(parts: Preview): Promise<Recovery> {
   };
 }
 
-/** The rights of a namespace do not include this one, so an empty patch tries it before anything stops. */
-async function requireRightToKeep(target: Target, lostClaims: readonly string[]): Promise<void> {
+/** The permissions of a namespace do not include this one, so an empty patch tries it before anything stops. */
+async function requirePermissionToKeep(target: Target, lostClaims: readonly string[]): Promise<void> {
   for (const { name, uid, bound, terminating, object } of await target.claims()) {
     if (!lostClaims.includes(uid) || !bound || terminating) continue;
     await target.client
@@ -84,7 +84,7 @@ async function requireRightToKeep(target: Target, lostClaims: readonly string[])
       .catch((error: unknown) => {
         if (!isOutcome(error, "forbidden")) throw error;
         throw stopped(
-          `To keep the volume of ${name}, you need the right to patch PersistentVolumes. Ask an administrator, or delete that claim to give its data up.`,
+          `To keep the volume of ${name}, you need permission to patch PersistentVolumes. Ask an administrator, or delete that claim to give its data up.`,
         );
       });
   }

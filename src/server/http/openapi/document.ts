@@ -13,8 +13,8 @@ const INFO = {
 const ACCESS: Readonly<Record<Route["access"], string>> = {
   public: "It needs no credentials.",
   client: "A secure cluster asks for a token.",
-  backup: "A secure cluster asks for a token with the right `backup`, or for the cluster key.",
-  archiver: "It needs the right `backup`, or the cluster key.",
+  backup: "A secure cluster asks for a token with the permission `backup`, or for the cluster key.",
+  archiver: "It needs the permission `backup`, or the cluster key.",
   clusterKey: "If the cluster has a key, the connection must have proved it. The command `synod` does that.",
 };
 

@@ -1,5 +1,5 @@
 import type {
-  CallerRights,
+  CallerPermissions,
   ClientLoad,
   ClientWatches,
   FoundingStatus,
@@ -156,7 +156,7 @@ const load = shape<ClientLoad>({
 });
 
 export const usage = shape({ member: text, clients: listOf(load) });
-export const rights = shape<CallerRights>({ identity: orNull(text), read: listOf(text), write: listOf(text) });
+export const permissions = shape<CallerPermissions>({ identity: orNull(text), read: listOf(text), write: listOf(text) });
 const clientWatches = shape<ClientWatches>({
   client: text,
   count: integer,

@@ -48,7 +48,7 @@ it("a salvage reads a segment page by page if the disk fails to read all of it",
   expect(await readDirectory(disk.fileSystem(), DIRECTORY, STORE)).toMatchObject({ logDamaged: true, missing: [] });
 });
 
-it("a salvage does not give up a segment that it merely has no right to read", async () => {
+it("a salvage does not give up a segment that it merely has no permission to read", async () => {
   const disk = (await storedMember()).disk.clone();
   const [files, segment] = [disk.fileSystem(), FILES["middle segment"](disk)];
   const denied = Object.assign(new Error("permission denied"), { code: "EACCES" });

@@ -8,10 +8,10 @@ import type { StateTables } from "../all-tables.ts";
 import type { Operation, Transaction } from "../transactions/transaction.ts";
 import type { UserCaller } from "./caller.ts";
 import { changeUsers } from "./change-users.ts";
-import type { UserRights, Users } from "./user-table.ts";
+import type { UserPermissions, Users } from "./user-table.ts";
 
 /**
- * Applies a change to users, or checks the caller's rights for any other command. Returns null if the state machine
+ * Applies a change to users, or checks the caller's permissions for any other command. Returns null if the state machine
  * should now run the command. Throws `DecodeError` before it changes anything.
  */
 export function applyUserRules(tables: StateTables, caller: UserCaller, command: Uint8Array): Result | null {
@@ -19,34 +19,34 @@ export function applyUserRules(tables: StateTables, caller: UserCaller, command:
     const reason = changeUsers(tables.users, tables.tokens, caller, userChangeOf(command));
     return reason === null ? { type: "usersChanged" } : { type: "denied", reason };
   }
-  const rights = tables.users.rightsOf(caller);
-  if (typeof rights === "string") return { type: "denied", reason: rights };
-  if (rights.root || mayRun(rights, decodeCommand(command), tables.leasedKeys)) return null;
+  const permissions = tables.users.permissionsOf(caller);
+  if (typeof permissions === "string") return { type: "denied", reason: permissions };
+  if (permissions.root || mayRun(permissions, decodeCommand(command), tables.leasedKeys)) return null;
   return { type: "denied", reason: "permissionDenied" };
 }
 
 /** Whether the caller is a user that may write no key. */
 export function isReadOnly(users: Users, caller: UserCaller): boolean {
-  const permissions = users.rightsOf(caller);
+  const permissions = users.permissionsOf(caller);
   return typeof permissions !== "string" && !permissions.root && permissions.write.isEmpty;
 }
 
 /** Whether a user without the root role may run this command. */
-function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boolean {
+function mayRun(permissions: UserPermissions, command: Command, leased: LeasedKeys): boolean {
   switch (command.type) {
     case "put":
     case "delete":
-      return mayWrite(rights, oneKey(command.key), command.prevRevision !== null);
+      return mayWrite(permissions, oneKey(command.key), command.prevRevision !== null);
     case "transaction": {
       // Thousands of puts can name the same lease, and one check can take thousands of lookups.
       const leases = new Set<LeaseId>();
       return (
-        mayTransact(rights, command.transaction, leases) && [...leases].every((id) => mayUseLease(rights, id, leased))
+        mayTransact(permissions, command.transaction, leases) && [...leases].every((id) => mayUseLease(permissions, id, leased))
       );
     }
     case "renewLease":
     case "revokeLease":
-      return mayUseLease(rights, command.id, leased);
+      return mayUseLease(permissions, command.id, leased);
     case "grantLease":
       return true;
     case "changeUsers":
@@ -69,31 +69,31 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
  * Checks both branches at every depth, so a denial does not reveal how the compares came out. Adds the leases of the
  * puts to `leases`, which the caller must check.
  */
-function mayTransact(rights: UserRights, { compares, success, failure }: Transaction, leases: Set<LeaseId>): boolean {
-  const isAllowed = (operation: Operation): boolean => mayOperate(rights, operation, leases);
-  return compares.every((range) => rights.read.covers(range)) && success.every(isAllowed) && failure.every(isAllowed);
+function mayTransact(permissions: UserPermissions, { compares, success, failure }: Transaction, leases: Set<LeaseId>): boolean {
+  const isAllowed = (operation: Operation): boolean => mayOperate(permissions, operation, leases);
+  return compares.every((range) => permissions.read.covers(range)) && success.every(isAllowed) && failure.every(isAllowed);
 }
 
-function mayOperate(rights: UserRights, operation: Operation, leases: Set<LeaseId>): boolean {
+function mayOperate(permissions: UserPermissions, operation: Operation, leases: Set<LeaseId>): boolean {
   switch (operation.type) {
     case "range":
-      return rights.read.covers(operation);
+      return permissions.read.covers(operation);
     case "put":
       leases.add(operation.lease ?? NO_LEASE);
-      return mayWrite(rights, oneKey(operation.key), operation.returnPrevious);
+      return mayWrite(permissions, oneKey(operation.key), operation.returnPrevious);
     case "delete":
-      return mayWrite(rights, operation, operation.returnPrevious);
+      return mayWrite(permissions, operation, operation.returnPrevious);
     case "transaction":
-      return mayTransact(rights, operation, leases);
+      return mayTransact(permissions, operation, leases);
   }
 }
 
-function mayWrite({ read, write }: UserRights, range: KeyRange, alsoReads: boolean): boolean {
+function mayWrite({ read, write }: UserPermissions, range: KeyRange, alsoReads: boolean): boolean {
   return write.covers(range) && (!alsoReads || read.covers(range));
 }
 
 /** The user must be able to write every key of the lease. That takes one lookup per span, not one per key. */
-function mayUseLease({ write }: UserRights, lease: LeaseId, leased: LeasedKeys): boolean {
+function mayUseLease({ write }: UserPermissions, lease: LeaseId, leased: LeasedKeys): boolean {
   let key = lease === NO_LEASE ? null : leased.firstFrom(lease, "");
   while (key !== null) {
     const end = write.endOfSpanAt(key);

@@ -48,7 +48,7 @@ const ROUTES: readonly (readonly [route: string, allowed: readonly string[], bod
   ["GET /v1/status", KNOWN],
   ["GET /v1/usage", ["all"]],
   ["GET /v1/watches", KNOWN],
-  ["GET /v1/rights", KNOWN],
+  ["GET /v1/permissions", KNOWN],
   ["GET /v1/openapi.json", KNOWN],
   ["GET /v1/bootstrap", KNOWN],
   ["GET /v1/members", KNOWN],
@@ -90,7 +90,7 @@ async function whoPasses(statusFor: (token: string) => Promise<number>): Promise
   return EVERYBODY.filter((_name, index) => statuses[index] !== 401 && statuses[index] !== 403).toSorted();
 }
 
-describe("the table of rights", () => {
+describe("the table of permissions", () => {
   it("has every route", () => {
     const routes = [...kvRoutes(), ...jsonRoutes(new FakeService())].map(({ method, path }) => `${method} ${path}`);
     expect(ROUTES.map(([route]) => route)).toEqual(expect.arrayContaining(routes));

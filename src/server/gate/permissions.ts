@@ -7,10 +7,10 @@ import {
   keysWithPrefix,
 } from "../../store/key-range.ts";
 import type { ByteQuota } from "../../store/owners/owner.ts";
-import type { Right, RuleLimits } from "../../security/access/access-file.ts";
+import type { Permission, RuleLimits } from "../../security/access/access-file.ts";
 
 interface Grant extends RuleLimits {
-  readonly may: Right | "administer";
+  readonly may: Permission | "administer";
   readonly prefix?: string;
 }
 
@@ -47,11 +47,11 @@ function smallest(limits: readonly (number | undefined)[]): number | null {
   return given.length === 0 ? null : given.reduce((one, other) => Math.min(one, other));
 }
 
-/** A principal's rights: the union of its rules. */
-export class Rights {
-  static readonly NONE = new Rights([]);
-  static readonly ALL_KEYS = new Rights([{ may: "write" }]);
-  static readonly EVERYTHING = new Rights([{ may: "write" }, { may: "backup" }, { may: "administer" }]);
+/** A principal's permissions: the union of its rules. */
+export class Permissions {
+  static readonly NONE = new Permissions([]);
+  static readonly ALL_KEYS = new Permissions([{ may: "write" }]);
+  static readonly EVERYTHING = new Permissions([{ may: "write" }, { may: "backup" }, { may: "administer" }]);
 
   readonly read: KeySet;
   readonly write: KeySet;
@@ -81,8 +81,8 @@ export class Rights {
     return this.#grants.size === 0;
   }
 
-  /** Whether these rights still include every grant in `earlier`. */
-  keeps(earlier: Rights): boolean {
+  /** Whether these permissions still include every grant in `earlier`. */
+  keeps(earlier: Permissions): boolean {
     return this === earlier || [...earlier.#grants].every((grant) => this.#grants.has(grant));
   }
 }
