@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { type Call, type CallListener, Code } from "../../src/net/grpc/call.ts";
 import { GrpcServer } from "../../src/net/grpc/server.ts";
-import { Ledger } from "../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../src/net/memory-accounting/accounting.ts";
 
 const EMPTY = new Uint8Array();
 /** A TTL of 100 s. Without one, the client reports that its lease is gone. */
@@ -19,7 +19,7 @@ function serve(call: Call): CallListener {
 
 /** Starts a gRPC server in this process that responds at once. */
 export async function startEchoServer(): Promise<{ readonly url: string; close(): Promise<void> }> {
-  const grpc = new GrpcServer(serve, { maxMessageBytes: 2 ** 21, ledger: new Ledger(2 ** 28) });
+  const grpc = new GrpcServer(serve, { maxMessageBytes: 2 ** 21, accounting: new MemoryAccounting(2 ** 28) });
   const listener = createServer((socket) => grpc.accept(socket, { grpc: true, http: (_, other) => other.destroy() }));
   await once(listener.listen(0, "127.0.0.1"), "listening");
   return {

@@ -1,12 +1,12 @@
 import { type SynodClient, SynodError } from "synod";
 import { FLOOD, LARGE_STORE_PREFIX, type Operation, VALUE_BYTES } from "../workloads.ts";
-import type { Ledger } from "./ledger.ts";
+import type { RecordedWrites } from "./recorded-writes.ts";
 import { KeyDraw, keyName, randomText, stampedValue } from "./payload.ts";
 
 /** Makes one call, and rejects if it fails. */
 export type Caller = () => Promise<unknown>;
 
-type CreateCaller = (client: SynodClient, index: number, ledger: Ledger) => Caller | Promise<Caller>;
+type CreateCaller = (client: SynodClient, index: number, recordedWrites: RecordedWrites) => Caller | Promise<Caller>;
 
 const LEASE_MS = 100_000;
 const PAGE_KEYS = 1_000;
@@ -15,15 +15,15 @@ const keys = new KeyDraw();
 
 /** Prepares caller number `index` of a load. The preparation is not measured. */
 export const CALLERS: Readonly<Record<Operation, CreateCaller>> = {
-  put: (client, _, ledger) => () => put(client, keys.next(), ledger),
+  put: (client, _, recordedWrites) => () => put(client, keys.next(), recordedWrites),
 
   flood(client) {
     const value = randomText(FLOOD.valueBytes);
     return () => client.put(keyName(keys.next()), value);
   },
 
-  async read(client, index, ledger) {
-    if (index === 0) await put(client, 0, ledger);
+  async read(client, index, recordedWrites) {
+    if (index === 0) await put(client, 0, recordedWrites);
     const key = keyName(0);
     return async () => {
       if ((await client.get(key))?.value.length !== VALUE_BYTES) throw new Error("the key was not found");
@@ -56,13 +56,13 @@ export const CALLERS: Readonly<Record<Operation, CreateCaller>> = {
   },
 };
 
-async function put(client: SynodClient, key: number, ledger: Ledger): Promise<void> {
-  const stamp = ledger.nextStamp();
+async function put(client: SynodClient, key: number, recordedWrites: RecordedWrites): Promise<void> {
+  const stamp = recordedWrites.nextStamp();
   try {
     const { revision } = await client.put(keyName(key), stampedValue(stamp));
-    ledger.acknowledged(key, stamp, revision);
+    recordedWrites.acknowledged(key, stamp, revision);
   } catch (error) {
-    if (error instanceof SynodError && error.outcomeUnknown) ledger.unknown();
+    if (error instanceof SynodError && error.outcomeUnknown) recordedWrites.unknown();
     throw error;
   }
 }

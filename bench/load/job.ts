@@ -59,8 +59,8 @@ export interface WatchResult {
 }
 
 /** Asks for the acknowledged writes. */
-export interface LedgerJob {
-  readonly type: "ledger";
+export interface RecordedWritesJob {
+  readonly type: "recordedWrites";
 }
 
 export interface LoadResult {
@@ -77,18 +77,18 @@ export interface LoadResult {
 }
 
 /** The last acknowledged write of a key. */
-export interface LedgerEntry {
+export interface RecordedWrite {
   readonly key: string;
   readonly revision: number;
   /** The number at the beginning of the value. */
   readonly stamp: number;
 }
 
-export interface LedgerResult {
-  readonly entries: readonly LedgerEntry[];
+export interface RecordedWritesResult {
+  readonly entries: readonly RecordedWrite[];
   readonly acknowledged: number;
   /** Number of writes with an unknown outcome. */
   readonly unknown: number;
 }
 
-export type Job = LoadJob | LedgerJob | WatchJob | LockJob | FillJob;
+export type Job = LoadJob | RecordedWritesJob | WatchJob | LockJob | FillJob;

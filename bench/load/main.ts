@@ -1,8 +1,8 @@
 import { CALLERS } from "./callers.ts";
 import { inTurn, withClients } from "./clients.ts";
 import { fill } from "./fill.ts";
-import type { Job, LedgerResult, LoadJob, LoadResult, WatchResult } from "./job.ts";
-import { Ledger } from "./ledger.ts";
+import type { Job, RecordedWritesResult, LoadJob, LoadResult, WatchResult } from "./job.ts";
+import { RecordedWrites } from "./recorded-writes.ts";
 import { runLockLoad } from "./lock-load.ts";
 import { runCallers } from "./run.ts";
 import { runWatchLoad } from "./watch-load.ts";
@@ -14,7 +14,7 @@ import { runWatchLoad } from "./watch-load.ts";
 /** The connections of loads that do not say how many they want. */
 const CONNECTIONS = 10;
 
-const ledger = new Ledger();
+const recordedWrites = new RecordedWrites();
 
 process.on("message", (job: Job) => {
   void run(job).then(
@@ -23,10 +23,10 @@ process.on("message", (job: Job) => {
   );
 });
 
-async function run(job: Job): Promise<LoadResult | LedgerResult | WatchResult | number> {
+async function run(job: Job): Promise<LoadResult | RecordedWritesResult | WatchResult | number> {
   switch (job.type) {
-    case "ledger":
-      return ledger.result();
+    case "recordedWrites":
+      return recordedWrites.result();
     case "load":
       return await runLoad(job);
     case "lock":
@@ -42,7 +42,7 @@ async function run(job: Job): Promise<LoadResult | LedgerResult | WatchResult | 
 function runLoad(job: LoadJob): Promise<LoadResult> {
   return withClients(job, job.connections, async (clients) => {
     const callers = Array.from({ length: job.clients }, async (_, index) =>
-      CALLERS[job.op](inTurn(clients, index), index, ledger),
+      CALLERS[job.op](inTurn(clients, index), index, recordedWrites),
     );
     return runCallers(await Promise.all(callers), job);
   });

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import type { Job, LedgerResult, LoadJob, LoadResult, LockLoad, WatchLoad, WatchResult } from "./job.ts";
+import type { Job, RecordedWritesResult, LoadJob, LoadResult, LockLoad, WatchLoad, WatchResult } from "./job.ts";
 
 /** The load generator. It is a separate process, so that it does not share an event loop with this one. */
 export class LoadProcess {
@@ -20,8 +20,8 @@ export class LoadProcess {
     return this.#ask({ type: "load", ...job });
   }
 
-  ledger(): Promise<LedgerResult> {
-    return this.#ask({ type: "ledger" });
+  recordedWrites(): Promise<RecordedWritesResult> {
+    return this.#ask({ type: "recordedWrites" });
   }
 
   watch(urls: readonly string[], load: WatchLoad): Promise<WatchResult> {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Entry, SynodClient } from "synod";
 import { withClients } from "../load/clients.ts";
-import type { LedgerResult } from "../load/job.ts";
+import type { RecordedWritesResult } from "../load/job.ts";
 import { stampOf } from "../load/payload.ts";
 import { waitFor } from "./wait.ts";
 
@@ -13,15 +13,15 @@ interface Contents {
 }
 
 /** Checks with local reads that all members have the same data, and that no acknowledged write is lost. */
-export async function verifySynod(urls: readonly string[], ledger: LedgerResult): Promise<string> {
+export async function verifySynod(urls: readonly string[], recordedWrites: RecordedWritesResult): Promise<string> {
   const members = await waitFor("catching up of all members", CATCH_UP_MS, async () => {
     const contents = await withClients({ urls }, urls.length, (clients) => Promise.all(clients.map(contentsOf)));
     return new Set(contents.map(({ revision }) => revision)).size === 1 ? contents : null;
   });
   const [first, ...others] = members as [Contents, ...Contents[]];
   for (const other of others) requireSame(first, other);
-  checkLedger(first, ledger);
-  return `all ${urls.length} members have the same ${first.items.length} keys at revision ${first.revision}, after ${ledger.acknowledged} acknowledged writes`;
+  checkRecordedWrites(first, recordedWrites);
+  return `all ${urls.length} members have the same ${first.items.length} keys at revision ${first.revision}, after ${recordedWrites.acknowledged} acknowledged writes`;
 }
 
 async function contentsOf(client: SynodClient): Promise<Contents> {
@@ -42,7 +42,7 @@ function requireSame(one: Contents, other: Contents): void {
  * Checks that each key has its last acknowledged write or a later one. A later one must be a write with an unknown
  * outcome.
  */
-function checkLedger({ items }: Contents, { entries, unknown }: LedgerResult): void {
+function checkRecordedWrites({ items }: Contents, { entries, unknown }: RecordedWritesResult): void {
   const held = new Map(items.map((item) => [item.key, item]));
   let later = 0;
   for (const { key, revision, stamp } of entries) {

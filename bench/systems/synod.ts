@@ -219,6 +219,6 @@ export class SynodSystem implements System {
   }
 
   async verify(): Promise<string> {
-    return verifySynod(this.urls(), await this.#load.ledger());
+    return verifySynod(this.urls(), await this.#load.recordedWrites());
   }
 }

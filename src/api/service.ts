@@ -91,8 +91,8 @@ export interface Service {
    * Takes a backup that includes every write acknowledged before this call. Rejects with the same errors as a read. The
    * member keeps this state in memory until `release` is called, even if not all of it was read.
    *
-   * A caller that asks only for the `keyspace` may get no `bytes`. The permission to read all keys is enough for that. A
-   * `local` backup needs no quorum, and has only the writes that this member has applied.
+   * A caller that asks only for the `keyspace` may get no `bytes`. The permission to read all keys is enough for that.
+   * A `local` backup needs no quorum, and has only the writes that this member has applied.
    */
   backup(only?: "keyspace", consistency?: Consistency): Promise<Backup>;
 

@@ -110,8 +110,8 @@ export class CallContext {
   }
 
   /**
-   * Checks the permissions after the read, which may have waited for entries that revoke them. `convert` runs in the read's
-   * turn, so its time counts, and no answer waits for it. It must not throw.
+   * Checks the permissions after the read, which may have waited for entries that revoke them. `convert` runs in the
+   * read's turn, so its time counts, and no answer waits for it. It must not throw.
    */
   readAndConvert<Q extends Query, T>(
     query: Q,

@@ -4,7 +4,7 @@ import { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../harness/kubernetes/release.ts";
 import { synod } from "../harness/process/separate-members.ts";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/files/s3-server.ts";
-import { type Acknowledged, Ledger } from "./support/ledger.ts";
+import { type Acknowledged, CheckedWriter } from "./support/checked-writer.ts";
 import { needs, scene } from "./support/scene.ts";
 
 const MAX_LOSS_MS = 5_000;
@@ -14,7 +14,7 @@ describe("a cluster whose namespace is deleted", () => {
   const [here, outside] = [scene("lost"), scene("clients")];
   let server: S3Server;
   let cluster: PaxosUnderTest;
-  let ledger: Ledger;
+  let writer: CheckedWriter;
 
   beforeEach(({ skip }) => {
     needs("pod addresses", skip);
@@ -45,31 +45,34 @@ describe("a cluster whose namespace is deleted", () => {
   const untilDegraded = (text: string) =>
     expect.poll(() => cluster.condition("Degraded")?.message, POLL).toContain(text);
 
-  /** Deletes the namespace under load, calls `reinstall` in a new one, and checks the state against the ledger. */
+  /**
+   * Deletes the namespace under load, calls `reinstall` in a new one, and checks the state against the acknowledged
+   * writes.
+   */
   async function survive(reinstall: () => Promise<unknown>): Promise<void> {
     await expect.poll(() => cluster.condition("BackedUp")?.status, POLL).toBe("True");
     // These take longer than the loss that is allowed.
-    await ledger.untilMore(120);
+    await writer.untilMore(120);
     const oldId = cluster.resource.status?.clusterId;
     await kubectl(["delete", "namespace", cluster.namespace], { timeoutMs: 180_000 });
-    const before = await ledger.acknowledged();
+    const before = await writer.acknowledged();
     await here().place.create();
     const startMs = Date.now();
     const elapsed = (): number => Date.now() - startMs;
     const probe = () => cluster.ask("synod-0", "/v1/kv/probe", { method: "PUT", body: Buffer.from("x") });
     const [installMs, writeMs] = await Promise.all([reinstall().then(elapsed), vi.waitFor(probe, POLL).then(elapsed)]);
-    await ledger.untilMore(1);
+    await writer.untilMore(1);
 
     const { origin } = cluster.resource.status ?? {};
     expect(origin).toMatchObject({ how: "restored", cluster: oldId });
     expect(cluster.condition("Restored")?.message).toContain(`revision ${origin?.revision} `);
     const missed = before.filter(({ revision }) => revision > (origin?.revision ?? 0));
-    for (const { key } of missed) ledger.lost.add(key);
-    const all = await ledger.acknowledged();
-    await ledger.check(all);
+    for (const { key } of missed) writer.lost.add(key);
+    const all = await writer.acknowledged();
+    await writer.check(all);
     const [last, first] = all.slice(before.length - 1) as [Acknowledged, Acknowledged];
     expect(first.token).toBeGreaterThan(Math.max(...before.map(({ token }) => token)));
-    const ageMs = last.atMs - (before.findLast(({ key }) => !ledger.lost.has(key))?.atMs ?? 0);
+    const ageMs = last.atMs - (before.findLast(({ key }) => !writer.lost.has(key))?.atMs ?? 0);
     process.stdout.write(
       `The state was ${ageMs} ms old, and lacked ${missed.length} of ${before.length} writes. Helm took ` +
         `${installMs} ms. From its start, the first write took ${writeMs} ms, and the running client's ${first.atMs - startMs} ms.\n`,
@@ -82,11 +85,11 @@ describe("a cluster whose namespace is deleted", () => {
     cluster = new PaxosUnderTest(api, view, namespace, "synod");
     const address = 'jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}';
     server = await S3Server.start(await kubectl(["get", "nodes", "-o", address]));
-    ledger = await Ledger.prepare(outside().place, namespace);
+    writer = await CheckedWriter.prepare(outside().place, namespace);
     await createSecret();
     await install();
     expect(cluster.condition("Restored")?.message).toContain("The archive was empty");
-    await ledger.start(cluster, 50);
+    await writer.start(cluster, 50);
   });
 
   test("comes back with the same values", () => survive(() => createSecret().then(() => install())));
@@ -127,14 +130,14 @@ describe("a cluster whose namespace is deleted", () => {
   test("restores from the bucket with the command that the condition names", async () => {
     const { revision = 0 } = cluster.resource.spec.restoreFrom ?? {};
     const [command = ""] = /backup restore .* restoreFrom/.exec(cluster.condition("Degraded")?.message ?? "") ?? [];
-    const before = await ledger.acknowledged();
+    const before = await writer.acknowledged();
     expect(await synod([...command.split(" "), "--yes"])).toEqual({
       code: 0,
       output: expect.stringContaining("All members are ready"),
     });
     await expect.poll(() => cluster.condition("Restored")?.message, POLL).toContain(`revision ${revision} `);
-    await ledger.untilMore(1);
-    for (const write of before) if (write.revision > revision) ledger.lost.add(write.key);
-    await ledger.check(before);
+    await writer.untilMore(1);
+    for (const write of before) if (write.revision > revision) writer.lost.add(write.key);
+    await writer.check(before);
   });
 });

@@ -122,7 +122,7 @@ describe("a range that is larger than the memory for clients", () => {
     expect([chunks.at(-1).header.revision, chunks.at(-1).count]).toEqual([revision - 1, KEYS.length]);
   });
 
-  test("keeps its request in the ledger for as long as it is streamed", async () => {
+  test("keeps its request in the memory accounting for as long as it is streamed", async () => {
     const stalled = new GrpcClient(url, { settings: { initialWindowSize: 0 } });
     onTestFinished(() => stalled.close());
     const call = open({ ...LARGE, range_end: bytes("large0".padEnd(1_500_000)) }, stalled);

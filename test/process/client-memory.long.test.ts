@@ -102,7 +102,7 @@ describe.each(Object.entries(WATCHERS))("watches over %s", (_door, watchUntilRef
   it.each([
     [16, 10_000],
     [1_000, 4_000],
-  ])("with keys of %i bytes fill only their share of the ledger", async (keyBytes, atLeast) => {
+  ])("with keys of %i bytes fill only their share of the memory for clients", async (keyBytes, atLeast) => {
     await expect.poll(() => metric(url, "synod_watches")).toBe(0);
     expect(await watchUntilRefused(keyBytes)).toBeGreaterThan(atLeast);
     expect(await metric(url, "synod_client_kept_bytes")).toBeLessThanOrEqual(48 * MIB);
@@ -112,7 +112,7 @@ describe.each(Object.entries(WATCHERS))("watches over %s", (_door, watchUntilRef
   });
 });
 
-it("a watch gets a revision that is larger than the ledger, and then all memory is released", async () => {
+it("a watch gets a revision that is larger than the memory for clients, and then all memory is released", async () => {
   const values = 66;
   for (let number = 0; number < values; number++) await put(url, `huge/${number}`, "x".repeat(MIB));
   const range = { key: Buffer.from("huge/"), range_end: Buffer.from("huge0") };

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
 import { limitError } from "../../src/base/limit-errors.ts";
 import { type ClientOptions, SynodClient } from "../../src/index.ts";
-import { Ledger } from "../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../src/net/memory-accounting/accounting.ts";
 import type { ApiOptions } from "../../src/server/http/server.ts";
 import { synod } from "../harness/process/separate-members.ts";
 import { ROOT } from "../../tools/programs.ts";
@@ -70,7 +70,10 @@ async function refusingRequests(): Promise<string> {
 it("the limit and the advice reach the user on every path", async () => {
   const members = [
     [await fullOfClients({ maxConnections: 60 }), /"Connections to one member".*Reuse one client/],
-    [await fullOfClients({ ledger: new Ledger(2 * 1024 * 1024) }), /"Memory for clients".*Reuse one client/],
+    [
+      await fullOfClients({ accounting: new MemoryAccounting(2 * 1024 * 1024) }),
+      /"Memory for clients".*Reuse one client/,
+    ],
     [await refusingRequests(), /"Unanswered writes".*Send fewer/],
   ] as const;
   const checks = members.flatMap(([url, expected]) =>

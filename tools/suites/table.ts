@@ -86,7 +86,7 @@ const ON_REAL_PROCESSES = files(
   "test/{process,replica,examples}/*.test.ts",
   "test/security/certificates/tls-settings.test.ts",
   "test/package/{replica,installed}.long.test.ts",
-  "test/{net/{grpc/*,ledger/http-server,listener/*},engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
+  "test/{net/{grpc/*,accounting/http-server,listener/*},engine/storage/any-bytes,docs/snippets/snippets.long}.test.ts",
 );
 
 /** Tests start the bundle with the Node.js that runs them. */

@@ -8,8 +8,8 @@ import { rangeOf } from "../../api/bytes.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { packMessage, unpackMessage } from "../../base/system/termination-message.ts";
 import type { Narrator } from "../../base/text/progress.ts";
-import { createCountedServer } from "../../net/ledger/http-server.ts";
-import { Ledger, SMALL_SERVER_BYTES } from "../../net/ledger/ledger.ts";
+import { createCountedServer } from "../../net/memory-accounting/http-server.ts";
+import { MemoryAccounting, SMALL_SERVER_BYTES } from "../../net/memory-accounting/accounting.ts";
 import { type PointFlags, pointOf } from "../../backup/restore/point-flags.ts";
 import { encodeKeys } from "../../backup/revert/key-file.ts";
 import { keysInState } from "../../backup/revert/sources.ts";
@@ -37,12 +37,16 @@ export async function serveKeys({ location, point, port, secretHash }: KeysTask,
   const { state } = await readBackup(location, pointOf(point), { ...narrator, say, warn });
   const headers = { notes: packMessage(notes.slice(0, MAX_NOTES)) };
   // When a pod closes a connection, Kubernetes can drop the bytes that are still on their way.
-  const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: 0 }, (call, answer) => {
-    if (hash("sha256", call.headers.authorization ?? "") !== secretHash) return void answer.destroy();
-    text(call)
-      .then((prefix) => pipeline(encodeKeys(keysInState(state, rangeOf(prefix))), answer.writeHead(200, headers)))
-      .catch(() => answer.destroy());
-  });
+  const server = createCountedServer(
+    new MemoryAccounting(SMALL_SERVER_BYTES),
+    { keepAliveTimeout: 0 },
+    (call, answer) => {
+      if (hash("sha256", call.headers.authorization ?? "") !== secretHash) return void answer.destroy();
+      text(call)
+        .then((prefix) => pipeline(encodeKeys(keysInState(state, rangeOf(prefix))), answer.writeHead(200, headers)))
+        .catch(() => answer.destroy());
+    },
+  );
   await once(server.listen(port, "127.0.0.1"), "close");
 }
 

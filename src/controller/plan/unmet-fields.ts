@@ -40,7 +40,9 @@ export function remarksOn(observed: Observed): readonly string[] {
       .map(({ name, size }) => `The volume of ${name} has not grown to ${size} yet.`),
     ...(etcd?.clients ?? [])
       .filter((name) => !named.includes(name))
-      .map((name) => `No access rule has the commonName ${name} of spec.etcd.clients, so that client has no permissions.`),
+      .map(
+        (name) => `No access rule has the commonName ${name} of spec.etcd.clients, so that client has no permissions.`,
+      ),
     ...missing.filter(isMinor).map(({ message }) => message),
   ]);
 }

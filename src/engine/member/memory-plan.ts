@@ -47,7 +47,7 @@ export interface MemoryPlan {
   readonly aheadBytes: number;
   /** The budget for client writes that are waiting for a response. */
   readonly writesBytes: number;
-  /** The limit of the ledger, which counts connections, requests, watches and responses on all ports. */
+  /** The memory for clients, which covers connections, requests, watches and responses on all ports. */
   readonly clientsBytes: number;
 }
 

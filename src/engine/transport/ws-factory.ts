@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocket, WebSocketServer } from "ws";
 import { connect, type Route } from "../../net/dialer.ts";
-import { answerPings, BOUNDED_WEBSOCKET } from "../../net/ledger/websocket.ts";
+import { answerPings, BOUNDED_WEBSOCKET } from "../../net/memory-accounting/websocket.ts";
 import type { TransportLimits } from "./limits.ts";
 
 /** Creates every WebSocket of a transport, with the same options, and tracks which are still open. */

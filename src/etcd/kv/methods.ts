@@ -19,7 +19,7 @@ import { execute, failAfter, only } from "./transact.ts";
 
 /** A decoded step or compare takes this much memory while its call waits, although it may arrive as a few bytes. */
 const PART_BYTES = 1024;
-/** The ledger's charge for each call covers this many of them. */
+/** The memory charged for each call covers this many of them. */
 const FREE_PARTS = 3;
 
 export const KV_METHODS: readonly Method[] = [

@@ -24,7 +24,7 @@ export interface Cursor {
 export type Convert<T> = (items: readonly RangeItem[]) => T;
 
 export interface Chunk<T = Uint8Array> {
-  /** The converted records. Empty this list before you wait, because no ledger counts it. */
+  /** The converted records. Empty this list before you wait, because no account counts it. */
   readonly parts: T[];
   /** The number of records. */
   readonly count: number;
@@ -43,7 +43,7 @@ export function readChunk<T extends { readonly length: number }>(
 ): Promise<Chunk<T>> {
   const limit = Math.min(chunkItems, query.limit || Infinity);
   return context.readAndConvert({ ...query, limit, skipsCount: true }, "local", (page) => {
-    const items = context.call.account.ledger.tight ? cut(page.items, limit, TIGHT_CHUNK_BYTES) : page.items;
+    const items = context.call.account.accounting.tight ? cut(page.items, limit, TIGHT_CHUNK_BYTES) : page.items;
     const more = page.more || items.length < page.items.length;
     if (more) scheduler.markAsHeavy(context.job.lane);
     const next = more && items.length !== query.limit ? cursorAfter(query, items) : null;

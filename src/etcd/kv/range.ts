@@ -106,7 +106,7 @@ async function longResponse(
     length += chunk.length;
     if (length > MAX_RESPONSE_BYTES)
       throw new EtcdError(Code.resourceExhausted, "The response exceeds 2 GiB. Use RangeStream, or a limit.");
-    if (length > KEPT_BYTES || chunk.length > context.call.account.ledger.slack / 2) rest ??= cursor;
+    if (length > KEPT_BYTES || chunk.length > context.call.account.accounting.slack / 2) rest ??= cursor;
     if (rest === null) {
       context.reserve(chunk.length);
       kept.push(...chunk.parts);

@@ -4,7 +4,7 @@ import { atLimit } from "../../base/limit-reached.ts";
 import { parseInTurns } from "../../server/http/parse-in-turns.ts";
 import type { HttpRequest, HttpResponse } from "../../net/grpc/http-messages.ts";
 import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "../../net/grpc/call.ts";
-import type { Account } from "../../net/ledger/ledger.ts";
+import type { Account } from "../../net/memory-accounting/accounting.ts";
 import { laneOf, SMALL_REQUEST_BYTES } from "../../net/scheduler/lane.ts";
 import { scheduler } from "../../net/scheduler/scheduler.ts";
 import { finish } from "../../store/steps.ts";
@@ -33,7 +33,10 @@ export class GatewayCall implements Call {
   readonly #output: JsonOutput;
   #listener: CallListener | undefined;
   #body: "open" | "ended" | "delivered" = "open";
-  /** A large request that waits for its turn. A cancelled call drops it, because the ledger no longer counts it. */
+  /**
+   * A large request that waits for its turn. A cancelled call drops it, because the memory accounting no longer counts
+   * it.
+   */
   #unparsed = "";
   #hasRequest = false;
   #paused = false;

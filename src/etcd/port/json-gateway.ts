@@ -1,6 +1,6 @@
 import { type CallHandler, Code } from "../../net/grpc/call.ts";
 import type { HttpRequest, HttpResponse } from "../../net/grpc/http-messages.ts";
-import type { Account } from "../../net/ledger/ledger.ts";
+import type { Account } from "../../net/memory-accounting/accounting.ts";
 import { laneOf } from "../../net/scheduler/lane.ts";
 import { etcdError } from "../errors.ts";
 import type { EtcdMember } from "../etcd-member.ts";

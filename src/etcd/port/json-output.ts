@@ -1,4 +1,4 @@
-import type { Account } from "../../net/ledger/ledger.ts";
+import type { Account } from "../../net/memory-accounting/accounting.ts";
 import { laneOf } from "../../net/scheduler/lane.ts";
 import type { HttpResponse } from "../../net/grpc/http-messages.ts";
 import type { Method } from "../method.ts";
@@ -6,7 +6,10 @@ import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
 
 /** As with gRPC, a response of this size is never refused. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
-/** A response that exceeds the ledger must advance this far in this time, because others wait to do the same. */
+/**
+ * A response that exceeds the memory for clients must advance this far in this time, because others wait to do the
+ * same.
+ */
 const OVERDRAFT_MS = 10_000;
 const OVERDRAFT_BYTES = 1024 * 1024;
 
@@ -86,15 +89,15 @@ export class JsonOutput {
     return () => this.#account.charge(-bytes);
   }
 
-  /** One huge message at a time may exceed the ledger, because a watch could never get past it otherwise. */
+  /** One huge message at a time may exceed the memory for clients, because a watch could never get past it otherwise. */
   #overdraw(bytes: number): (() => void) | null {
-    const { ledger, isClosed } = this.#account;
-    if (isClosed || ledger.overdrawnBy !== undefined || bytes < ledger.limit / 4) return null;
-    ledger.overdrawnBy = this.#account;
+    const { accounting, isClosed } = this.#account;
+    if (isClosed || accounting.overdrawnBy !== undefined || bytes < accounting.limit / 4) return null;
+    accounting.overdrawnBy = this.#account;
     const release = (): void => {
       clearTimeout(timeout);
       this.#overdraft = null;
-      ledger.overdrawnBy = undefined;
+      accounting.overdrawnBy = undefined;
     };
     const timeout = setTimeout(() => this.#cutOff(), OVERDRAFT_MS).unref();
     this.#overdraft = { timeout, written: 0 };

@@ -47,7 +47,7 @@ export class EtcdEndpoint {
     this.#tls = new EtcdTls(parts.gate.files);
     this.#member = new EtcdMember(this.#host());
     this.#port = new EtcdPort(this.#member, {
-      ledger: parts.ledger,
+      accounting: parts.accounting,
       maxConnections: parts.maxConnections,
       onLimit: () => parts.limits.report("connections"),
       tls: (listener) => this.#tls.of(listener),

@@ -40,7 +40,7 @@ export class EtcdWatch implements WatchReader {
   /** Encoded events buffered until `#heldRevision` is complete. etcd never splits a revision. */
   #held: Uint8Array[] = [];
   #heldRevision = 0;
-  /** The part of `#held` that the ledger had room for. The rest uses its overdraft. */
+  /** The part of `#held` that the memory accounting had room for. The rest uses its overdraft. */
   #charged: Uint8Array[] | null = null;
   #overdraws = false;
   #idle = true;
@@ -106,15 +106,15 @@ export class EtcdWatch implements WatchReader {
     this.#idle = true;
   }
 
-  /** One watch at a time may exceed the ledger, because it could never get past a huge revision otherwise. */
+  /** One watch at a time may exceed the memory for clients, because it could never get past a huge revision otherwise. */
   #charge(events: Uint8Array): void {
     const { account } = this.#context.call;
     if (this.#overdraws) return;
     if (account.hasRoom(events.length)) {
       (this.#charged ??= []).push(events);
       account.hold(events);
-    } else if (account.ledger.overdrawnBy === undefined) {
-      account.ledger.overdrawnBy = account;
+    } else if (account.accounting.overdrawnBy === undefined) {
+      account.accounting.overdrawnBy = account;
       this.#overdraws = true;
     } else {
       account.refuse();
@@ -125,7 +125,7 @@ export class EtcdWatch implements WatchReader {
   #release(): void {
     const { account } = this.#context.call;
     for (const events of this.#charged ?? []) account.release(events);
-    if (this.#overdraws) account.ledger.overdrawnBy = undefined;
+    if (this.#overdraws) account.accounting.overdrawnBy = undefined;
     this.#charged = null;
     this.#overdraws = false;
   }

@@ -5,8 +5,8 @@ import { refuseUnrouted, sendError, toSynodError } from "../../server/http/http-
 import { isCrossOrigin } from "../../server/http/request-fields.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { LIMITS } from "../../base/limits.ts";
-import { createCountedServer } from "../../net/ledger/http-server.ts";
-import { Ledger, SMALL_SERVER_BYTES } from "../../net/ledger/ledger.ts";
+import { createCountedServer } from "../../net/memory-accounting/http-server.ts";
+import { MemoryAccounting, SMALL_SERVER_BYTES } from "../../net/memory-accounting/accounting.ts";
 import { addConsoleRoutes, type ConsoleOptions } from "../../console/server/routes.ts";
 import { LinkToken } from "../../console/server/link-token.ts";
 import { LivePage, type LivePageOptions } from "./live-page.ts";
@@ -38,7 +38,7 @@ export async function serveLive(nodes: LiveNodes, options: LiveServerOptions): P
     forceCloseConnections: true,
     serverFactory: (handler) =>
       createCountedServer(
-        new Ledger(SMALL_SERVER_BYTES),
+        new MemoryAccounting(SMALL_SERVER_BYTES),
         { keepAliveTimeout: KEEP_ALIVE_MS, maxHeaderSize: LIMITS.headBytes.value },
         handler,
       ),

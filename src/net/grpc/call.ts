@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Account } from "../ledger/ledger.ts";
+import type { Account } from "../memory-accounting/accounting.ts";
 
 /** The status codes of gRPC. */
 export const Code = {

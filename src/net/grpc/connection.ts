@@ -1,7 +1,7 @@
 import { constants, performServerHandshake, type ServerHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
 import { LIMITS } from "../../base/limits.ts";
-import type { Account } from "../ledger/ledger.ts";
+import type { Account } from "../memory-accounting/accounting.ts";
 import { pacedSocketOf } from "../listener/paced-socket.ts";
 import { Stream, type StreamHost } from "./stream.ts";
 

@@ -14,11 +14,11 @@ export interface HttpRequest {
   /** Asks the client for no more data. Data within its window can still arrive. */
   pause(): unknown;
   resume(): unknown;
-  /** The body counts in the ledger until the response closes. Its reader has dropped all but this many bytes. */
+  /** The body counts in the memory accounting until the response closes. Its reader has dropped all but this many bytes. */
   countOnly(bytes: number): void;
 }
 
-/** The response to such a request. Its text counts in the ledger until it is sent. */
+/** The response to such a request. Its text counts in the memory accounting until it is sent. */
 export interface HttpResponse {
   readonly req: HttpRequest;
   statusCode: number;

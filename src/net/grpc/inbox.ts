@@ -1,4 +1,4 @@
-import type { Account } from "../ledger/ledger.ts";
+import type { Account } from "../memory-accounting/accounting.ts";
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
 

@@ -1,7 +1,7 @@
 import { gunzip } from "node:zlib";
 import { limitReached } from "../../base/limit-reached.ts";
 import { Code } from "./call.ts";
-import type { Account } from "../ledger/ledger.ts";
+import type { Account } from "../memory-accounting/accounting.ts";
 
 export interface Refusal {
   readonly code: Code;

@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import type { IncomingHttpHeaders } from "node:http";
 import { constants } from "node:http2";
 import type { Socket } from "node:net";
-import { CHUNK_BYTES } from "../ledger/ledger.ts";
+import { CHUNK_BYTES } from "../memory-accounting/accounting.ts";
 import type { HttpRequest, HttpResponse } from "./http-messages.ts";
 import { PAUSED_BYTES, type Stream, type StreamListener } from "./stream.ts";
 import type { Upload, Uploads } from "./uploads.ts";

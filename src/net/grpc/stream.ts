@@ -1,6 +1,6 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
-import { type Account, CHUNK_BYTES } from "../ledger/ledger.ts";
+import { type Account, CHUNK_BYTES } from "../memory-accounting/accounting.ts";
 
 /** The memory of an open stream and its handler, and that of each header beyond its text. */
 const STREAM_BYTES = 6 * 1024;
@@ -137,7 +137,7 @@ export class Stream {
     };
     if (unsent.bytes === 0) unsent.sinceAge = this.host.age;
     unsent.bytes += bytes;
-    this.#isCongested ||= unsent.bytes >= CONGESTED_BYTES || this.host.account.ledger.tight;
+    this.#isCongested ||= unsent.bytes >= CONGESTED_BYTES || this.host.account.accounting.tight;
     source.cork();
     parts.forEach((part, index) => source.write(part, index === parts.length - 1 ? written : undefined));
     source.uncork();

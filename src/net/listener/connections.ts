@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { Shares } from "../../base/shares.ts";
-import type { Ledger } from "../ledger/ledger.ts";
+import type { MemoryAccounting } from "../memory-accounting/accounting.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
 
 /**
@@ -42,7 +42,7 @@ export interface ConnectionTimeouts {
  * request or a WebSocket share all slots except a reserve. So idle or hostile clients cannot lock out probes or peers.
  */
 export class Connections {
-  readonly #ledger: Ledger;
+  readonly #accounting: MemoryAccounting;
   readonly #limit: number;
   readonly #onLimit: () => void;
   readonly #entries = new Map<Socket, Entry>();
@@ -54,8 +54,8 @@ export class Connections {
    * `onLimit` is called for each connection that is closed or refused because of the limit. Idle ones do not count,
    * because an HTTP client just opens another for its next request.
    */
-  constructor(ledger: Ledger, limit: number, onLimit: () => void) {
-    this.#ledger = ledger;
+  constructor(accounting: MemoryAccounting, limit: number, onLimit: () => void) {
+    this.#accounting = accounting;
     this.#limit = limit;
     this.#onLimit = onLimit;
   }
@@ -65,8 +65,8 @@ export class Connections {
     this.#entries.set(socket, { phase: "silent", requests: 0, client: null, newest: null, sinceMs: performance.now() });
     this.#waiting.silent.add(socket);
     socket.once("close", () => this.#forget(socket));
-    this.#ledger.of(socket);
-    this.#makeRoomInLedger();
+    this.#accounting.of(socket);
+    this.#freeMemory();
     if (this.#entries.size <= this.#limit) return;
     const [longest = socket] = this.#waiting.silent.size > 1 ? this.#waiting.silent : this.#waiting.idle;
     if (!this.#waiting.idle.has(longest)) this.#onLimit();
@@ -76,7 +76,7 @@ export class Connections {
 
   /** Called when a connection starts TLS. */
   beginsTls(socket: Socket): void {
-    this.#ledger.of(socket).keep(TLS_BYTES + HANDSHAKE_BYTES);
+    this.#accounting.of(socket).keep(TLS_BYTES + HANDSHAKE_BYTES);
   }
 
   /** Counts the connection as idle while it serves a public request, so that it does not use up a client slot. */
@@ -88,8 +88,8 @@ export class Connections {
 
   /** Called when a connection has finished its TLS handshake. */
   secured(socket: Socket): void {
-    this.#ledger.of(socket).keep(-HANDSHAKE_BYTES);
-    this.#makeRoomInLedger();
+    this.#accounting.of(socket).keep(-HANDSHAKE_BYTES);
+    this.#freeMemory();
   }
 
   /** Node's HTTP server enforces such timeouts only if it listens itself. */
@@ -144,7 +144,7 @@ export class Connections {
     }
     entry.client = client;
     this.#shares.add(client, 1);
-    this.#makeRoomInLedger();
+    this.#freeMemory();
     return true;
   }
 
@@ -153,13 +153,13 @@ export class Connections {
   }
 
   /**
-   * Closes idle connections until the ledger can admit one more. It runs before each step that can admit a connection,
-   * because in a crowd, others take the room between the accept, the handshake and the first request.
+   * Closes idle connections until the memory accounting can admit one more. It runs before each step that can admit a
+   * connection, because in a crowd, others take the room between the accept, the handshake and the first request.
    */
-  #makeRoomInLedger(): void {
+  #freeMemory(): void {
     for (const socket of this.#waiting.idle) {
-      if (!this.#ledger.crowded) return;
-      const account = this.#ledger.of(socket);
+      if (!this.#accounting.crowded) return;
+      const account = this.#accounting.of(socket);
       if (account.isUnauthenticated) continue;
       this.#forget(socket);
       account.evict();

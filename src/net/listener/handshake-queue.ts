@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { strangerAt } from "../../base/shares.ts";
-import { CHUNK_BYTES, type Ledger } from "../ledger/ledger.ts";
+import { CHUNK_BYTES, type MemoryAccounting } from "../memory-accounting/accounting.ts";
 
 /** Callers that do not wait may fill this share of the memory for unauthenticated ones. The queue needs the rest. */
 const RUNNING_SHARE = 1 / 2;
@@ -22,13 +22,13 @@ interface AddressQueue {
  * Begins TLS handshakes a few at a time. Addresses take turns.
  *
  * The queue lets a crowd in only as fast as its clients authenticate. A connection needs a sixth of the memory before
- * its handshake, so the ledger need not close any. If nobody makes room, the wait ends, and the ledger closes the
- * oldest unauthenticated connections as usual. So stalled handshakes cannot keep clients out.
+ * its handshake, so the memory accounting need not close any. If nobody makes room, the wait ends, and the memory
+ * accounting closes the oldest unauthenticated connections as usual. So stalled handshakes cannot keep clients out.
  */
 export class HandshakeQueue {
   /** When a caller last had to wait for others. */
   blockedAtMs = -Infinity;
-  readonly #ledger: Ledger;
+  readonly #accounting: MemoryAccounting;
   readonly #maxWaitMs: number;
   /** By address, longest wait first. */
   readonly #waiting = new Map<string, AddressQueue>();
@@ -37,8 +37,8 @@ export class HandshakeQueue {
   #isScheduled = false;
 
   /** An address that has waited for `maxWaitMs` may begin one handshake, even if there is no room. */
-  constructor(ledger: Ledger, maxWaitMs: number) {
-    this.#ledger = ledger;
+  constructor(accounting: MemoryAccounting, maxWaitMs: number) {
+    this.#accounting = accounting;
     this.#maxWaitMs = maxWaitMs;
   }
 
@@ -65,9 +65,9 @@ export class HandshakeQueue {
     this.#isScheduled = true;
   }
 
-  /** A paused socket would go on reading, and no ledger would count that. Returns a function that undoes the reads. */
+  /** A paused socket would go on reading, and no account would count that. Returns a function that undoes the reads. */
   #readAhead(socket: Socket): () => void {
-    const account = this.#ledger.of(socket);
+    const account = this.#accounting.of(socket);
     const ownBytes = account.used;
     const chunks: Buffer[] = [];
     let readBytes = 0;
@@ -106,7 +106,7 @@ export class HandshakeQueue {
   }
 
   #mustWait(): boolean {
-    const { unauthenticated, unauthenticatedLimit } = this.#ledger;
+    const { unauthenticated, unauthenticatedLimit } = this.#accounting;
     const hasRoom = unauthenticated.used - this.#waitingBytes < unauthenticatedLimit * RUNNING_SHARE;
     this.#failedChecks = hasRoom ? 0 : this.#failedChecks + 1;
     return !hasRoom && this.#failedChecks <= MAX_FAILED_CHECKS;

@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import type { Account } from "../ledger/ledger.ts";
+import type { Account } from "../memory-accounting/accounting.ts";
 import { type Lane, laneOf } from "../scheduler/lane.ts";
 import { setTcpSocket, tcpSocketOf } from "../tcp-socket.ts";
 

@@ -1,7 +1,7 @@
 import type { RequestListener } from "node:http";
 import type { HostPort } from "../host-port.ts";
-import { createCountedServer } from "../ledger/http-server.ts";
-import { Ledger, SMALL_SERVER_BYTES } from "../ledger/ledger.ts";
+import { createCountedServer } from "../memory-accounting/http-server.ts";
+import { MemoryAccounting, SMALL_SERVER_BYTES } from "../memory-accounting/accounting.ts";
 import { nameOf } from "../listen.ts";
 import { Listener } from "./listener.ts";
 
@@ -20,9 +20,9 @@ export interface ProbeServer {
  * `SYNOD_ERR_BAD_REQUEST` if it cannot listen on `address`.
  */
 export async function serveProbes(address: HostPort, serve: RequestListener): Promise<ProbeServer> {
-  const ledger = new Ledger(SMALL_SERVER_BYTES);
-  const listener = new Listener({ ledger, maxConnections: MAX_CONNECTIONS, onLimit() {}, ...TIMEOUTS });
-  const plain = listener.serveHttp(createCountedServer(ledger, {}, serve));
+  const accounting = new MemoryAccounting(SMALL_SERVER_BYTES);
+  const listener = new Listener({ accounting, maxConnections: MAX_CONNECTIONS, onLimit() {}, ...TIMEOUTS });
+  const plain = listener.serveHttp(createCountedServer(accounting, {}, serve));
   const bound = await listener.listen(address, () => ({ plain }));
   return {
     url: `http://${nameOf(bound)}`,

@@ -36,7 +36,7 @@ export class Seats {
 
   /**
    * Calls `seated` once the lane has a seat, possibly at once. Returns null, and never calls it, if too many requests
-   * wait. Withdraw the request when its client has gone, because the ledger no longer counts what it holds.
+   * wait. Withdraw the request when its client has gone, because the memory accounting no longer counts what it holds.
    */
   request(lane: Lane, seated: Seated): Withdraw | null {
     // Strangers wait by their address, so that the logins of one do not hold up all others.

@@ -6,9 +6,9 @@ import type { Service } from "../../api/service.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
 
 /**
- * The access that a route requires. `client`: any permission, because the caller's service checks the keys. `backup`: the
- * backup permission. `archiver`: the same, for a route that is called every second. `clusterKey`: the route changes members
- * or leadership.
+ * The access that a route requires. `client`: any permission, because the caller's service checks the keys. `backup`:
+ * the backup permission. `archiver`: the same, for a route that is called every second. `clusterKey`: the route changes
+ * members or leadership.
  */
 export type Need = "client" | "backup" | "archiver" | "clusterKey";
 

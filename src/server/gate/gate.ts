@@ -31,8 +31,8 @@ const ANONYMOUS: Principal = { kind: "anonymous" };
 const MAX_SHARED = 4096;
 
 /**
- * The single entry point to a member. It identifies the caller and returns a `Service` with that caller's permissions. It
- * refuses with `SYNOD_ERR_TLS_REQUIRED`, `SYNOD_ERR_UNAUTHENTICATED` or `SYNOD_ERR_FORBIDDEN`.
+ * The single entry point to a member. It identifies the caller and returns a `Service` with that caller's permissions.
+ * It refuses with `SYNOD_ERR_TLS_REQUIRED`, `SYNOD_ERR_UNAUTHENTICATED` or `SYNOD_ERR_FORBIDDEN`.
  */
 export class Gate implements AccessControl {
   readonly files: SecurityFiles;

@@ -25,7 +25,9 @@ export class Policy {
   /** The principal may have been authenticated under an earlier policy. */
   permissionsOf(principal: Principal): Permissions {
     if (principal.kind === "clusterKey")
-      return this.#keys?.fingerprints.includes(principal.fingerprint) === true ? Permissions.EVERYTHING : Permissions.NONE;
+      return this.#keys?.fingerprints.includes(principal.fingerprint) === true
+        ? Permissions.EVERYTHING
+        : Permissions.NONE;
     if (principal.kind === "anonymous" || this.file === null) {
       if (this.clients === "Require") return Permissions.NONE;
       return this.#keys === null ? Permissions.EVERYTHING : Permissions.ALL_KEYS;
@@ -36,7 +38,8 @@ export class Policy {
 
   #byRules({ rules }: AccessFile, principal: Principal): Permissions {
     const name = nameOf(principal);
-    const permissions = this.#permissions.get(name) ?? new Permissions(rules.filter((rule) => appliesTo(rule, principal)));
+    const permissions =
+      this.#permissions.get(name) ?? new Permissions(rules.filter((rule) => appliesTo(rule, principal)));
     if (this.#permissions.size < MAX_CACHED) this.#permissions.set(name, permissions);
     return permissions;
   }

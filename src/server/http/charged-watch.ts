@@ -1,12 +1,12 @@
 import { limitError } from "../../base/limit-errors.ts";
 import type { ChangeBatch, HistoryPosition, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
-import type { Account } from "../../net/ledger/ledger.ts";
+import type { Account } from "../../net/memory-accounting/accounting.ts";
 import type { Service } from "../../api/service.ts";
 
 /**
- * A watch on a range of its own, with its entry in the index. test/net/ledger/watch-cost.process.long.test.ts measures
- * it.
+ * A watch on a range of its own, with its entry in the index.
+ * test/net/memory-accounting/watch-cost.process.long.test.ts measures it.
  */
 const WATCH_BYTES = 3_840;
 /** The watch has its keys, the name of its group has them too, and the index may need the key after them. */

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from "fastify";
 import { limitError } from "../../base/limit-errors.ts";
-import type { Account, Ledger } from "../../net/ledger/ledger.ts";
+import type { Account, MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
@@ -13,10 +13,10 @@ declare module "fastify" {
  * Refuses bodies and responses that are too large for the memory that is left, unless the request may have changed
  * something: then its client must get the response.
  */
-export function refuseWithoutRoom(app: FastifyInstance, ledger: Ledger): void {
+export function refuseWithoutRoom(app: FastifyInstance, accounting: MemoryAccounting): void {
   app.decorateRequest("account", {
     getter() {
-      return ledger.of(this.raw.socket);
+      return accounting.of(this.raw.socket);
     },
   });
   app.addHook("preParsing", (request, _reply, payload, done) => {

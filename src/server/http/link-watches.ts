@@ -5,7 +5,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { type WatchOptions, writeChanges } from "../../api/watch-messages.ts";
 import type { ChangeBatch, HistoryPosition, Watch } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
-import type { Account } from "../../net/ledger/ledger.ts";
+import type { Account } from "../../net/memory-accounting/accounting.ts";
 import type { Lane } from "../../net/scheduler/lane.ts";
 import { chargedWatch } from "./charged-watch.ts";
 import type { Service } from "../../api/service.ts";

@@ -14,8 +14,8 @@ const waiting = new WeakMap<Socket, Map<Job, unknown>>();
  * Parses a large body in its connection's turns, and calls `done` once. Fails with `SYNOD_ERR_BUSY` if too many wait or
  * the client has gone.
  *
- * The ledger stops counting a body when its connection closes, so the body is dropped then. The callbacks must not keep
- * it alive.
+ * The memory accounting stops counting a body when its connection closes, so the body is dropped then. The callbacks
+ * must not keep it alive.
  */
 export function parseInTurns<Body, T>(
   socket: Socket,

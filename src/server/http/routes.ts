@@ -124,7 +124,7 @@ function parametersOf(
 function bodyOf({ body: check, bodyIsOptional }: Route, request: FastifyRequest): unknown {
   if (check === undefined) return undefined;
   const { body } = request;
-  // The ledger counts only the text. Its objects are far larger, so they must not live as long as the request.
+  // The memory accounting counts only the text. Its objects are far larger, so they must not live as long as the request.
   request.body = undefined;
   // An unset variable gives an empty body, and an empty transaction would succeed.
   if (body === undefined && !bodyIsOptional) throw badRequest("This request needs a JSON body.");

@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import { CLUSTER_HEADER } from "../../api/other-cluster.ts";
 import type { ChangeBatch, HistoryPosition, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
-import type { Account } from "../../net/ledger/ledger.ts";
+import type { Account } from "../../net/memory-accounting/accounting.ts";
 import { chargedWatch } from "./charged-watch.ts";
 import type { Service } from "../../api/service.ts";
 import { encodeBatch, errorText, progressText, type WatchStyle } from "./watch-documents.ts";

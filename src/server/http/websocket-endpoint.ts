@@ -5,8 +5,8 @@ import { MAX_MESSAGE_BYTES } from "../../api/client-protocol.ts";
 import type { Service } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import type { Ledger } from "../../net/ledger/ledger.ts";
-import { answerPings, BOUNDED_WEBSOCKET } from "../../net/ledger/websocket.ts";
+import type { MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
+import { answerPings, BOUNDED_WEBSOCKET } from "../../net/memory-accounting/websocket.ts";
 import { laneOf } from "../../net/scheduler/lane.ts";
 import { ClientLink, type LinkHost } from "./client-link.ts";
 import { type Caller, revokedError } from "../gate/access-control.ts";
@@ -25,7 +25,7 @@ const WATCHES_BUDGET_MS = 4;
  * for one slot, go out together at the end of that turn.
  */
 export class WebSocketEndpoint implements LinkHost {
-  readonly #ledger: Ledger;
+  readonly #accounting: MemoryAccounting;
   readonly #server = new WebSocketServer({
     ...BOUNDED_WEBSOCKET,
     noServer: true,
@@ -40,8 +40,8 @@ export class WebSocketEndpoint implements LinkHost {
   readonly #watching = new Set<ClientLink>();
   #leaving = false;
 
-  constructor(service: Service, ledger: Ledger, probeMs: number) {
-    this.#ledger = ledger;
+  constructor(service: Service, accounting: MemoryAccounting, probeMs: number) {
+    this.#accounting = accounting;
     this.#server.on("wsClientError", ({ message }, socket) => {
       refuseSocket(socket, badRequest(`The WebSocket handshake is invalid: ${message}.`));
     });
@@ -57,7 +57,7 @@ export class WebSocketEndpoint implements LinkHost {
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       const link = new ClientLink(
         webSocket,
-        this.#ledger.of(request.socket),
+        this.#accounting.of(request.socket),
         this,
         caller.service,
         laneOf(request.socket),
@@ -85,7 +85,7 @@ export class WebSocketEndpoint implements LinkHost {
   }
 
   get watchBytes(): number {
-    return Math.min(MAX_LINK_WATCH_BYTES, (this.#ledger.limit - this.#ledger.kept) / 2 / this.#links.size);
+    return Math.min(MAX_LINK_WATCH_BYTES, (this.#accounting.limit - this.#accounting.kept) / 2 / this.#links.size);
   }
 
   /** As `Api.dismissClients`. */

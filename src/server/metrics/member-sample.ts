@@ -1,4 +1,4 @@
-import type { Ledger } from "../../net/ledger/ledger.ts";
+import type { MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 import type { MemberSample, PeerSample } from "./sample.ts";
 import { allMembers, type Configuration, quorumSize } from "../../paxos/configuration.ts";
 import type { Latency } from "../../paxos/interface.ts";
@@ -22,7 +22,7 @@ export interface SampleSources {
   readonly cpuThrottled: number;
   readonly writePauseMs: number;
   readonly outages: MemberSample["outages"];
-  readonly ledger: Ledger;
+  readonly accounting: MemoryAccounting;
 }
 
 /** Collects what the metrics report about a member. */
@@ -41,10 +41,10 @@ export function sampleMember(sources: SampleSources): MemberSample {
     cpuThrottled: sources.cpuThrottled,
     writePauseSeconds: sources.writePauseMs / 1_000,
     outages: sources.outages,
-    clientBytes: sources.ledger.used,
-    clientKeptBytes: sources.ledger.kept,
-    unauthenticatedBytes: sources.ledger.unauthenticated.used,
-    clientLimitBytes: sources.ledger.limit,
+    clientBytes: sources.accounting.used,
+    clientKeptBytes: sources.accounting.kept,
+    unauthenticatedBytes: sources.accounting.unauthenticated.used,
+    clientLimitBytes: sources.accounting.limit,
     fence: fence?.kind ?? null,
     forked: sources.forked,
     voters: voters.length,

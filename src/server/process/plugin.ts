@@ -7,7 +7,7 @@ import type { NameLookup } from "../../net/name-lookup.ts";
 import type { Fetch } from "../../engine/calls/http-call.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
 import type { FoundingRules } from "./join-peers.ts";
-import type { Ledger } from "../../net/ledger/ledger.ts";
+import type { MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 import type { LinkTls } from "./peer-transport.ts";
 import type { Settings } from "./settings.ts";
 import type { Status } from "../../engine/cluster/types.ts";
@@ -55,7 +55,7 @@ export interface DirectoryParts {
 export interface PluginHost<S> extends DirectoryParts {
   readonly service: S;
   readonly gate: Gate;
-  readonly ledger: Ledger;
+  readonly accounting: MemoryAccounting;
   readonly names: NameLookup;
   readonly limits: LimitReports;
   readonly maxConnections: number;

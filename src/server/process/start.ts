@@ -34,7 +34,7 @@ import type { MemberStart } from "../../engine/bootstrap/member-start.ts";
 import { createStart, type JoinParts } from "./join-peers.ts";
 import { followAccess, followKeys, monitorDirectory, monitorList } from "./monitors.ts";
 import { LogOutput } from "./log-output.ts";
-import { Ledger } from "../../net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 import { connectionLimit, openFilesLimit } from "./open-files.ts";
 import { type Directory, openDirectory, requireOwnDirectory } from "./open-directory.ts";
 import { createListener, createTransport, fetchForPeers } from "./peer-transport.ts";
@@ -139,7 +139,7 @@ class MemberProcess<S extends MemberService> {
   readonly #restart = Promise.withResolvers<RestartCause>();
   readonly #service: S;
   readonly #access: Gate;
-  readonly #ledger: Ledger;
+  readonly #accounting: MemoryAccounting;
   readonly #api: Api;
   readonly #plugin: AttachedPlugin | undefined;
   readonly #joining = new AbortController();
@@ -158,7 +158,7 @@ class MemberProcess<S extends MemberService> {
     this.#addresses = new PeerAddresses(parts.options.peersFile, (address) =>
       relocation.correct(address, this.#ownAddress()),
     );
-    this.#ledger = new Ledger(parts.settings.memory.clientsBytes, () => parts.limits.report("memory"));
+    this.#accounting = new MemoryAccounting(parts.settings.memory.clientsBytes, () => parts.limits.report("memory"));
     this.#service = createService(this.#serviceParts());
     parts.limits.attach(this.#service.memberMetrics);
     this.#access = new Gate({
@@ -284,7 +284,7 @@ class MemberProcess<S extends MemberService> {
       security: () => this.#access.status(this.#plugin?.problems),
       accessRules: () => this.#access.files.access?.rules,
       cpu: this.#cpu,
-      ledger: this.#ledger,
+      accounting: this.#accounting,
       fetch,
       limits,
       pluginStatus: () => this.#plugin?.status,
@@ -319,7 +319,7 @@ class MemberProcess<S extends MemberService> {
       ...this.#parts,
       service: this.#service,
       gate: this.#access,
-      ledger: this.#ledger,
+      accounting: this.#accounting,
       maxConnections: this.#maxConnections(),
       signal: this.#joining.signal,
       ownAddress: () => this.#ownAddress(),
@@ -342,7 +342,7 @@ class MemberProcess<S extends MemberService> {
       gate: this.#access,
       // Without a cluster there is no data to protect, and the member does not know its host names yet.
       allowsHost: (header) => this.#service.identity().cluster === null || names.allows(header),
-      ledger: this.#ledger,
+      accounting: this.#accounting,
       maxConnections: this.#maxConnections(),
       onLimit: () => this.#parts.limits.report("connections"),
       onFault: (error, request) => this.#log.error({ err: error, ...request }, "a request failed unexpectedly"),

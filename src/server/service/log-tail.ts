@@ -8,7 +8,7 @@ import type { Position } from "../../store/position.ts";
 /** A page ends once it has reached one of these sizes (rule 26, bounded work). */
 const PAGE = { bytes: 3 * 1024 * 1024, entries: 8_192 };
 const STEP = { bytes: 1024 * 1024, entries: 1_024 };
-/** The ledger counts a page only once it is complete, so few may be in the making. */
+/** The memory accounting counts a page only once it is complete, so few may be in the making. */
 const MAX_READS = 2;
 
 type Read = Pick<LogPage, "outcome" | "to" | "entries">;

@@ -43,7 +43,7 @@ import { MembershipService } from "../../engine/membership/membership-service.ts
 import type { WriteDone } from "../../engine/member/writes/write.ts";
 import { Member } from "../../engine/member/member.ts";
 import { explainLostVoters } from "../../engine/cluster/lost-voters.ts";
-import type { Ledger } from "../../net/ledger/ledger.ts";
+import type { MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 import type { CpuThrottling } from "../metrics/cpu-throttling.ts";
 import { Outages } from "../metrics/outages.ts";
 import { WritePause } from "../metrics/write-pause.ts";
@@ -72,7 +72,7 @@ export interface ServiceParts {
   /** The access rules in force, which go into backups. Undefined if the member has none. */
   accessRules(): readonly unknown[] | undefined;
   readonly cpu: Pick<CpuThrottling, "share">;
-  readonly ledger: Ledger;
+  readonly accounting: MemoryAccounting;
   /** Sends an HTTP request to another member. */
   readonly fetch: Fetch;
   readonly limits: Pick<LimitReports, "within">;
@@ -497,7 +497,7 @@ export class MemberService<M extends Member = Member> implements Service {
       problem: this.#problem,
       version: this.parts.version,
       cpuThrottled: this.parts.cpu.share,
-      ledger: this.parts.ledger,
+      accounting: this.parts.accounting,
     });
   }
 }

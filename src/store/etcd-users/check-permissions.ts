@@ -11,8 +11,8 @@ import { changeUsers } from "./change-users.ts";
 import type { UserPermissions, Users } from "./user-table.ts";
 
 /**
- * Applies a change to users, or checks the caller's permissions for any other command. Returns null if the state machine
- * should now run the command. Throws `DecodeError` before it changes anything.
+ * Applies a change to users, or checks the caller's permissions for any other command. Returns null if the state
+ * machine should now run the command. Throws `DecodeError` before it changes anything.
  */
 export function applyUserRules(tables: StateTables, caller: UserCaller, command: Uint8Array): Result | null {
   if (command[0] === COMMANDS.changeUsers.code) {
@@ -41,7 +41,8 @@ function mayRun(permissions: UserPermissions, command: Command, leased: LeasedKe
       // Thousands of puts can name the same lease, and one check can take thousands of lookups.
       const leases = new Set<LeaseId>();
       return (
-        mayTransact(permissions, command.transaction, leases) && [...leases].every((id) => mayUseLease(permissions, id, leased))
+        mayTransact(permissions, command.transaction, leases) &&
+        [...leases].every((id) => mayUseLease(permissions, id, leased))
       );
     }
     case "renewLease":
@@ -69,9 +70,15 @@ function mayRun(permissions: UserPermissions, command: Command, leased: LeasedKe
  * Checks both branches at every depth, so a denial does not reveal how the compares came out. Adds the leases of the
  * puts to `leases`, which the caller must check.
  */
-function mayTransact(permissions: UserPermissions, { compares, success, failure }: Transaction, leases: Set<LeaseId>): boolean {
+function mayTransact(
+  permissions: UserPermissions,
+  { compares, success, failure }: Transaction,
+  leases: Set<LeaseId>,
+): boolean {
   const isAllowed = (operation: Operation): boolean => mayOperate(permissions, operation, leases);
-  return compares.every((range) => permissions.read.covers(range)) && success.every(isAllowed) && failure.every(isAllowed);
+  return (
+    compares.every((range) => permissions.read.covers(range)) && success.every(isAllowed) && failure.every(isAllowed)
+  );
 }
 
 function mayOperate(permissions: UserPermissions, operation: Operation, leases: Set<LeaseId>): boolean {

@@ -46,11 +46,11 @@ function announcedIn(output: string): number {
 }
 
 /** Gives up the old cluster's writes that the new one did not begin with. It must have all up to `promised`. */
-async function acceptLoss({ cluster, ledger }: Site, promised: number): Promise<void> {
+async function acceptLoss({ cluster, writer }: Site, promised: number): Promise<void> {
   const { revision = 0, at = "" } = cluster.resource.status?.origin ?? {};
   expect(revision).toBeGreaterThanOrEqual(promised);
-  for (const write of await ledger.acknowledged())
-    if (write.revision > revision && write.atMs < Date.parse(at)) ledger.lost.add(write.key);
+  for (const write of await writer.acknowledged())
+    if (write.revision > revision && write.atMs < Date.parse(at)) writer.lost.add(write.key);
 }
 
 async function loseVolumes({ cluster }: Site, survivor?: string): Promise<void> {

@@ -53,7 +53,7 @@ describe(`an operator's month with ${helm} (seed ${SEED})`, () => {
     site = await openSite(here().place, clients().place, helm, random);
     await setBucketKey(site);
     await install(site);
-    await site.ledger.start(site.cluster, 200, site.home);
+    await site.writer.start(site.cluster, 200, site.home);
     await expectHealthy(site);
     await expect.poll(async () => (installed = await inventory(site)).join(), POLL).not.toMatch(/Job|restore/);
   });

@@ -9,7 +9,7 @@ import { kubectl } from "../../harness/kubernetes/kubectl.ts";
 import { PaxosUnderTest } from "../../harness/kubernetes/paxos-under-test.ts";
 import type { Place } from "../../harness/kubernetes/place.ts";
 import { BUCKET, CREDENTIALS, S3Server } from "../../backup/files/s3-server.ts";
-import { Ledger } from "../support/ledger.ts";
+import { CheckedWriter } from "../support/checked-writer.ts";
 import { nodeNames } from "../support/nodes.ts";
 import { blocksIn, Terminal } from "../support/terminal.ts";
 
@@ -26,7 +26,7 @@ const MAY_STAY = /^Secret\/sh\.helm\.|^PersistentVolumeClaim\/data-synod-([34]|\
 export interface Site {
   readonly cluster: PaxosUnderTest;
   readonly terminal: Terminal;
-  readonly ledger: Ledger;
+  readonly writer: CheckedWriter;
   readonly bucket: S3Server;
   readonly random: SeededRandom;
   readonly helm: string;
@@ -50,7 +50,7 @@ export async function openSite(place: Place, clients: Place, helm: string, rando
   const address = 'jsonpath={.status.addresses[?(@.type=="InternalIP")].address}';
   const bucket = await S3Server.start(await kubectl(["get", "node", home, "-o", address]));
   const terminal = await Terminal.open(namespace, helm);
-  const ledger = await Ledger.prepare(clients, namespace);
+  const writer = await CheckedWriter.prepare(clients, namespace);
   const s3 = { bucket: BUCKET, endpoint: bucket.endpoint, credentialsSecret: "s3" };
   const security = { access: [namespace, clients.namespace].map((each) => ({ namespace: each, may: "write" })) };
   const values = {
@@ -59,7 +59,7 @@ export async function openSite(place: Place, clients: Place, helm: string, rando
   };
   writeFileSync(join(terminal.directory, "values.json"), JSON.stringify(values));
   const cluster = new PaxosUnderTest(api, view, namespace, "synod");
-  return { cluster, terminal, ledger, bucket, random, helm, home, others };
+  return { cluster, terminal, writer, bucket, random, helm, home, others };
 }
 
 export function setBucketKey({ terminal }: Site, key = CREDENTIALS.secretAccessKey): Promise<string> {
@@ -73,8 +73,8 @@ export function install({ terminal }: Site): Promise<string> {
 }
 
 /** Resolves once the archive has a write that begins now, and returns its revision. */
-export async function untilArchived({ cluster, ledger }: Site): Promise<number> {
-  const { revision = NaN } = (await ledger.untilMore(2)).at(-1) ?? {};
+export async function untilArchived({ cluster, writer }: Site): Promise<number> {
+  const { revision = NaN } = (await writer.untilMore(2)).at(-1) ?? {};
   const archived = async () => Math.max(...(await cluster.statuses()).map(({ archive }) => archive?.revision ?? 0));
   await expect.poll(archived, POLL).toBeGreaterThanOrEqual(revision);
   return revision;
@@ -82,11 +82,11 @@ export async function untilArchived({ cluster, ledger }: Site): Promise<number> 
 
 /** The cluster is ready and backed up, and has every write whose loss no command has announced. */
 export async function expectHealthy(site: Site): Promise<void> {
-  const { cluster, ledger } = site;
+  const { cluster, writer } = site;
   await cluster.untilFullStrength(BOUND_MS);
   await untilArchived(site);
   await expect.poll(() => cluster.condition("BackedUp"), POLL).toMatchObject({ status: "True" });
-  await ledger.check(await ledger.acknowledged());
+  await writer.check(await writer.acknowledged());
 }
 
 /** Names the install's objects, and the annotations of its PaxosCluster. It leaves out the parts that always change. */

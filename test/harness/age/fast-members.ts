@@ -14,7 +14,7 @@ import { MAX_STEP_MS } from "../../../src/engine/member/time/log-clock.ts";
 import type { Storage } from "../../../src/engine/storage/interface.ts";
 import { openStorage } from "../../../src/engine/storage/open.ts";
 import { type LinkStatus, newCounters } from "../../../src/engine/transport/link-status.ts";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import type { MemberInfo } from "../../../src/paxos/configuration.ts";
 import { drawNonceSeed } from "../../../src/server/process/nonce-seed.ts";
 import { memberObserver, syncObserver } from "../../../src/server/process/observers.ts";
@@ -128,7 +128,7 @@ const WITHOUT_PROCESS: Omit<ServiceParts, "storage" | "files" | "begin"> = {
   newestStateVersion: CODEC.newest,
   keys: null,
   cpu: { share: 0 },
-  ledger: new Ledger(MEMORY.clientsBytes, () => {}),
+  accounting: new MemoryAccounting(MEMORY.clientsBytes, () => {}),
   limits: { within: (task) => task() },
   accessRules: () => undefined,
   pluginStatus: () => undefined,

@@ -35,5 +35,5 @@ it("keeps inflated messages within the memory budget", async () => {
   expect(await responses.at(-1)).toMatchObject({ code: Code.unavailable });
   await until(() => server.calls.every(({ events }) => events.length > 0));
   expect(server.calls[0]?.events).toEqual([`${MIB} bytes`, "halfClosed"]);
-  expect(server.ledger.used).toBeLessThan(BUDGET);
+  expect(server.accounting.used).toBeLessThan(BUDGET);
 });

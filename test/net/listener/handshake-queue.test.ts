@@ -1,6 +1,6 @@
 import { Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { Ledger, SMALL_SERVER_BYTES } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting, SMALL_SERVER_BYTES } from "../../../src/net/memory-accounting/accounting.ts";
 import { HandshakeQueue } from "../../../src/net/listener/handshake-queue.ts";
 
 const socketFrom = (value: string): Socket => Object.defineProperty(new Socket(), "remoteAddress", { value });
@@ -9,10 +9,10 @@ const socketFrom = (value: string): Socket => Object.defineProperty(new Socket()
 function fullQueue(maxWaitMs: number): { begun: string[]; makeRoom: () => void } {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const ledger = new Ledger(SMALL_SERVER_BYTES);
-  const stalled = ledger.of(socketFrom("crowd"));
-  stalled.charge(ledger.unauthenticatedLimit * 0.75);
-  const queue = new HandshakeQueue(ledger, maxWaitMs);
+  const accounting = new MemoryAccounting(SMALL_SERVER_BYTES);
+  const stalled = accounting.of(socketFrom("crowd"));
+  stalled.charge(accounting.unauthenticatedLimit * 0.75);
+  const queue = new HandshakeQueue(accounting, maxWaitMs);
   const begun: string[] = [];
   for (const address of ["crowd", "crowd", "crowd", "peer"]) queue.add(socketFrom(address), () => begun.push(address));
   return { begun, makeRoom: () => stalled.close() };

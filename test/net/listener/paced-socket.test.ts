@@ -5,7 +5,7 @@ import { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { Listener } from "../../../src/net/listener/listener.ts";
 import { pacedSocketOf } from "../../../src/net/listener/paced-socket.ts";
 import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
@@ -19,8 +19,8 @@ const TIMEOUTS = { silentMs: 600_000, requestMs: Infinity, idleMs: Infinity };
 
 /** `accepted` gets the streams that a parser would read, and `failed` the addresses of failed handshakes. */
 async function listen(tls: boolean) {
-  const ledger = new Ledger(1024 * KIB * KIB);
-  const listener = new Listener({ ledger, maxConnections: 1_000, onLimit() {}, ...TIMEOUTS });
+  const accounting = new MemoryAccounting(1024 * KIB * KIB);
+  const listener = new Listener({ accounting, maxConnections: 1_000, onLimit() {}, ...TIMEOUTS });
   const [accepted, failed]: [Duplex[], (string | undefined)[]] = [[], []];
   const server = createTlsServer({ cert: leaf.cert, key: leaf.key });
   const { port } = await listener.listen({ host: "127.0.0.1", port: 0 }, () => ({
@@ -41,7 +41,7 @@ async function listen(tls: boolean) {
   const dial = (localAddress = "127.0.0.1"): Socket =>
     connect({ port, host: "127.0.0.1", localAddress }).on("error", () => {});
   const first = (): Promise<Duplex> => vi.waitUntil(() => accepted[0], { timeout: 25_000, interval: 2 });
-  return { ledger, accepted, failed, dial, first };
+  return { accounting, accepted, failed, dial, first };
 }
 
 const secured = (socket: Duplex): Socket => connectTls({ socket, rejectUnauthorized: false }).on("error", () => {});
@@ -55,9 +55,9 @@ function beBusy(): () => number {
 
 describe.each([false, true])("with TLS: %s", (tls) => {
   async function pair() {
-    const { ledger, dial, first } = await listen(tls);
+    const { accounting, dial, first } = await listen(tls);
     const client = tls ? secured(dial()) : dial();
-    return { ledger, client, socket: (await first()) as Socket };
+    return { accounting, client, socket: (await first()) as Socket };
   }
 
   it("echoes more than the kernel buffers, and then the end", async () => {
@@ -70,15 +70,15 @@ describe.each([false, true])("with TLS: %s", (tls) => {
   });
 
   it("counts what waits for a paused parser, and passes it on in small turns", async () => {
-    const { client, socket, ledger } = await pair();
-    ledger.of(socket).admit("alice");
-    const [sent, before, turns] = [randomBytes(512 * KIB), ledger.used, beBusy()];
+    const { client, socket, accounting } = await pair();
+    accounting.of(socket).admit("alice");
+    const [sent, before, turns] = [randomBytes(512 * KIB), accounting.used, beBusy()];
     client.end(sent);
-    await eventually(() => ledger.used > before + 32 * KIB, "the bytes wait");
-    expect(ledger.used - before).toBeLessThanOrEqual(128 * KIB);
+    await eventually(() => accounting.used > before + 32 * KIB, "the bytes wait");
+    expect(accounting.used - before).toBeLessThanOrEqual(128 * KIB);
     expect((await buffer(socket)).equals(sent)).toBe(true);
     expect(turns()).toBeGreaterThanOrEqual(128);
-    expect(ledger.used).toBeLessThanOrEqual(before);
+    expect(accounting.used).toBeLessThanOrEqual(before);
   });
 
   it("lets a proven peer pass without a turn", async () => {
@@ -91,9 +91,9 @@ describe.each([false, true])("with TLS: %s", (tls) => {
   });
 
   it("reads the credentials of an unauthenticated client before its large body would close it", async () => {
-    const { client, socket, ledger } = await pair();
-    const account = ledger.of(socket);
-    account.charge(ledger.unauthenticatedLimit - ledger.used - KIB);
+    const { client, socket, accounting } = await pair();
+    const account = accounting.of(socket);
+    account.charge(accounting.unauthenticatedLimit - accounting.used - KIB);
     beBusy();
     socket.once("data", () => account.admit("alice"));
     client.end(randomBytes(60 * KIB));

@@ -29,7 +29,12 @@ const [GREEDY, NEIGHBOUR] = ["10.0.0.1", "10.0.0.2"];
 type Take = (address: string, number: number) => boolean | Promise<boolean>;
 type Write = (command: Uint8Array) => Result;
 
-function writerAt(machine: Machine, address: string, permissions = Permissions.ALL_KEYS, scope: string | null = null): Write {
+function writerAt(
+  machine: Machine,
+  address: string,
+  permissions = Permissions.ALL_KEYS,
+  scope: string | null = null,
+): Write {
   let result: Result;
   const member: Pick<Service, "write"> = { write: (command) => void (result = machine.apply(command)) };
   const caller = { scope, client: strangerAt(address), permissions, counters: {} } as Authority;
@@ -159,7 +164,12 @@ it.each([
 it("the results of a client with maxBytes take less than half of the smallest member's quota", () => {
   const reported = reportedLimits();
   const machine = new Machine();
-  const write = writerAt(machine, GREEDY, new Permissions([{ prefix: "a", may: "write", maxBytes: 2e6 }]), "token:greedy");
+  const write = writerAt(
+    machine,
+    GREEDY,
+    new Permissions([{ prefix: "a", may: "write", maxBytes: 2e6 }]),
+    "token:greedy",
+  );
   const empty = { type: "transaction", compares: [], success: [], failure: [] } as const;
   const nested = { ...empty, success: Array.from({ length: 100 }, () => empty) };
   const transaction = { ...empty, success: Array.from({ length: 10 }, () => nested) };

@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import type { ApiOptions } from "../../../src/server/http/server.ts";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { connectionsTo, eventually, rawSocket, type Running, startApi } from "./fixture.ts";
 
 const CREDENTIALS = selfSigned();
@@ -88,17 +88,17 @@ describe("a member's port", () => {
   });
 
   it("frees the room of a client that hangs up during its handshake", async () => {
-    const ledger = new Ledger(64 * 1024 * 1024);
-    const socket = await rawSocket((await startTlsApi({ ledger })).port);
+    const accounting = new MemoryAccounting(64 * 1024 * 1024);
+    const socket = await rawSocket((await startTlsApi({ accounting })).port);
     socket.resume().write(HALF_HELLO);
-    await eventually(() => ledger.used >= 64 * 1024, "the handshake begins");
+    await eventually(() => accounting.used >= 64 * 1024, "the handshake begins");
     socket.end();
-    await eventually(() => ledger.used === 0, "its memory is free");
+    await eventually(() => accounting.used === 0, "its memory is free");
   });
 
   it("closes the oldest of too many unfinished handshakes, so that peers get through", async () => {
     let limits = 0;
-    const { port, url } = await startTlsApi({ ledger: new Ledger(64 * 1024 * 1024, () => limits++) });
+    const { port, url } = await startTlsApi({ accounting: new MemoryAccounting(64 * 1024 * 1024, () => limits++) });
     const half: Socket[] = [];
     for (let number = 0; number < 300; number++) {
       const socket = await rawSocket(port);

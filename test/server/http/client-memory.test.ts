@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 const KIB = 1024;
@@ -7,7 +7,7 @@ const MIB = 1024 * KIB;
 
 describe("clients that use up the memory of a member", () => {
   it("are refused before their request is read, and small requests still work", async () => {
-    const { port, url } = await startApi({ ledger: new Ledger(2.5 * MIB) });
+    const { port, url } = await startApi({ accounting: new MemoryAccounting(2.5 * MIB) });
     const unfinished = await rawSocket(port);
     unfinished.write(`PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n${"x".repeat(MIB - 1)}`);
     await eventually(
@@ -23,7 +23,7 @@ describe("clients that use up the memory of a member", () => {
   });
 
   it("get a short refusal instead of a page that is too large", async () => {
-    const { port, service } = await startApi({ ledger: new Ledger(MIB) });
+    const { port, service } = await startApi({ accounting: new MemoryAccounting(MIB) });
     for (let key = 0; key < 8; key++) service.change([`k${key}`], "v".repeat(100 * KIB));
     const request = (query: string): string => `GET /v1/kv?prefix=k${query} HTTP/1.1\r\nHost: x\r\n`;
     const answers = await rawExchange(

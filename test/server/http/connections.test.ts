@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import WebSocket from "ws";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { connectionsTo, errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 /** Half of these connections are for clients with a request or a WebSocket. */
@@ -58,8 +58,8 @@ describe("a member's port at its limit of connections", () => {
     expect(peers).toEqual(["accepted"]);
   });
 
-  it("closes idle connections, and then refuses clients, when connections fill the ledger", async () => {
-    const { port, url, endpoint } = await startApi({ ledger: new Ledger(1024 * 1024) });
+  it("closes idle connections, and then refuses clients, when connections fill the memory for clients", async () => {
+    const { port, url, endpoint } = await startApi({ accounting: new MemoryAccounting(1024 * 1024) });
     const idle = await rawSocket(port);
     idle.write("GET /v1/status HTTP/1.1\r\nHost: x\r\n\r\n");
     await once(idle, "data");
@@ -70,20 +70,20 @@ describe("a member's port at its limit of connections", () => {
   });
 
   it("counts what a peer sends only until it is linked", async () => {
-    const ledger = new Ledger(64 * 1024 * 1024);
+    const accounting = new MemoryAccounting(64 * 1024 * 1024);
     const linked = Promise.withResolvers<() => void>();
     const accept = (_request: unknown, socket: Duplex, _head: Buffer, link: () => void): void => {
       socket.resume();
       linked.resolve(link);
     };
-    const { port } = await startApi({ ledger, peers: { path: "/peer", accept } });
+    const { port } = await startApi({ accounting, peers: { path: "/peer", accept } });
     const peer = await rawSocket(port);
     peer.write(
       `GET /peer HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n${"x".repeat(200_000)}`,
     );
-    await eventually(() => ledger.unauthenticated.used > 200_000, "its bytes count");
+    await eventually(() => accounting.unauthenticated.used > 200_000, "its bytes count");
     (await linked.promise)();
-    expect([ledger.used, peer.closed]).toEqual([0, false]);
+    expect([accounting.used, peer.closed]).toEqual([0, false]);
   });
 
   it("closes a connection that does not finish its headers in time", async () => {

@@ -9,7 +9,7 @@ import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
 import { Lane } from "../../../src/net/scheduler/lane.ts";
 import { ALL_KEYS, ONE_KEY } from "../../../src/store/key-range.ts";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { LinkWatches } from "../../../src/server/http/link-watches.ts";
 import type { WatchReader } from "../../../src/store/watch-types.ts";
 import { FakeService } from "./fake-service.ts";
@@ -138,7 +138,7 @@ it("a watch that ends gets the pending shared changes, but no later ones", () =>
     return { from, position: () => from, resume: () => {}, close: () => {} };
   };
   const watches = new LinkWatches(
-    new Ledger(2 ** 30).of(new Socket()),
+    new MemoryAccounting(2 ** 30).of(new Socket()),
     service,
     {
       isFull: () => false,

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { rawExchange, startApi } from "./fixture.ts";
 
 it.each(["content-length: 1000", "transfer-encoding: chunked"])(
@@ -12,7 +12,7 @@ it.each(["content-length: 1000", "transfer-encoding: chunked"])(
 );
 
 it("responses to strangers may use only a small part of the memory for clients", async () => {
-  const { url, service } = await startApi({ ledger: new Ledger(16 * 1024 * 1024) });
+  const { url, service } = await startApi({ accounting: new MemoryAccounting(16 * 1024 * 1024) });
   const statusWith = async (bytes: number): Promise<number> => {
     service.metrics = async () => ({ contentType: "text/plain", text: "#".repeat(bytes) });
     const response = await fetch(`${url}/metrics`);

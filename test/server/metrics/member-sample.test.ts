@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { sampleMember, type SampleSources } from "../../../src/server/metrics/member-sample.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { memberId, type Slot } from "../../../src/paxos/ids.ts";
@@ -95,7 +95,7 @@ function sources(fields: Partial<SampleSources> = {}): SampleSources {
     cpuThrottled: 0,
     writePauseMs: 0,
     outages: [],
-    ledger: new Ledger(1024),
+    accounting: new MemoryAccounting(1024),
     ...fields,
   };
 }

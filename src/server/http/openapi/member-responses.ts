@@ -156,7 +156,11 @@ const load = shape<ClientLoad>({
 });
 
 export const usage = shape({ member: text, clients: listOf(load) });
-export const permissions = shape<CallerPermissions>({ identity: orNull(text), read: listOf(text), write: listOf(text) });
+export const permissions = shape<CallerPermissions>({
+  identity: orNull(text),
+  read: listOf(text),
+  write: listOf(text),
+});
 const clientWatches = shape<ClientWatches>({
   client: text,
   count: integer,

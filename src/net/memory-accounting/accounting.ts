@@ -11,7 +11,7 @@ export const CHUNK_BYTES = 512;
 /** An account of this size is never refused, so probes and lease renewals always get through. */
 const MODEST_BYTES = 128 * 1024;
 
-/** The share of the limit for unauthenticated callers, and what is left of it while the whole ledger is full. */
+/** The share of the limit for unauthenticated callers, and what is left of it while the memory for clients is full. */
 const UNAUTHENTICATED_SHARE = 1 / 4;
 const LAST_UNAUTHENTICATED_SHARE = 1 / 16;
 /** Unauthenticated callers get no more than this, however large the member is. It has room for 256 TLS handshakes. */
@@ -58,13 +58,13 @@ class Side {
 
 /**
  * Counts all memory that clients make a process hold, in one account for each connection. A connection is
- * unauthenticated until it is admitted. docs/explanation/memory.md explains what happens as the ledger fills up. All
+ * unauthenticated until it is admitted. docs/explanation/memory.md explains what happens as that memory fills up. All
  * numbers are bytes.
  */
-export class Ledger {
+export class MemoryAccounting {
   readonly limit: number;
   readonly unauthenticatedLimit: number;
-  /** Called for each refusal, and for each connection that the ledger closes. */
+  /** Called for each refusal, and for each connection that the memory accounting closes. */
   readonly onLimit: () => void;
   /** Only `Account` changes the fields from here to `shared`. */
   used = 0;
@@ -132,9 +132,9 @@ function heaviest<T>(all: Iterable<T>, weigh: (one: T) => number): T {
   return [...all].reduce((most, next) => (weigh(next) >= weigh(most) ? next : most));
 }
 
-/** One connection's part of the ledger. A charge may destroy this socket or another one. */
+/** One connection's part of the memory for clients. A charge may destroy this socket or another one. */
 export class Account {
-  readonly ledger: Ledger;
+  readonly accounting: MemoryAccounting;
   /** Accounts are numbered in the order in which they open. */
   readonly number: number;
   used = 0;
@@ -145,11 +145,11 @@ export class Account {
   #kept = 0;
   #closed = false;
 
-  constructor(ledger: Ledger, socket: Socket) {
-    this.ledger = ledger;
-    this.number = ++ledger.opened;
+  constructor(accounting: MemoryAccounting, socket: Socket) {
+    this.accounting = accounting;
+    this.number = ++accounting.opened;
     this.#socket = socket;
-    this.#client = ledger.unauthenticated.join(strangerAt(socket.remoteAddress), this);
+    this.#client = accounting.unauthenticated.join(strangerAt(socket.remoteAddress), this);
     socket.once("close", () => this.close());
     if (socket.destroyed) this.close();
     this.keep(CONNECTION_BYTES);
@@ -160,7 +160,7 @@ export class Account {
   }
 
   get isUnauthenticated(): boolean {
-    return this.#client.side === this.ledger.unauthenticated;
+    return this.#client.side === this.accounting.unauthenticated;
   }
 
   /**
@@ -169,14 +169,14 @@ export class Account {
    */
   admit(identity: string | null): boolean {
     if (this.#closed || !this.isUnauthenticated) return !this.#closed;
-    const { ledger, used } = this;
+    const { accounting, used } = this;
     const name = identity ?? this.#client.name;
-    if (!this.#hasRoomToKeep(this.#kept, ledger.admitted.clients.get(name)?.used ?? 0)) return this.refuse();
+    if (!this.#hasRoomToKeep(this.#kept, accounting.admitted.clients.get(name)?.used ?? 0)) return this.refuse();
     this.#count(-used);
-    ledger.unauthenticated.leave(this.#client, this);
-    this.#client = ledger.admitted.join(name, this);
+    accounting.unauthenticated.leave(this.#client, this);
+    this.#client = accounting.admitted.join(name, this);
     this.#count(used);
-    ledger.kept += this.#kept;
+    accounting.kept += this.#kept;
     return true;
   }
 
@@ -188,7 +188,7 @@ export class Account {
   /** Whether there is room for work that can wait or be refused. Everybody gets at least a fair share. */
   hasRoom(bytes: number): boolean {
     if (this.#closed) return false;
-    const { limit, used, kept, unauthenticated, unauthenticatedLimit } = this.ledger;
+    const { limit, used, kept, unauthenticated, unauthenticatedLimit } = this.accounting;
     if (this.used + bytes <= MODEST_BYTES) return true;
     const fits = used + bytes <= kept + (limit - kept) * NEW_WORK_SHARE;
     if (this.isUnauthenticated) return fits && unauthenticated.used + bytes <= unauthenticatedLimit * NEW_WORK_SHARE;
@@ -207,14 +207,14 @@ export class Account {
   charge(bytes: number): void {
     if (this.#closed) return;
     this.#count(bytes);
-    if (bytes > 0) this.ledger.settle();
+    if (bytes > 0) this.accounting.settle();
   }
 
   /** Like `charge`, for memory that stays in use. */
   keep(bytes: number): void {
     if (this.#closed) return;
     this.#kept += bytes;
-    if (!this.isUnauthenticated) this.ledger.kept += bytes;
+    if (!this.isUnauthenticated) this.accounting.kept += bytes;
     this.charge(bytes);
   }
 
@@ -224,7 +224,7 @@ export class Account {
     const count = this.#held.get(buffer) ?? 0;
     this.#held.set(buffer, count + 1);
     if (count > 0) return;
-    const { shared } = this.ledger;
+    const { shared } = this.accounting;
     const holders = shared.get(buffer) ?? new Set();
     shared.set(buffer, holders.add(this));
     if (holders.size === 1) this.charge(buffer.byteLength);
@@ -240,7 +240,7 @@ export class Account {
   close(): void {
     if (this.#closed) return;
     for (const buffer of this.#held.keys()) this.#drop(buffer);
-    if (!this.isUnauthenticated) this.ledger.kept -= this.#kept;
+    if (!this.isUnauthenticated) this.accounting.kept -= this.#kept;
     this.charge(-this.used);
     this.#client.side.leave(this.#client, this);
     this.#closed = true;
@@ -252,19 +252,19 @@ export class Account {
   }
 
   #hasRoomToKeep(bytes: number, clientBytes: number): boolean {
-    const { limit, kept, admitted } = this.ledger;
+    const { limit, kept, admitted } = this.accounting;
     if (kept + bytes <= limit * (this.#kept + bytes <= MODEST_BYTES ? LAST_KEPT_SHARE : KEPT_SHARE)) return true;
     return clientBytes + bytes <= (limit * (1 - LAST_KEPT_SHARE)) / (admitted.clients.size + 1);
   }
 
   #drop(buffer: ArrayBufferLike): void {
-    const holders = this.ledger.shared.get(buffer) as Set<Account>;
+    const holders = this.accounting.shared.get(buffer) as Set<Account>;
     const [payer, heir] = holders;
     this.#held.delete(buffer);
     holders.delete(this);
     if (payer !== this) return;
     this.#count(-buffer.byteLength);
-    if (heir === undefined) this.ledger.shared.delete(buffer);
+    if (heir === undefined) this.accounting.shared.delete(buffer);
     else heir.#count(buffer.byteLength);
   }
 
@@ -272,12 +272,12 @@ export class Account {
     this.used += bytes;
     this.#client.used += bytes;
     this.#client.side.used += bytes;
-    this.ledger.used += bytes;
+    this.accounting.used += bytes;
   }
 
   /** Counts a refusal for lack of memory, unless the client has gone. */
   refuse(): false {
-    if (!this.#closed) this.ledger.onLimit();
+    if (!this.#closed) this.accounting.onLimit();
     return false;
   }
 }

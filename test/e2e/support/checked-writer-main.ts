@@ -43,6 +43,6 @@ async function writeSome({ token }: { readonly token: number }): Promise<void> {
 }
 
 for (;;) {
-  await client.withLock("ledger-lock", writeSome).catch((error: unknown) => console.error(new Date(), String(error)));
+  await client.withLock("writer-lock", writeSome).catch((error: unknown) => console.error(new Date(), String(error)));
   await sleep(restMs);
 }

@@ -1,5 +1,5 @@
 import { IncomingMessage, ServerResponse } from "node:http";
-import { type Account, CHUNK_BYTES } from "./ledger.ts";
+import { type Account, CHUNK_BYTES } from "./accounting.ts";
 
 /** A request whose body counts until its response has ended. */
 export class CountedRequest extends IncomingMessage {

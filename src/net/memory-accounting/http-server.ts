@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { CountedRequest, CountedResponse } from "./http-messages.ts";
-import type { Account, Ledger } from "./ledger.ts";
+import type { Account, MemoryAccounting } from "./accounting.ts";
 
 /** The objects of a request, its response and its handler. */
 const REQUEST_BYTES = 6 * 1024;
@@ -11,11 +11,11 @@ const REQUEST_BYTES = 6 * 1024;
 const BYTES_PER_HEADER_BYTE = 8;
 
 /**
- * Creates an HTTP/1.1 server that charges connections, headers, bodies and unsent responses to `ledger`, and closes a
- * connection that pipelines too many requests. Every server must come from here.
+ * Creates an HTTP/1.1 server that charges connections, headers, bodies and unsent responses to `accounting`, and closes
+ * a connection that pipelines too many requests. Every server must come from here.
  */
 export function createCountedServer(
-  ledger: Ledger,
+  accounting: MemoryAccounting,
   options: Omit<ServerOptions, "IncomingMessage" | "ServerResponse">,
   serve: (request: CountedRequest, response: CountedResponse) => void,
 ): Server {
@@ -38,7 +38,10 @@ export function createCountedServer(
     if (!request.socket.destroyed) serve(request as CountedRequest, response as CountedResponse);
   });
   return server.on("connection", (socket: Socket) => {
-    connections.set(socket, new CountedConnection(socket, ledger.of(socket), options.maxHeaderSize ?? maxHeaderSize));
+    connections.set(
+      socket,
+      new CountedConnection(socket, accounting.of(socket), options.maxHeaderSize ?? maxHeaderSize),
+    );
   });
 }
 

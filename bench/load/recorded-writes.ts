@@ -1,9 +1,9 @@
 import { KEY_SPACE } from "../workloads.ts";
-import type { LedgerResult } from "./job.ts";
+import type { RecordedWritesResult } from "./job.ts";
 import { keyName } from "./payload.ts";
 
 /** The acknowledged write with the highest revision of each key. Afterwards every member must have these values. */
-export class Ledger {
+export class RecordedWrites {
   readonly #revisions = new Float64Array(KEY_SPACE);
   readonly #stamps = new Float64Array(KEY_SPACE);
   #acknowledged = 0;
@@ -28,7 +28,7 @@ export class Ledger {
     this.#unknown += 1;
   }
 
-  result(): LedgerResult {
+  result(): RecordedWritesResult {
     const entries = [];
     for (let key = 0; key < KEY_SPACE; key++) {
       const revision = this.#revisions[key] as number;

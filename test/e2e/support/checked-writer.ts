@@ -6,12 +6,12 @@ import { loadPod, loadProgram } from "../../harness/kubernetes/load/pod.ts";
 import { CONTROL_PORT } from "../../harness/kubernetes/load/settings.ts";
 import type { PaxosUnderTest } from "../../harness/kubernetes/paxos-under-test.ts";
 import type { Place } from "../../harness/kubernetes/place.ts";
-import type { Write } from "./ledger-main.ts";
+import type { Write } from "./checked-writer-main.ts";
 
 export type Acknowledged = Required<Write>;
 
-/** Runs `ledger-main.ts` in a namespace of its own, and checks the cluster against its notes. */
-export class Ledger {
+/** Runs `checked-writer-main.ts` in a namespace of its own, and checks the cluster against its notes. */
+export class CheckedWriter {
   /** The keys that restores and recoveries have left out. */
   readonly lost = new Set<string>();
   readonly #place: Place;
@@ -21,7 +21,7 @@ export class Ledger {
   }
 
   /** Lets the controller in `namespace` deliver the CA. Call this before the install. */
-  static async prepare(place: Place, namespace: string): Promise<Ledger> {
+  static async prepare(place: Place, namespace: string): Promise<CheckedWriter> {
     await place.kubectl("create", "role", "connect", "--verb=get,create,patch", "--resource=configmaps");
     await place.kubectl(
       "create",
@@ -30,17 +30,17 @@ export class Ledger {
       "--role=connect",
       `--group=system:serviceaccounts:${namespace}`,
     );
-    return new Ledger(place);
+    return new CheckedWriter(place);
   }
 
   async start(cluster: PaxosUnderTest, restMs: number, node?: string): Promise<void> {
     const { namespace } = this.#place;
-    const settings = { endpoints: cluster.addresses(3), prefix: "ledger/", workers: 1, seed: 1, restMs };
+    const settings = { endpoints: cluster.addresses(3), prefix: "writer/", workers: 1, seed: 1, restMs };
     await apply(
-      await loadProgram("ledger", namespace, join(import.meta.dirname, "ledger-main.ts")),
-      withCredentials(loadPod("ledger", namespace, "100m", settings, node), cluster),
+      await loadProgram("writer", namespace, join(import.meta.dirname, "checked-writer-main.ts")),
+      withCredentials(loadPod("writer", namespace, "100m", settings, node), cluster),
     );
-    await this.#place.kubectl("wait", "pod/ledger", "--for=condition=Ready", "--timeout=120s");
+    await this.#place.kubectl("wait", "pod/writer", "--for=condition=Ready", "--timeout=120s");
   }
 
   async acknowledged(): Promise<Acknowledged[]> {
@@ -69,6 +69,6 @@ export class Ledger {
 
   async #ask<T>(what: "writes" | "entries"): Promise<T[]> {
     const { api, namespace } = this.#place;
-    return JSON.parse(await api.text(`/api/v1/namespaces/${namespace}/pods/ledger:${CONTROL_PORT}/proxy/${what}`));
+    return JSON.parse(await api.text(`/api/v1/namespaces/${namespace}/pods/writer:${CONTROL_PORT}/proxy/${what}`));
   }
 }

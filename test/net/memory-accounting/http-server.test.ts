@@ -6,25 +6,27 @@ import { join } from "node:path";
 import { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
-import { CountedRequest } from "../../../src/net/ledger/http-messages.ts";
-import { createCountedServer } from "../../../src/net/ledger/http-server.ts";
-import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { CountedRequest } from "../../../src/net/memory-accounting/http-messages.ts";
+import { createCountedServer } from "../../../src/net/memory-accounting/http-server.ts";
+import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { eventually, rawExchange, rawSocket } from "../../server/http/fixture.ts";
 
 const KIB = 1024;
 const HEAD = "GET / HTTP/1.1\r\nHost: x\r\n";
 
 /** The server echoes bodies at `/echo`, each in one piece. The test answers all other requests. */
-async function start(limit = 1024 * KIB * KIB): Promise<{ port: number; ledger: Ledger; responses: ServerResponse[] }> {
-  const ledger = new Ledger(limit);
+async function start(
+  limit = 1024 * KIB * KIB,
+): Promise<{ port: number; accounting: MemoryAccounting; responses: ServerResponse[] }> {
+  const accounting = new MemoryAccounting(limit);
   const responses: ServerResponse[] = [];
-  const server = createCountedServer(ledger, {}, (request, response) => {
+  const server = createCountedServer(accounting, {}, (request, response) => {
     if (request.url === "/echo") void buffer(request).then((body) => response.end(body));
     else responses.push(response);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());
-  return { port: (server.address() as AddressInfo).port, ledger, responses };
+  return { port: (server.address() as AddressInfo).port, accounting, responses };
 }
 
 it("every HTTP server in src is a counted one", () => {
@@ -34,7 +36,7 @@ it("every HTTP server in src is a counted one", () => {
     if (/\bfastify\(/i.test(text)) return !text.includes("createCountedServer(");
     return /import [^;]*\bcreate(Secure)?Server\b[^;]*"node:http[s2]?"/.test(text);
   });
-  expect(uncounted).toEqual([join("net", "ledger", "http-server.ts")]);
+  expect(uncounted).toEqual([join("net", "memory-accounting", "http-server.ts")]);
 });
 
 it("closes a connection that sends more than 64 unanswered requests", async () => {
@@ -46,7 +48,7 @@ it("closes a connection that sends more than 64 unanswered requests", async () =
 });
 
 it("parses no buffered bytes of a connection that it has closed", async () => {
-  const server = createCountedServer(new Ledger(1024 * KIB * KIB), {}, () => {});
+  const server = createCountedServer(new MemoryAccounting(1024 * KIB * KIB), {}, () => {});
   // Node answers these requests itself. It pauses a socket whose responses pile up, and asserts that no data follows.
   const socket = new Duplex({ read() {}, write() {}, writableHighWaterMark: 16 * KIB });
   for (let piece = 0; piece < 10; piece++) socket.push(`${HEAD}Expect: x\r\n\r\n`.repeat(100));
@@ -59,7 +61,7 @@ it("parses no buffered bytes of a connection that it has closed", async () => {
 });
 
 it("answers all pipelined requests of many connections in order, whatever their bodies contain", async () => {
-  const { port, ledger } = await start();
+  const { port, accounting } = await start();
   const post = "POST /echo HTTP/1.1\r\nHost: x\r\n";
   const numbers = Array.from({ length: 50 }, (_, number) => `<${number}>`);
   const requests = numbers.map((text, index) => {
@@ -71,7 +73,7 @@ it("answers all pipelined requests of many connections in order, whatever their 
     rawExchange(port, `${requests.join("")}${post}Connection: close\r\n\r\n`),
   );
   for (const answers of await Promise.all(exchanges)) expect(answers.match(/<\d+>/g)).toEqual(numbers);
-  await eventually(() => ledger.used === 0, "all memory is released");
+  await eventually(() => accounting.used === 0, "all memory is released");
 });
 
 it.each([
@@ -82,33 +84,33 @@ it.each([
     50 * KIB,
   ],
 ])("counts the objects for %s", async (_, text, bytes) => {
-  const { port, ledger } = await start();
+  const { port, accounting } = await start();
   (await rawSocket(port)).write(text);
-  await eventually(() => ledger.used > bytes, "they count");
+  await eventually(() => accounting.used > bytes, "they count");
 });
 
 it("counts the object of each chunk of a body", () => {
-  const [ledger, socket] = [new Ledger(1024 * KIB * KIB), new Socket()];
-  const request = Object.assign(new CountedRequest(socket), { account: ledger.of(socket) });
+  const [accounting, socket] = [new MemoryAccounting(1024 * KIB * KIB), new Socket()];
+  const request = Object.assign(new CountedRequest(socket), { account: accounting.of(socket) });
   // Whether Node.js joins the chunks of one read depends on its version, so the test is the parser here.
   for (let chunk = 0; chunk < 1_000; chunk++) request.push(Buffer.of(1));
-  expect(ledger.used).toBeGreaterThan(500 * KIB);
+  expect(accounting.used).toBeGreaterThan(500 * KIB);
 });
 
-it("closes a connection whose unread body fills the ledger", async () => {
+it("closes a connection whose unread body fills the memory for clients", async () => {
   const socket = (await rawSocket((await start(128 * KIB)).port)).resume();
   socket.write(`${HEAD}Transfer-Encoding: chunked\r\n\r\n${"1\r\na\r\n".repeat(40_000)}`);
   await eventually(() => socket.closed, "it is closed");
 });
 
 it.each(["write", "end"] as const)("counts what %s sends until the client has read it", async (method) => {
-  const { port, ledger, responses } = await start();
+  const { port, accounting, responses } = await start();
   const socket = (await rawSocket(port)).pause();
   socket.write(`${HEAD}\r\n`);
   await eventually(() => responses.length === 1, "the request arrives");
   // More than the kernel buffers, and less than the share of strangers.
   responses[0]?.[method]("x".repeat(12 * 1024 * KIB));
-  expect(ledger.used).toBeGreaterThan(12 * 1024 * KIB);
+  expect(accounting.used).toBeGreaterThan(12 * 1024 * KIB);
   socket.resume();
-  await eventually(() => ledger.used < 32 * KIB, "it is released");
+  await eventually(() => accounting.used < 32 * KIB, "it is released");
 });
