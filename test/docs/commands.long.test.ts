@@ -54,7 +54,7 @@ describe("commands in the documentation", () => {
   it("never fetch synod from npm by its name", () => {
     const text = ["**/*.md", "helm/**/NOTES.txt", "{src,examples}/**/*.{ts,tsx}"].map(read).join("\n");
     const fetches =
-      /\b((npm|pnpm|yarn|bun|deno) (i|install|add|dlx)|bunx|npx -\S+)( [\w@/.-]+)* (npm:)?synod(-client)?(?![\w/-]|@npm:)/g;
+      /\b((npm|pnpm|yarn|bun|deno) (i|install|add|dlx)|bunx|npx (?!--no-install)-\S+)( [\w@/.-]+)* (npm:)?synod(-client)?(?![\w/-]|@npm:)/g;
     expect(text.match(fetches)).toBeNull();
   });
 

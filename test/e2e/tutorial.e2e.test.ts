@@ -67,7 +67,7 @@ describe.skipIf(PROMETHEUS === null)("the tutorial (needs prometheus)", () => {
       // The cluster runs already, and has the images.
       for (const program of ["docker", "kind", "minikube", "npm"]) terminal.standIn(program);
       // The chaos test asks before it starts, and this shell has no terminal to answer in.
-      terminal.standIn("npx", 'exec "$@" --yes');
+      terminal.standIn("npx", 'shift; exec "$@" --yes');
       await copyExample(terminal);
     });
     beforeEach(({ skip }) => void (storageClass === "by-name" && needs("minikube's volumes", skip)));

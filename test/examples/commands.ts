@@ -7,11 +7,7 @@ export const REPOSITORY = join(import.meta.dirname, "../..");
 /** The commands in the README of an example, as a reader would type them. */
 export function commandsOf(example: string): readonly string[] {
   const readme = readFileSync(join(REPOSITORY, "examples", example, "README.md"), "utf8");
-  const block = /^```sh\n(.*?)^```/ms.exec(readme)?.[1] ?? "";
-  return block
-    .split("\n")
-    .map((line) => line.replace(/ +#.*/, ""))
-    .filter((line) => line !== "");
+  return (readme.match(/(?<=^```sh\n).*?(?=\n```)/gms) ?? []).flatMap((block) => block.split("\n"));
 }
 
 /** A terminal in which one command runs. */

@@ -8,9 +8,8 @@ import { run } from "../../tools/programs.ts";
 import { BLOCKS } from "../docs/snippets/blocks.ts";
 import { type Balances, checkBank, type Operation, type Outcome, type Transfer } from "./bank-history.ts";
 
-const [, install = "", source = "", ...steps] = BLOCKS.filter(({ page }) => page === "docs/tutorials/bank.md").map(
-  ({ code }) => code,
-);
+const blocks = BLOCKS.filter(({ page }) => page === "docs/tutorials/bank.md");
+const [, install = "", source = "", ...steps] = blocks.map(({ code }) => code);
 const scratch = new Scratch();
 const cwd = scratch.directory();
 
@@ -34,7 +33,10 @@ it("the bank takes 30 lines, and the tutorial's commands print what it says", as
   const shell = new Program(["bash", "-c", `trap 'kill $(jobs -p)' EXIT; exec >>out\n${script}`], {}, cwd);
   scratch.onClean(() => (shell.child.kill(), shell.ended));
   await shell.ended;
-  const expected = script.match(/(?<=# prints ).+/g)?.map((text) => expect.stringContaining(text));
+  const expected = blocks
+    .filter(({ below }) => below.startsWith("This prints"))
+    .flatMap(({ below }) => [...below.matchAll(/`(.+?)`/g)])
+    .map(([, text = ""]) => expect.stringContaining(text));
   expect(readFileSync(join(cwd, "out"), "utf8").match(/^\{.+/gm) ?? [], shell.output).toEqual(expected);
 });
 

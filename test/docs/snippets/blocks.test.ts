@@ -27,7 +27,7 @@ it.each([...Map.groupBy(BLOCKS, ({ page }) => page)])("%s has valid snippets", a
 });
 
 it.each([
-  ["sh", "npx synod kv fetch a", /unknown command/],
+  ["sh", "npx --no-install synod kv fetch a", /unknown command/],
   ["sh", "a=$(synod kv get)", /missing required argument/],
   ["sh", "synod dev kil n1", /too many arguments/],
   ["sh", "synod kv put --ttl soon a b", /is invalid/],

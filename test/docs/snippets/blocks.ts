@@ -6,6 +6,8 @@ export interface Block {
   readonly page: string;
   readonly language: string;
   readonly code: string;
+  /** The paragraph below the block, as one line. */
+  readonly below: string;
 }
 
 const USER_PAGES = [
@@ -20,11 +22,12 @@ const USER_PAGES = [
 export const BLOCKS: readonly Block[] = globSync(USER_PAGES, { cwd: ROOT, exclude: ["**/client-reference.md"] })
   .sort()
   .flatMap((page) =>
-    [...readFileSync(join(ROOT, page), "utf8").matchAll(/^( *)```(.*)\n([^]*?)^\1```/gm)].map(
-      ([, indent, language = "", code = ""]) => ({
+    [...readFileSync(join(ROOT, page), "utf8").matchAll(/^( *)```(.*)\n([^]*?)^\1```(?=\n*((?:.+\n)*))/gm)].map(
+      ([, indent, language = "", code = "", below = ""]) => ({
         page,
         language,
         code: code.replaceAll(new RegExp(`^${indent}`, "gm"), ""),
+        below: below.replaceAll("\n", " "),
       }),
     ),
   );

@@ -8,7 +8,7 @@ import { checkData } from "./check-data.ts";
 /** A comment, a word with its quoted parts, or a character that ends a command. */
 const TOKEN = /#.*|\d>|((?:'[^']*'|"(?:\\.|[^"\\])*"|[^\s'"|&;()<>])+)|[\n|&;()<>]/g;
 /** The words before `synod` where it is the program, and not the name of a release or a resource. */
-const LAUNCHER = /^(\w+=\S* ?)*$|(^| )(npx|--|do|then|sudo( -u \S+)?|compose exec \S+)$/;
+const LAUNCHER = /^(\w+=\S* ?)*$|(^| )(npx --no-install|--|do|then|sudo( -u \S+)?|compose exec \S+)$/;
 /** A value that the reader or the shell fills in. */
 const PLACEHOLDER = /[$…]|\b[A-Z]{2,}|^[A-Z]$/;
 

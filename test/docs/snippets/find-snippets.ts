@@ -16,12 +16,28 @@ const LEFT_OUT = /^(npm install|traefik )/;
 /** A here-document, or a line with its continuations. */
 const COMMAND = /^.*<<'(\w+)'\n[^]*?\n\1$|^(?:.*\\\n)*.+$/gm;
 
+/** The sentence below a block can promise what its last command prints: "It prints `hello`." */
+const PROMISE = /^(?:It|The last command) (prints|fails with) `(.+?)`/;
+
+export interface Snippet {
+  readonly command: string;
+  readonly exitCode: number;
+  readonly prints: string;
+}
+
 /** The shell commands of each page that talks to the local cluster. New pages are included by default. */
-export function findSnippets(): { readonly page: string; readonly commands: readonly string[] }[] {
+export function findSnippets(): { readonly page: string; readonly commands: readonly Snippet[] }[] {
   return [...Map.groupBy(BLOCKS, ({ page }) => page)]
     .filter(([page]) => GUIDES.test(page) && !TESTED_ELSEWHERE.test(page) && !OTHER_CLUSTERS.test(page))
-    .map(([page, blocks]) => ({ page, commands: blocks.flatMap(commandsIn) }))
+    .map(([page, blocks]) => ({ page, commands: blocks.flatMap(snippetsIn) }))
     .filter(({ commands }) => commands.length > 0);
+}
+
+function snippetsIn(block: Block): Snippet[] {
+  return commandsIn(block).map((command, index, { length }) => {
+    const [, verb, prints = ""] = PROMISE.exec(index === length - 1 ? block.below : "") ?? [];
+    return { command, exitCode: verb === "fails with" ? 1 : 0, prints };
+  });
 }
 
 function commandsIn({ language, code }: Block): string[] {

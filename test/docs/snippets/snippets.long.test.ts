@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { findTool } from "../../../tools/install/path.ts";
 import { Scratch } from "../../harness/program.ts";
 import { hasNetworks } from "../../support/own-network.ts";
-import { findSnippets } from "./find-snippets.ts";
+import { findSnippets, type Snippet } from "./find-snippets.ts";
 import { Reader, stop } from "./reader.ts";
 
 /** Commands that keep running. The output shows that one works: its own, or that of a `probe` in another terminal. */
@@ -27,6 +27,12 @@ it("finds the pages with snippets", () => {
   );
 });
 
+it("finds the output that the pages promise", () => {
+  expect(PAGES.flatMap(({ commands }) => commands.map(({ prints }) => prints))).toEqual(
+    expect.arrayContaining(["anna", "green", "etcdserver: permission denied"]),
+  );
+});
+
 describe.runIf(hasNetworks() && findTool("etcdctl") !== null)(
   "snippets run as printed (needs root and etcdctl)",
   () => {
@@ -40,21 +46,20 @@ describe.runIf(hasNetworks() && findTool("etcdctl") !== null)(
     afterAll(() => scratch.clean());
 
     it.each(PAGES)("$page", async ({ commands }) => {
-      for (const command of commands) {
+      for (const snippet of commands) {
+        const { command } = snippet;
         const lasting = LASTING.find((each) => each.command.test(command));
-        await (lasting === undefined ? runToEnd(reader, command) : keepRunning(reader, command, lasting));
+        await (lasting === undefined ? runToEnd(reader, snippet) : keepRunning(reader, command, lasting));
       }
     });
   },
 );
 
-/** A comment can promise some output: "# prints hello", or "# Error: …" for a command that fails. */
-async function runToEnd(reader: Reader, command: string): Promise<void> {
-  const [, kind, promised = ""] = /# (?:still )?(prints|Error:) (.*)/.exec(command) ?? [];
+async function runToEnd(reader: Reader, { command, exitCode, prints }: Snippet): Promise<void> {
   const program = reader.type(command);
   onTestFinished(() => stop(program));
-  expect(await program.ended, `${command}\n${program.output}`).toBe(kind === "Error:" ? 1 : 0);
-  expect(program.output, command).toContain(promised);
+  expect(await program.ended, `${command}\n${program.output}`).toBe(exitCode);
+  expect(program.output, command).toContain(prints);
 }
 
 async function keepRunning(reader: Reader, command: string, { shows, probe }: (typeof LASTING)[number]): Promise<void> {

@@ -38,7 +38,9 @@ export async function withoutPower(site: Site, nodes: readonly string[], meanwhi
 
 export async function whileDrained(site: Site, meanwhile: () => Promise<unknown>): Promise<void> {
   const node = site.random.pick(site.others);
-  const [drain = "", uncordon = ""] = printed(NODES, "Drain a node", { "worker-2": node }).split("\n");
+  const [drain = "", uncordon = ""] = [0, 1].map((block) =>
+    printed(NODES, "Drain a node", { "worker-2": node }, block).trim(),
+  );
   await site.terminal
     .type(drain)
     .then(meanwhile)

@@ -37,7 +37,7 @@ export interface Site {
 
 /** The commands of the docs, with this cluster's name. `names` replaces their other examples. */
 export function printed(page: string, heading: string, names: Record<string, string> = {}, block = 0): string {
-  const text = (blocksIn(page, heading)[block] ?? "false").replaceAll(/\bdemo\b/g, "synod").replaceAll(/ +#.*/g, "");
+  const text = (blocksIn(page, heading)[block] ?? "false").replaceAll(/\bdemo\b/g, "synod");
   return Object.entries(names).reduce((result, [example, name]) => {
     expect(result).toContain(example);
     return result.replaceAll(example, name);
