@@ -142,7 +142,7 @@ export interface Service {
 
   /**
    * Follows this member's events, starting after the event `afterId` if that is given. Missed events that are still
-   * stored are passed to `listener` before this method returns. Returns a function that unsubscribes. `EventHistory`
+   * stored are passed to `listener` before this method returns. Returns a function that unsubscribes. `RecentEvents`
    * implements this.
    */
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void;

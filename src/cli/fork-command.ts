@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyDir } from "./shared-options.ts";
 import { connectAdmin } from "./connect.ts";
 
-const STEPS = `save the keys of a member whose history differs, and clear the alarm
+const STEPS = `save the keys of a member whose log differs, and clear the alarm
 
 Such a member stops serving and keeps its directory, which may hold the last copy of acknowledged writes.
 
@@ -17,7 +17,7 @@ with your queries.`;
 
 export function forkCommand(): Command {
   return new Command("fork")
-    .summary("save the keys of a member whose history differs")
+    .summary("save the keys of a member whose log differs")
     .description(STEPS)
     .addCommand(
       new Command("export")

@@ -93,7 +93,7 @@ function forkNotes(all: readonly (Status | null)[]): Set<string> {
   const notes = all.flatMap((status) =>
     (status?.forks ?? []).map(({ id, name }) =>
       status?.machine === STORE_IDENTITY.name
-        ? `\nALARM: the history has forked. ${name} (${id}) may hold the last copy of acknowledged writes. See: synod fork --help\n`
+        ? `\nALARM: the log has forked. ${name} (${id}) may hold the last copy of acknowledged writes. See: synod fork --help\n`
         : `\nALARM: the state of ${name} (${id}) differs from another member's. See: synod fork --help\n`,
     ),
   );

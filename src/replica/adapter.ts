@@ -104,12 +104,12 @@ export class UserState extends ReplicatedState<UserResult> {
     return this.#table.compareAtMs || Infinity;
   }
 
-  override get historyChecksum(): number {
-    return this.#table.historyChecksum;
+  override get logChecksum(): number {
+    return this.#table.logChecksum;
   }
 
   protected override commandEnded(): void {
-    this.#table.historyChecksum = this.mixCommand(this.historyChecksum) >>> 0;
+    this.#table.logChecksum = this.mixCommand(this.logChecksum) >>> 0;
   }
 
   protected execute(command: Uint8Array): Execution<UserResult> {

@@ -30,7 +30,7 @@ export class UserTable implements StateTable {
   started = false;
   /** The log time at which members compare their whole states; 0 if nothing has changed since they did. */
   compareAtMs = 0;
-  historyChecksum = 0;
+  logChecksum = 0;
   readonly #machine: Machine;
   readonly #observer: MachineObserver;
   readonly #version: () => number;
@@ -46,11 +46,11 @@ export class UserTable implements StateTable {
   }
 
   freeze(): FrozenTable {
-    const { size, started, compareAtMs, historyChecksum } = this;
+    const { size, started, compareAtMs, logChecksum } = this;
     const frozen = this.state.freeze();
     return {
       size,
-      writeCounters: (writer) => void writer.u8(Number(started)).u53(compareAtMs).u32(historyChecksum),
+      writeCounters: (writer) => void writer.u8(Number(started)).u53(compareAtMs).u32(logChecksum),
       writeRecords: (writer) => this.#write(writer, frozen),
       release: frozen.release,
     };
@@ -76,7 +76,7 @@ export class UserTable implements StateTable {
   readCounters(reader: ByteReader): void {
     this.started = reader.boolean();
     this.compareAtMs = reader.u53();
-    this.historyChecksum = reader.u32();
+    this.logChecksum = reader.u32();
   }
 
   readRecord(reader: ByteReader): void {

@@ -135,9 +135,9 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
     });
 
     test("the dashboard has never shown two leaders, nor a leader or a ballot that did not exist", async () => {
-      const tile = await shown.history("Leader");
+      const tile = await shown.overTime("Leader");
       expect(new Set(tile.map(({ atMs }) => atMs)).size).toBe(tile.length);
-      const chart = (await shown.history("Leaders over time")).filter(({ text }) => text === "leader");
+      const chart = (await shown.overTime("Leaders over time")).filter(({ text }) => text === "leader");
       expect(new Set(chart.map(({ atMs }) => atMs)).size).toBe(chart.length);
       const ballots = new Set(tile.filter(({ value }) => value > 0).map(({ value, text }) => `${value}.${text}`));
       expect(happened.leaders.map(({ ballot, name }) => `${Number.parseInt(ballot)}.${name}`)).toEqual(
@@ -149,13 +149,13 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
 
     test("it has the exact number of elections, and whole numbers of messages", async () => {
       await untilTile(shown, "Elections", String(happened.leaders.length - 1));
-      const messages = (await shown.history("Prepares, promises and rejections")).filter(({ value }) => value !== 0);
+      const messages = (await shown.overTime("Prepares, promises and rejections")).filter(({ value }) => value !== 0);
       expect(labelsOf(messages, "type")).toEqual(expect.arrayContaining(["prepare", "promise"]));
       expect(messages.filter(({ value }) => !Number.isInteger(value) || value < 0)).toEqual([]);
     });
 
     test("it shows each deleted pod as down", async () => {
-      const down = (await shown.history("Leaders over time")).filter(({ text }) => text === "down");
+      const down = (await shown.overTime("Leaders over time")).filter(({ text }) => text === "down");
       expect(labelsOf(down, "pod")).toEqual(expect.arrayContaining(happened.faults.flatMap(({ members }) => members)));
       expect(await shown.blank()).toEqual([]);
     });
@@ -164,7 +164,7 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
       await untilTile(beside, "Leader", "other-0");
       expect(await beside.tile("Elections")).toBe("0");
       expect(await beside.tile("Longest pause")).toBe("0");
-      expect(new Set(labelsOf(await beside.history("Leaders over time"), "pod"))).toEqual(new Set(["other-0"]));
+      expect(new Set(labelsOf(await beside.overTime("Leaders over time"), "pod"))).toEqual(new Set(["other-0"]));
     });
 
     test("`kubectl describe` lists each election once, with its ballot and its reason", async () => {

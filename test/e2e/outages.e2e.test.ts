@@ -127,7 +127,7 @@ describe.skipIf(WHY_NOT)(`each tile agrees with the clients${WHY_NOT === undefin
     for (const source of [prometheus, fresh]) {
       const shown = open(source, seen.fromMs);
       expect.soft(await untruths(shown, seen)).toEqual([]);
-      const chartMs = 1_000 * Math.max(...(await shown.history("Pauses")).map(({ value }) => value));
+      const chartMs = 1_000 * Math.max(...(await shown.overTime("Pauses")).map(({ value }) => value));
       expect.soft(Math.abs(chartMs - (await pauseMs()))).toBeLessThanOrEqual(SLACK_MS);
     }
     await load.end();

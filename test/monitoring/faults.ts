@@ -78,7 +78,7 @@ const FLAPPING = on(ALL, { [ELECTIONS]: "40+1x90" });
 const THROTTLED = on(ALL, { synod_cpu_throttled_ratio: 0.5 });
 const UNARCHIVED = on("ab", { synod_unarchived_age_seconds: grows(60) });
 const LOST_NODE = both(silent("c"), ONE_SHORT, LAG, degraded("NodeDown"));
-const FORK = both(on(ALL, { synod_forked: 1 }), degraded("HistoryForked"));
+const FORK = both(on(ALL, { synod_forked: 1 }), degraded("LogForked"));
 const LOW_MEMORY = on(ALL, { synod_history_bytes: 0 });
 
 /** By the alerts that they raise, as "Name" or "Name/member". Each strikes a healthy cluster. */
@@ -121,7 +121,7 @@ export const FAULTS: Readonly<Record<string, Readonly<Record<string, readonly Se
     ],
   },
   Forked: {
-    "one member has another history": [FORK, fenced("forked"), ONE_SHORT],
+    "one member has a different log": [FORK, fenced("forked"), ONE_SHORT],
     "no side of a fork has a quorum": [FORK, unready(ALL, "forked"), OUTAGE],
   },
   DiskFull: {

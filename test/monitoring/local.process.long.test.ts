@@ -144,7 +144,7 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
     (await prometheus.firing()).some(({ name }) => name === "SynodSlow") ? null : "no",
   );
   await untilTile(elections, "Elections", "8");
-  const leaders = await elections.history("Leader");
+  const leaders = await elections.overTime("Leader");
   expect(new Set(leaders.map(({ atMs }) => atMs)).size).toBe(leaders.length);
 
   // A damaged log: the member runs and reports why it does not vote, but has no connections.

@@ -51,7 +51,7 @@ export class Shown {
   }
 
   /** The points of a chart, or all that a tile has said. */
-  async history(title: string): Promise<(Point & Look)[]> {
+  async overTime(title: string): Promise<(Point & Look)[]> {
     const points = await this.#range(this.#query(title));
     return points.map((point) => ({ ...point, ...this.#look(title, point) }));
   }

@@ -68,7 +68,7 @@ it("the last copy of acknowledged writes is kept until a person has saved it", (
       expect((await call(`${url(name)}/metrics`)).body).toContain("\nsynod_forked 1");
       expect((await etcd(cluster, name, "maintenance/alarm", {})).alarms).toMatchObject([{ alarm: "CORRUPT" }]);
     }
-    expect(await synod("status", "--endpoint", url(b))).toContain(`ALARM: the history has forked. ${a} (${id})`);
+    expect(await synod("status", "--endpoint", url(b))).toContain(`ALARM: the log has forked. ${a} (${id})`);
     await etcd(cluster, b, "kv/put", { key: btoa("etcd") });
     expect((await call(`${(await cluster.status(b)).etcd}/readyz`)).status).toBe(200);
     expect((await get(url(c), "lost10")).status).toBe(404);

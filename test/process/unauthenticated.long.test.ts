@@ -9,7 +9,7 @@ import { SendQueue } from "../../src/engine/transport/send-queue.ts";
 import { STORE } from "../../src/store/store-state.ts";
 import { type TestCluster, withCluster } from "../harness/process/cluster.ts";
 import { get, put } from "../harness/process/http.ts";
-import { EMPTY_HISTORY } from "../engine/member/forks/report.ts";
+import { EMPTY_LOG_REPORT } from "../engine/member/forks/report.ts";
 
 const UNAUTHENTICATED = memberId("f".repeat(32));
 const MAX = Number.MAX_SAFE_INTEGER;
@@ -26,7 +26,7 @@ async function sendAs(cluster: TestCluster, target: string, from: MemberId, mess
   await Promise.race([once(ws, "message"), once(ws, "close")]);
   const frame = new SendQueue(1024);
   const boots = from === UNAUTHENTICATED ? [{ member: memberId(status.id), nonce: 1, from: 0, through: MAX }] : [];
-  frame.push(encodePeerMessage({ ...EMPTY_HISTORY, boots }, STORE.results), "urgent");
+  frame.push(encodePeerMessage({ ...EMPTY_LOG_REPORT, boots }, STORE.results), "urgent");
   frame.push(encodePeerMessage({ type: "paxos", message }, STORE.results), "urgent");
   ws.send(frame.nextFrame(true).bytes);
   ws.ping();

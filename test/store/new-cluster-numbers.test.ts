@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { continueAfter } from "../../src/engine/state/new-cluster-numbers.ts";
-import { EventHistory } from "../../src/server/service/event-history.ts";
+import { RecentEvents } from "../../src/server/service/recent-events.ts";
 import { Machine } from "./helpers.ts";
 
 const DAY_MS = 86_400_000;
@@ -11,7 +11,7 @@ test.each(["1970-01-01", "2020-06-01", "2027-01-01", "2056-09-01"])(
     const nowMs = Date.parse(date) + 123;
     const machine = new Machine();
     machine.state.beginNewCluster(nowMs);
-    const event = new EventHistory("a", () => nowMs).publish("elected");
+    const event = new RecentEvents("a", () => nowMs).publish("elected");
     for (const number of [machine.state.revision, machine.openSession(), event.id]) expect(number).toBeLessThan(1e14);
   },
 );

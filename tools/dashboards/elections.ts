@@ -36,7 +36,7 @@ const now = {
   ],
 };
 
-const history = { height: 7, width: [10, 7, 7], panels: [rolesOverTime(), quorumOverTime(), problemsNow()] };
+const overTime = { height: 7, width: [10, 7, 7], panels: [rolesOverTime(), quorumOverTime(), problemsNow()] };
 
 const protocol = {
   height: 6,
@@ -78,5 +78,5 @@ export const ELECTIONS_DASHBOARD = dashboard({
   from: "now-10m",
   variables: CLUSTER_VARIABLES,
   annotations: [ELECTION_MARKS],
-  sections: [now, history, protocol],
+  sections: [now, overTime, protocol],
 });

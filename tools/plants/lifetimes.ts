@@ -74,9 +74,9 @@ export const LIFETIMES: readonly Plant[] = [
     patches: [{ file: STATE, replace: INHERIT, by: "" }],
   },
   {
-    name: "histories-are-not-compared",
+    name: "logs-are-not-compared",
     rule: "6",
-    mistake: "A link opens although the two members have different histories.",
+    mistake: "A link opens although the two members have different logs.",
     patches: [
       {
         file: GUARD,
@@ -108,7 +108,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "Members compare their newest epochs, although one of them has not come that far.",
     patches: [
       {
-        file: "engine/member/apply/timeline.ts",
+        file: "engine/member/apply/log-outline.ts",
         replace: "Math.min(a.through, b.through)",
         by: "Math.max(a.through, b.through)",
       },

@@ -84,7 +84,7 @@ export const TRACES: readonly Trace[] = [
   {
     rule: "6",
     trace: "C is down. B gets an older copy of its directory, and goes on with C while A is away. Then A returns.",
-    plants: ["histories-are-not-compared", "forked-directory-is-reset"],
+    plants: ["logs-are-not-compared", "forked-directory-is-reset"],
   },
   { rule: "6", trace: "A member with an honest disk has missed an election.", plants: ["far-behind-is-a-fork"] },
   {

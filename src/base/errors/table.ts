@@ -180,7 +180,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_FORKED: temporary(
     503,
-    "This member's history differs from another member's, and its side has no quorum. Ask another member.",
+    "This member's log differs from another member's, and its side has no quorum. Ask another member.",
   ),
   SYNOD_ERR_DIVERGED: temporary(
     503,

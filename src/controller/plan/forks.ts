@@ -16,14 +16,14 @@ export function keepsFork(situation: Situation, ordinal: number): boolean {
   return forkedNames(situation).includes(podName(situation.name, ordinal));
 }
 
-export function forkedHistory(situation: Situation): Problem | null {
+export function forkedLog(situation: Situation): Problem | null {
   const names = forkedNames(situation);
   if (names.length === 0) return null;
   return {
-    reason: "HistoryForked",
+    reason: "LogForked",
     stalls: [...situation.members.values()].some(({ name, health }) => names.includes(name) && !health.works),
     message:
-      `The history has forked. The volumes of these members may hold the last copy of acknowledged writes: ${names.join(", ")}. ` +
+      `The log has forked. The volumes of these members may hold the last copy of acknowledged writes: ${names.join(", ")}. ` +
       'The controller keeps them. "synod fork --help" says how to export their keys and clear this alarm.',
   };
 }

@@ -27,7 +27,7 @@ import { unmetFields } from "./unmet-fields.ts";
 import { removeCommand, startAfresh, withVolumeCure } from "./volume-advice.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
 import { refusalsOf } from "./refused-privileges.ts";
-import { forkedHistory, restoredVolumes } from "./forks.ts";
+import { forkedLog, restoredVolumes } from "./forks.ts";
 
 /** The kubelet's reasons for a missing image. */
 const WITHOUT_IMAGE = new Set(["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull"]);
@@ -56,7 +56,7 @@ const FAILED = new Set([
 export function problemsOf(situation: Situation): readonly Problem[] {
   return [
     doomedVolumes(situation),
-    forkedHistory(situation),
+    forkedLog(situation),
     ...unusableObjects(situation),
     ...refusalsOf(situation.observed),
     lostCluster(situation),

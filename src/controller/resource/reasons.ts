@@ -16,7 +16,7 @@ export const REASONS = [
   "Contested",
   "AllVolumesLost",
   "MajorityLost",
-  "HistoryForked",
+  "LogForked",
   "VolumesBeingDeleted",
   "ForeignVolume",
   "VolumesCannotGrow",

@@ -83,7 +83,7 @@ export interface ArchiveStatus {
   /** The archiver's last error, with its code. Null once it works again. */
   readonly error: string | null;
   /**
-   * The command that selects this cluster's timeline. Null unless another timeline in the archive keeps a restore from
+   * The command that selects this cluster's outline. Null unless another outline in the archive keeps a restore from
    * giving this cluster's state.
    */
   readonly choose: string | null;

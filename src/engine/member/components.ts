@@ -119,7 +119,7 @@ export class Components {
       case "snapshotChunk":
       case "snapshotUnavailable":
         return this.snapshots.take(from, message);
-      case "history":
+      case "logReport":
         return this.forks.received(from, message);
       case "state":
         return this.states?.received(from, message);

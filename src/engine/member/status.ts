@@ -158,7 +158,7 @@ const REASONS = {
   stopping: "it is shutting down",
   fenced: "it has fenced itself",
   diskStalled: "its disk does not respond",
-  forked: "its history differs from another member's, and its side has no quorum",
+  forked: "its log differs from another member's, and its side has no quorum",
   notBootstrapped: "it is not bootstrapped",
   loading: "it is loading its state",
   removed: "it was removed from the cluster",

@@ -5,7 +5,7 @@ import type { StateListener } from "./member-parts.ts";
 
 /** How often a member checks its timeouts and snapshots. */
 const SWEEP_MS = 50;
-/** How often a member sends its peers its history, disk status and health. */
+/** How often a member sends its peers its log report, disk status and health. */
 const REPORT_MS = 1_000;
 /**
  * This long after a member voted, its peers have that fact on disk. One tick passes until the report, and some more

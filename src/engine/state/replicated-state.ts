@@ -111,7 +111,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
    * The checksum that detects a forked log: it differs if two members applied different entries. With `runsUserCode`,
    * it must cover only the commands and their slots.
    */
-  get historyChecksum(): number {
+  get logChecksum(): number {
     return this.checksum;
   }
 

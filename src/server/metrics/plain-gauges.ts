@@ -4,7 +4,7 @@ export const PLAIN_GAUGES = {
   ready: ["synod_ready", "1 while GET /readyz returns 200, which means that the member can serve requests."],
   forked: [
     "synod_forked",
-    "1 while the alarm about a fork is raised: the history of this member or of another one differs.",
+    "1 while the alarm about a fork is raised: the log of this member or of another one differs.",
   ],
   diskFull: ["synod_disk_full", "1 while the disk has no free space except the reserve."],
   cpuThrottled: [

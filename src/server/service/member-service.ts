@@ -5,7 +5,7 @@ import type { ReplicatedState, ResultOf } from "../../engine/state/replicated-st
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { DiskGauge } from "./disk-gauge.ts";
-import { EventHistory } from "./event-history.ts";
+import { RecentEvents } from "./recent-events.ts";
 import type {
   Backup,
   Consistency,
@@ -94,7 +94,7 @@ export interface ServiceParts {
  * directory is fenced, most requests are refused.
  */
 export class MemberService<M extends Member = Member> implements Service {
-  readonly eventHistory: EventHistory;
+  readonly recentEvents: RecentEvents;
   readonly memberMetrics: MemberMetrics;
   readonly #scrape = shareScrapes(() => this.memberMetrics.scrape());
   readonly membership: MembershipService;
@@ -114,7 +114,7 @@ export class MemberService<M extends Member = Member> implements Service {
   constructor(parts: ServiceParts) {
     this.parts = parts;
     this.#storage = parts.storage;
-    this.eventHistory = new EventHistory(parts.storage.identity.name, () => Date.now());
+    this.recentEvents = new RecentEvents(parts.storage.identity.name, () => Date.now());
     this.memberMetrics = new MemberMetrics(() => this.#sample());
     this.disk = new DiskGauge(parts.files.directory, parts.storage);
     this.peerClocks = new PeerClocks(parts.fetch);
@@ -184,11 +184,11 @@ export class MemberService<M extends Member = Member> implements Service {
   /** Records and publishes that this member is fenced. */
   noteFence(fence: Fence): void {
     this.#fence ??= fence;
-    this.eventHistory.publish("fenced", { ...fence });
+    this.recentEvents.publish("fenced", { ...fence });
   }
 
   noteDiskSpace(full: boolean): void {
-    this.eventHistory.publish(full ? "diskFull" : "diskFree", {});
+    this.recentEvents.publish(full ? "diskFull" : "diskFree", {});
   }
 
   /** Starts the member if an earlier boot saved a bootstrap record. */
@@ -230,7 +230,7 @@ export class MemberService<M extends Member = Member> implements Service {
     const configuration = this.configuration;
     const news =
       event.type === "leaderChanged" ? leaderNews(this.#cluster, configuration, event.leader, event.ballot) : {};
-    this.eventHistory.publish(event.type, { ...nameEvent(configuration, event), ...news });
+    this.recentEvents.publish(event.type, { ...nameEvent(configuration, event), ...news });
   }
 
   get #cluster(): string | null {
@@ -477,7 +477,7 @@ export class MemberService<M extends Member = Member> implements Service {
   }
 
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
-    return this.eventHistory.follow(listener, afterId);
+    return this.recentEvents.follow(listener, afterId);
   }
 
   metrics(): Promise<{ readonly contentType: string; readonly text: string }> {

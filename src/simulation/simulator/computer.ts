@@ -6,7 +6,7 @@ import { drain, handOver } from "../../engine/member/shutdown.ts";
 import type { StateMachine } from "../../engine/state-machine.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory-plan.ts";
-import type { Boot } from "../../engine/member/peers/history-report.ts";
+import type { Boot } from "../../engine/member/peers/log-report.ts";
 import type { PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { PEER_MESSAGE_TYPES, type PeerMessage } from "../../engine/member/peers/peer-messages.ts";
 import { SNAPSHOT_PART_BYTES } from "../../engine/member/snapshots/snapshot-server.ts";
@@ -78,7 +78,14 @@ const NOTICE_MS = 50;
 /** Errors that an undamaged disk can cause at startup. */
 const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set(["SYNOD_ERR_DISK", "SYNOD_ERR_NO_SPACE", "EIO", "ENOSPC"]);
 /** Messages that never settle a promise. Other messages, such as snapshot parts, can settle one. */
-const NEVER_WAITED_FOR: ReadonlySet<unknown> = new Set(["paxos", "forward", "forwarded", "history", "disk", "health"]);
+const NEVER_WAITED_FOR: ReadonlySet<unknown> = new Set([
+  "paxos",
+  "forward",
+  "forwarded",
+  "logReport",
+  "disk",
+  "health",
+]);
 /** Messages that rely on the sender remembering its promises. */
 const VOTING_MESSAGES: ReadonlySet<Message["type"]> = new Set([
   "prepare",

@@ -111,8 +111,8 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
   }
 
   /**
-   * A peer that does not remember the lost records would let a restored volume vote, and the history could fork (rule
-   * 13, lost disk, new member).
+   * A peer that does not remember the lost records would let a restored volume vote, and the log could fork (rule 13,
+   * lost disk, new member).
    */
   #isRemembered(number: number, records: number): boolean {
     const others = this.active().filter((computer) => computer.number !== number);

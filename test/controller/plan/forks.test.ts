@@ -39,7 +39,7 @@ describe("the alarm about a fork", () => {
     expect(planned(observed).join()).toContain(action);
     const alarmed = { ...observed, members: observed.members.with(0, member(0, { forks: FORKS })) };
     expect(planned(alarmed).join()).not.toContain(action);
-    expect(condition(alarmed, "Degraded")).toBe("True HistoryForked");
+    expect(condition(alarmed, "Degraded")).toBe("True LogForked");
     const aboutOther = observed.members.with(0, member(0, { forks: [{ name: "demo-7" }] }));
     expect(planned({ ...observed, members: aboutOther }).join()).toContain(action);
   });
@@ -52,7 +52,7 @@ describe("the alarm about a fork", () => {
   it("lasts while the member has its directory, although somebody has disarmed it on the others", () => {
     const kept = third({ role: "fenced", fence: { kind: "forked", reason: "x" }, forks: FORKS });
     const observed = observe({}, { ...DEAD, ...kept });
-    expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True HistoryForked"]);
+    expect([planned(observed), condition(observed, "Degraded")]).toEqual([[], "True LogForked"]);
   });
 });
 
@@ -76,7 +76,7 @@ describe("volumes that were restored to different times", () => {
 
   it.each([
     ["a quorum is left", [copy(0, 5), intact(1), intact(2)]],
-    ["the history has forked", [copy(0, 5), copy(1, 7), { ...intact(2), forks: FORKS }]],
+    ["the log has forked", [copy(0, 5), copy(1, 7), { ...intact(2), forks: FORKS }]],
   ])("get no advice to recover if %s", (_, members) => {
     expect(JSON.stringify(plan(restored(...members)))).not.toContain("synod recover");
   });

@@ -15,7 +15,7 @@ import { STORE, StoreState } from "../../../src/store/store-state.ts";
 import type { Fence } from "../../../src/engine/storage/directory/fence-file.ts";
 import type { Storage, StorageStats } from "../../../src/engine/storage/interface.ts";
 import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
-import { EMPTY_HISTORY } from "./forks/report.ts";
+import { EMPTY_LOG_REPORT } from "./forks/report.ts";
 
 export const SELF = memberIdOf(1);
 export const LEADER = memberIdOf(2);
@@ -112,7 +112,7 @@ export class LoneMember {
     });
     onTestFinished(() => this.member.stop());
     this.member.linkUp(LEADER, 1);
-    this.member.receive(LEADER, encodePeerMessage(EMPTY_HISTORY, STORE.results));
+    this.member.receive(LEADER, encodePeerMessage(EMPTY_LOG_REPORT, STORE.results));
   }
 
   #storage(over: Partial<Storage>): Storage {

@@ -53,34 +53,34 @@ function block(event: { readonly id: number; readonly type: string }): string {
 describe("GET /v1/events", () => {
   it("starts with the current leader, in an event without an id", async () => {
     const { url, service } = await startApi();
-    service.history.publish("leaderChanged", { leader: "m1" });
+    service.recentEvents.publish("leaderChanged", { leader: "m1" });
     const reader = await follow(url);
-    const next = service.history.publish("a");
+    const next = service.recentEvents.publish("a");
     expect(await reader.next()).toBe(block(next));
   });
 
   it("sends new events to every reader", async () => {
     const { url, service } = await startApi();
     const readers = [await follow(url), await follow(url)];
-    const won = service.history.publish("electionWon", { ballot: { round: 3, memberName: "m1" } });
+    const won = service.recentEvents.publish("electionWon", { ballot: { round: 3, memberName: "m1" } });
     for (const reader of readers) expect(await reader.next()).toBe(block(won));
   });
 
   it("resumes after the last seen event, without gaps or duplicates", async () => {
     const { url, service } = await startApi();
-    const first = service.history.publish("a");
-    const second = service.history.publish("b");
+    const first = service.recentEvents.publish("a");
+    const second = service.recentEvents.publish("b");
     const reader = await follow(url, first.id);
     expect(await reader.next()).toBe(block(second));
     expect(await reader.next()).toBe(LEADER);
-    const third = service.history.publish("c");
+    const third = service.recentEvents.publish("c");
     expect(await reader.next()).toBe(block(third));
   });
 
   it("reports a gap if missed events are no longer stored", async () => {
     const { url, service } = await startApi();
-    const first = service.history.publish("0");
-    const later = Array.from({ length: 20 }, (_, index) => service.history.publish(`${index + 1}`));
+    const first = service.recentEvents.publish("0");
+    const later = Array.from({ length: 20 }, (_, index) => service.recentEvents.publish(`${index + 1}`));
     const reader = await follow(url, first.id);
     const kept = later.slice(-8);
     expect(await reader.next()).toBe(`event: gap\ndata: {"type":"gap","lastSeen":${first.id},"next":${kept[0]?.id}}`);
@@ -115,7 +115,7 @@ describe("GET /v1/events", () => {
     const reader = await follow(url);
     const filler = "x".repeat(64 * 1024);
     for (let published = 0; service.listenerCount === 2 && published < 1000; published++) {
-      const event = service.history.publish("filler", { filler });
+      const event = service.recentEvents.publish("filler", { filler });
       expect(await reader.next()).toBe(block(event));
     }
     expect(service.listenerCount).toBe(1);

@@ -1,4 +1,4 @@
-import { EventHistory } from "../../../src/server/service/event-history.ts";
+import { RecentEvents } from "../../../src/server/service/recent-events.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { SEED } from "../../harness/seed.ts";
 import { backupBytes } from "../../../src/api/backup-format.ts";
@@ -75,7 +75,7 @@ class FakeMembership implements Membership {
  */
 export class FakeService implements Service {
   readonly membership = new FakeMembership();
-  readonly history = new EventHistory("m1", () => 1_700_000_000_000, 8);
+  readonly recentEvents = new RecentEvents("m1", () => 1_700_000_000_000, 8);
   resets = 0;
   /** The number of backups that the API no longer needs. */
   releasedBackups = 0;
@@ -248,7 +248,7 @@ export class FakeService implements Service {
 
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
     this.#listeners += 1;
-    const stop = this.history.follow(listener, afterId);
+    const stop = this.recentEvents.follow(listener, afterId);
     let stopped = false;
     return () => {
       if (!stopped) this.#listeners -= 1;

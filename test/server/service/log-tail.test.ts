@@ -7,7 +7,7 @@ import { put } from "../../store/helpers.ts";
 
 const positionOf = ({ state: { slot, revision, checksum } }: StoreMember): Position => ({ slot, revision, checksum });
 
-it("continues only a position of its own history, and for two readers at a time", async () => {
+it("continues only a position of its own log, and for two readers at a time", async () => {
   const cluster = await SlowCluster.start("rtt=2");
   const { leader } = cluster;
   const [tail, after] = [new LogTail(leader), positionOf(leader)];

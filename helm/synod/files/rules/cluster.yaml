@@ -27,7 +27,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The history of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} has forked"
+          summary: "The log of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} has forked"
           description: >-
             A member may hold the last copy of acknowledged writes. Keep its volume, and run synod status.
       - alert: SynodUnavailable
@@ -214,7 +214,7 @@ groups:
         expr: |
           group by (namespace, app_kubernetes_io_instance) (
             (
-              synod:condition{type="Degraded", status="True", reason=~"NodeDown|PodFailing|MemberFailing|NoLeader|HistoryForked|MajorityLost|AllVolumesLost|ForeignVolume"}
+              synod:condition{type="Degraded", status="True", reason=~"NodeDown|PodFailing|MemberFailing|NoLeader|LogForked|MajorityLost|AllVolumesLost|ForeignVolume"}
               or (synod:condition{type=~"Ready|Spread", status="False"} or synod:condition{type="Reconciling", status="True"})
                 unless on (namespace, app_kubernetes_io_instance) synod:starting
             ) unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname=~"Synod(Forked|Unavailable|DiskFull|DiskFailing|MemberDown)"}
@@ -225,7 +225,7 @@ groups:
               )
             or synod:condition{type="Degraded", status="True", reason="SpecUnmet"}
               unless on (namespace, app_kubernetes_io_instance) ALERTS{alertstate="firing", alertname="SynodBackupFailed"}
-            or synod:condition{type="Degraded", status="True", reason!~"NodeDown|PodFailing|MemberFailing|NoLeader|CpuThrottled|HistoryForked|MajorityLost|AllVolumesLost|ForeignVolume|SpecUnmet"}
+            or synod:condition{type="Degraded", status="True", reason!~"NodeDown|PodFailing|MemberFailing|NoLeader|CpuThrottled|LogForked|MajorityLost|AllVolumesLost|ForeignVolume|SpecUnmet"}
             # Images and volumes may take any time. But members that run and know each other are stuck after an hour.
             or synod:starting and synod:starting offset 45m
               and on (namespace, app_kubernetes_io_instance) synod_configuration_quorum offset 45m > 0

@@ -167,7 +167,7 @@ export function requireLostQuorum({ cluster, pods, answers }: Survey, { nodesOff
     );
 }
 
-/** The directory that holds the most of the cluster's history. */
+/** The directory that holds the most of the cluster's log. */
 export function bestSurvivor(found: Survey, all: readonly Survivor[], from?: string): Survivor {
   const named = all.filter(({ member }) => from === undefined || member === from);
   const present = named.filter((each) => each.cluster === presentCluster(found));
@@ -176,7 +176,7 @@ export function bestSurvivor(found: Survey, all: readonly Survivor[], from?: str
     (each) => present.includes(each) || present.every(({ revision }) => revision < each.revision),
   );
   if (own.length > 1 && own.some((each) => each.forked || each.cluster !== own[0]?.cluster))
-    throw badRequest("The volumes hold different histories, so none is the newest. Choose a member with --from.");
+    throw badRequest("The volumes hold different logs, so none is the newest. Choose a member with --from.");
   const chosen = Math.max(...own.map(({ knownChosen, intactSlot }) => Math.min(knownChosen, intactSlot)));
   // A deposed leader can have the longest log, full of entries that were never chosen. So the round comes first.
   const [best] = own

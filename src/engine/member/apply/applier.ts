@@ -10,7 +10,7 @@ import type { ReplicatedState } from "../../state/replicated-state.ts";
 import type { BootstrapRecord } from "../../storage/interface.ts";
 import type { Timers } from "../../../base/time/clock.ts";
 import type { Epoch } from "../../../paxos/epochs.ts";
-import { extendEpochs, type Timeline } from "./timeline.ts";
+import { extendEpochs, type LogOutline } from "./log-outline.ts";
 import { RecentPositions } from "./recent-positions.ts";
 
 /** Hears what one call of `Applier.run` does. */
@@ -97,7 +97,7 @@ export class Applier {
   }
 
   /** It includes the entries that are not applied yet. */
-  get timeline(): Timeline {
+  get outline(): LogOutline {
     return { through: (this.slot + this.waiting) as Slot, epochs: this.#epochs };
   }
 
@@ -143,7 +143,7 @@ export class Applier {
 
   /** Queues values from this member's own log, for the slots after the last queued one. */
   pushValues(values: readonly Uint8Array[]): void {
-    const { through } = this.timeline;
+    const { through } = this.outline;
     this.push(values.map((value, index) => ({ slot: (through + 1 + index) as Slot, value, proposalId: null })));
   }
 

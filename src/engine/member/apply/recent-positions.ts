@@ -14,7 +14,7 @@ export class RecentPositions {
   readonly #revisions: number[] = [];
   readonly #checksums: number[] = [];
   /** Empty unless the machine runs a user's code. */
-  readonly #histories: number[] = [];
+  readonly #logChecksums: number[] = [];
   #count = 0;
   #lastCommandSlot = 0;
 
@@ -33,7 +33,7 @@ export class RecentPositions {
   add(state: ReplicatedState): void {
     this.#revisions[this.#count % KEPT_SLOTS] = state.revision;
     this.#checksums[this.#count % KEPT_SLOTS] = state.checksum;
-    if (state.machine.runsUserCode) this.#histories[this.#count % KEPT_SLOTS] = state.historyChecksum;
+    if (state.machine.runsUserCode) this.#logChecksums[this.#count % KEPT_SLOTS] = state.logChecksum;
     this.#lastCommandSlot = state.slot;
     this.#count += 1;
   }
@@ -45,10 +45,10 @@ export class RecentPositions {
     return { slot, revision: this.#revisions[place] as number, checksum: this.#checksums[place] as number };
   }
 
-  /** Like `at`, for `ReplicatedState.historyChecksum`. */
-  historyAt(slot: number): number | null {
+  /** Like `at`, for `ReplicatedState.logChecksum`. */
+  logChecksumAt(slot: number): number | null {
     const place = this.#placeOf(slot);
-    return place === null ? null : (this.#histories[place] ?? (this.#checksums[place] as number));
+    return place === null ? null : (this.#logChecksums[place] ?? (this.#checksums[place] as number));
   }
 
   #placeOf(slot: number): number | null {

@@ -1,5 +1,5 @@
 import type { MemberId } from "../../../paxos/ids.ts";
-import type { Boot } from "../peers/history-report.ts";
+import type { Boot } from "../peers/log-report.ts";
 
 /** How many boots of each member are remembered. */
 export const MAX_BOOTS = 16;

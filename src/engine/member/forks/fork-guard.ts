@@ -9,8 +9,8 @@ import type { Context } from "../context.ts";
 import type { MemberStatus } from "../status.ts";
 import type { WriteAdmission } from "../writes/write-admission.ts";
 import { findRollback, mergeBoots, newsIn, overlapping } from "./boots.ts";
-import type { Boot, HistoryReport } from "../peers/history-report.ts";
-import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "../apply/timeline.ts";
+import type { Boot, LogReport } from "../peers/log-report.ts";
+import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "../apply/log-outline.ts";
 import { PeerHashes } from "./state-hash-check.ts";
 
 type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "status" | "state" | "others">;
@@ -27,13 +27,13 @@ export interface ForkGuardDeps {
 
 interface Link {
   /** The peer's last report. */
-  report: HistoryReport | null;
+  report: LogReport | null;
   readonly hashes: PeerHashes;
   /** Once it is set, only reports pass on this link. */
   differsAt: Slot | null;
 }
 
-/** A peer with another history. */
+/** A peer with a forked log. */
 interface Dissenter {
   readonly name: string;
   readonly slot: Slot;
@@ -41,7 +41,7 @@ interface Dissenter {
 }
 
 /**
- * Keeps members with different histories apart (rule 6, same slot, same state).
+ * Keeps members with different logs apart (rule 6, same slot, same state).
  *
  * A link carries only reports until they agree, and again once they differ. So a side without a quorum can neither
  * serve nor be overwritten. A side with a quorum writes an alarm to its log. The other side then fences itself.
@@ -67,7 +67,7 @@ export class ForkGuard {
     this.#boots = (storage.progress.peers as readonly Boot[] | null) ?? [];
   }
 
-  /** The members with another history: those in the alarms of the state, and those that only this member has met. */
+  /** The members with a forked log: those in the alarms of the state, and those that only this member has met. */
   get forks(): readonly Fork[] {
     return [...this.#context.state.forks, ...this.#unalarmed.map(([id, { name }]) => ({ id, name }))];
   }
@@ -84,7 +84,7 @@ export class ForkGuard {
     this.#settle();
   }
 
-  received(peer: MemberId, report: HistoryReport): void {
+  received(peer: MemberId, report: LogReport): void {
     const link = this.#links.get(peer);
     if (link === undefined || this.#isOut) return;
     const isFirst = link.report === null;
@@ -92,7 +92,7 @@ export class ForkGuard {
     if (link.differsAt !== null) return this.#endSecondQuorum(link);
     const slot =
       report.differsAt ??
-      conflictOf(this.#context.applier.timeline, report) ??
+      conflictOf(this.#context.applier.outline, report) ??
       link.hashes.compare(this.#context.applier, report.applied) ??
       (isFirst ? this.#lostVote(report) : null);
     // A dissenter's boots are not remembered. They would fence a member that the only side with a quorum needs.
@@ -110,13 +110,13 @@ export class ForkGuard {
 
   /** More slots are chosen. A peer that was merely ahead may now differ, so call this before any message leaves. */
   chosen(): void {
-    const { timeline } = this.#context.applier;
+    const { outline } = this.#context.applier;
     for (const [peer, link] of this.#links) {
       if (link.report === null || link.differsAt !== null) continue;
-      const slot = conflictOf(timeline, link.report);
+      const slot = conflictOf(outline, link.report);
       if (slot !== null) this.#separate(peer, link, link.report.name, slot);
     }
-    if (timeline.epochs.at(-1) !== this.#reportedEpoch) this.report();
+    if (outline.epochs.at(-1) !== this.#reportedEpoch) this.report();
   }
 
   /** Call this about once a second. */
@@ -131,7 +131,7 @@ export class ForkGuard {
   }
 
   report(): void {
-    this.#reportedEpoch = this.#context.applier.timeline.epochs.at(-1);
+    this.#reportedEpoch = this.#context.applier.outline.epochs.at(-1);
     this.#remember([]);
     for (const [peer, link] of this.#links) this.#send(peer, link);
   }
@@ -139,14 +139,14 @@ export class ForkGuard {
   #send(peer: MemberId, { report, differsAt }: Link): void {
     if (this.#isOut) return;
     const { applier, parts, peers } = this.#context;
-    const { through, epochs } = applier.timeline;
+    const { through, epochs } = applier.outline;
     const mayBeFirst = report?.heard !== true;
     peers.send(peer, {
-      type: "history",
+      type: "logReport",
       through,
       epochs: epochsFrom(epochs, report?.through ?? 0),
       name: parts.storage.identity.name,
-      applied: { slot: applier.slot, checksum: applier.positions.historyAt(applier.slot) as number },
+      applied: { slot: applier.slot, checksum: applier.positions.logChecksumAt(applier.slot) as number },
       votes: mayBeFirst ? this.#votes() : [],
       boots: mayBeFirst ? [this.#boot, ...this.#boots] : newsIn(this.#boots),
       heard: report !== null,
@@ -159,16 +159,16 @@ export class ForkGuard {
    * A killed member may hold an acknowledged write only as a vote. On honest disks, an overruled vote was never chosen.
    * After a rollback nobody can tell, so it counts as a fork. So does a log that is too old to compare.
    */
-  #lostVote(report: HistoryReport): Slot | null {
+  #lostVote(report: LogReport): Slot | null {
     if (overlapping([this.#boot, ...this.#boots, ...report.boots]).length === 0) return null;
-    const { timeline } = this.#context.applier;
-    return overruledAt(this.#votes(), report) ?? overruledAt(report.votes, timeline) ?? outOfReach(timeline, report);
+    const { outline } = this.#context.applier;
+    return overruledAt(this.#votes(), report) ?? overruledAt(report.votes, outline) ?? outOfReach(outline, report);
   }
 
   #separate(peer: MemberId, link: Link, name: string, slot: Slot): void {
     link.differsAt = slot;
     if (this.#dissenters.size < LIMITS.alarms.value) this.#dissenters.set(peer, { name, slot, raising: false });
-    const message = `The histories of this member and ${name} differ at slot ${slot}. See: synod fork --help`;
+    const message = `The logs of this member and ${name} differ at slot ${slot}. See: synod fork --help`;
     this.#context.parts.observer.warning(message, new SynodError("SYNOD_ERR_FORKED", message));
     this.#deps.close(peer);
     this.report();
@@ -186,16 +186,16 @@ export class ForkGuard {
     if (report.alarmed || isQuorum(core.configuration, (voter) => voter === self)) this.#giveWay(report, differsAt);
   }
 
-  #fenceAsCopy(proof: string, { name, through }: HistoryReport): void {
-    const chosen = this.#context.applier.timeline.through;
+  #fenceAsCopy(proof: string, { name, through }: LogReport): void {
+    const chosen = this.#context.applier.outline.through;
     const reason =
       `copied or restored volume: ${proof}. Its log reaches slot ${chosen}, and that of ${name} slot ${through}. ` +
       "If no quorum is left, keep all directories: `synod status` names the one for `synod recover`.";
     this.#fence({ kind: "copied", reason, chosen });
   }
 
-  #giveWay({ name }: HistoryReport, slot: Slot): void {
-    const reason = `its history differs from that of ${name} at slot ${slot}. Its directory may hold the last copy of acknowledged writes. See: synod fork --help`;
+  #giveWay({ name }: LogReport, slot: Slot): void {
+    const reason = `its log differs from that of ${name} at slot ${slot}. Its directory may hold the last copy of acknowledged writes. See: synod fork --help`;
     this.#fence({ kind: "forked", reason });
   }
 
@@ -236,7 +236,7 @@ export class ForkGuard {
   }
 
   #votes(): Vote[] {
-    return votesIn(this.#context.core.entriesAbove(this.#context.applier.timeline.through));
+    return votesIn(this.#context.core.entriesAbove(this.#context.applier.outline.through));
   }
 
   #hasAlarm(peer: MemberId): boolean {

@@ -8,7 +8,7 @@ import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
 import type { Chunk } from "../snapshots/snapshot-fetch.ts";
 import type { MemberStatus } from "../status.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
-import type { Checkpoint } from "../peers/history-report.ts";
+import type { Checkpoint } from "../peers/log-report.ts";
 import type { Standing, StateReport } from "../peers/state-report.ts";
 
 type Needs = Pick<
@@ -40,7 +40,7 @@ const VERDICTS = { sound: null, doubted: "maybeDiverged", diverged: "diverged", 
 
 /**
  * Compares the hashes that one peer reports with this member's, slot by slot. All members do so, for
- * `ReplicatedState.historyChecksum`. A difference there means that the logs differ, so `ForkGuard` handles it.
+ * `ReplicatedState.logChecksum`. A difference there means that the logs differ, so `ForkGuard` handles it.
  */
 export class PeerHashes {
   /** Both had the same hash at this slot. */
@@ -53,7 +53,7 @@ export class PeerHashes {
     const checkpoints = this.#ahead === null ? [newest] : [this.#ahead, newest];
     this.#ahead = checkpoints.find(({ slot }) => slot > applier.slot) ?? null;
     for (const { slot, checksum } of checkpoints) {
-      const own = applier.positions.historyAt(slot);
+      const own = applier.positions.logChecksumAt(slot);
       if (own === checksum) this.sameAt = slot;
       else if (own !== null) return slot;
     }

@@ -25,7 +25,7 @@ export interface PeerLinks {
 
 /**
  * Tracks which peers have a link, and encodes messages in the version that both sides know. A link counts only while it
- * is open. `ForkGuard` opens it if both sides have the same history.
+ * is open. `ForkGuard` opens it if the logs of both sides agree.
  */
 export class LinkedPeers {
   readonly #links: PeerLinks;
@@ -66,9 +66,9 @@ export class LinkedPeers {
     return this.#open.has(peer);
   }
 
-  /** A link that is up but not open carries only history reports, in both directions. */
+  /** A link that is up but not open carries only log reports, in both directions. */
   blocks(peer: MemberId, message: PeerMessage): boolean {
-    return !this.has(peer) && this.#versions.has(peer) && message.type !== "history";
+    return !this.has(peer) && this.#versions.has(peer) && message.type !== "logReport";
   }
 
   /** The newest version that `peer` and this member both know; null without a link. */

@@ -3,7 +3,7 @@ import type { Message } from "../../../paxos/messages.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import type { CommandRules } from "../../state-machine.ts";
 import type { PeerMessage } from "./peer-messages.ts";
-import { MAX_EPOCHS } from "../apply/timeline.ts";
+import { MAX_EPOCHS } from "../apply/log-outline.ts";
 
 /** Far above what any port accepts from a client, and low enough for the messages that carry the command on. */
 const MAX_COMMAND_BYTES = 16 * 1024 * 1024;

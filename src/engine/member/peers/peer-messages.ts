@@ -19,7 +19,7 @@ import {
 import { type HealthReport, readProblem, writeProblem } from "./health-report.ts";
 import type { SnapshotHandle } from "../../../paxos/records.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
-import { type HistoryReport, readHistoryReport, writeHistoryReport } from "./history-report.ts";
+import { type LogReport, readLogReport, writeLogReport } from "./log-report.ts";
 import { readStateReport, type StateReport, writeStateReport } from "./state-report.ts";
 import type { Reading } from "../time/log-clock.ts";
 
@@ -60,7 +60,7 @@ export type PeerMessage =
   | { readonly type: "memberRequest"; readonly id: number; readonly request: MemberRequest }
   | { readonly type: "memberAnswer"; readonly id: number; readonly answer: MemberAnswer }
   /** The first message on every link, and then sent every second (rule 6, same slot, same state). */
-  | ({ readonly type: "history" } & HistoryReport)
+  | ({ readonly type: "logReport" } & LogReport)
   /** The members of a user's machine send it on each open link, every second. */
   | ({ readonly type: "state" } & StateReport)
   /** Whether the sender's disk is full (rule 15, full disk). */
@@ -128,7 +128,7 @@ const FORMATS: { readonly [T in MessageType]: Format<T> } = {
     write: (writer, { minSlot }) => writer.u53(minSlot),
     read: (reader) => ({ minSlot: readSlot(reader) }),
   },
-  history: { write: writeHistoryReport, read: readHistoryReport },
+  logReport: { write: writeLogReport, read: readLogReport },
   memberRequest: {
     write: (writer, { id, request }) => writeMemberRequest(writer.u53(id), request),
     read: (reader) => ({ id: reader.u53(), request: readMemberRequest(reader) }),

@@ -1,6 +1,6 @@
 import { type ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
-import { type Checkpoint, readCheckpoint, writeCheckpoint } from "./history-report.ts";
+import { type Checkpoint, readCheckpoint, writeCheckpoint } from "./log-report.ts";
 
 /**
  * A member's verdict on its own state.

@@ -8,7 +8,7 @@ import { readSealed, writeSealed } from "./sealed-document.ts";
  *
  * - `corrupt`: its data is damaged. Permanent.
  * - `copied`: its directory is a copy, or was restored from a backup. Permanent.
- * - `forked`: its history differs from the cluster's. Permanent, and only a person may delete the directory.
+ * - `forked`: its log differs from the cluster's. Permanent, and only a person may delete the directory.
  * - `usurper`: it began a cluster alone, at an address that another cluster still lists. A restart asks again.
  * - `disk`: a write or sync failed, the directory has gone, or a user's code cannot rebuild the state. Ends with a
  *   restart, which syncs everything that it reads (rule 5b, sync what was read).

@@ -15,7 +15,7 @@ import type { MemberInfo } from "../../../paxos/configuration.ts";
 
 export const MAX_ANCESTORS = 32;
 
-/** An earlier cluster, and the point in its history from which the next one began. */
+/** An earlier cluster, and the point in its log from which the next one began. */
 export interface Ancestor {
   readonly cluster: string;
   readonly slot: number;

@@ -140,7 +140,7 @@ export class Cluster {
   #inspect(host: Host): void {
     const { world } = this.#site;
     if (this.forgotten === null && host.alarmed)
-      world.fail(new FalseAlarm(`${host.label} reports a fork, but every quorum has kept its history`));
+      world.fail(new FalseAlarm(`${host.label} reports a fork, but every quorum has kept its log`));
     // The newest writes vanish first. All others are checked whenever the cluster has settled.
     const due = this.writes.slice(-20).filter((write) => !this.mayLack(write));
     host.read((state) => {

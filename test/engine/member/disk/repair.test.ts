@@ -4,7 +4,7 @@ import { slot } from "../../../../src/paxos/ids.ts";
 import type { Problem } from "../../../../src/engine/member/status.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { CASES, DAMAGES, FILES, KINDS } from "../../storage/damages.ts";
-import { EMPTY_HISTORY } from "../forks/report.ts";
+import { EMPTY_LOG_REPORT } from "../forks/report.ts";
 import { LEADER } from "../lone-member.ts";
 import { EVERYTHING, remembered, SNAPSHOT_REQUEST, storedMember } from "./stored-member.ts";
 
@@ -138,7 +138,7 @@ describe("a repair", () => {
     const third = memberIdOf(3);
     const report = { type: "health", problem: null, behind: false, hears: true } as const;
     lone.member.linkUp(third, 1);
-    await lone.receive(EMPTY_HISTORY, third);
+    await lone.receive(EMPTY_LOG_REPORT, third);
     for (let second = 0; second < seconds; second++) {
       await lone.receive(report, LEADER);
       if (second < reports) await lone.receive({ ...report, problem }, third);

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import type { HistoryReport } from "../../../../src/engine/member/peers/history-report.ts";
-import { MAX_EPOCHS } from "../../../../src/engine/member/apply/timeline.ts";
+import type { LogReport } from "../../../../src/engine/member/peers/log-report.ts";
+import { MAX_EPOCHS } from "../../../../src/engine/member/apply/log-outline.ts";
 import { encodePeerMessage } from "../../../../src/engine/member/peers/peer-messages.ts";
 import { IDLE_PROGRESS_SAVED_MS, PROGRESS_SAVED_MS } from "../../../../src/engine/member/sweeper.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
@@ -9,7 +9,7 @@ import { encodeCommand } from "../../../../src/store/commands.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
 import { Cluster, type Host } from "./cluster.ts";
-import { EMPTY_HISTORY } from "./report.ts";
+import { EMPTY_LOG_REPORT } from "./report.ts";
 
 const A_IS_OUT = ["forked", "ready !1", "ready !1"];
 
@@ -42,10 +42,10 @@ async function restart(cluster: Cluster, ...hosts: Host[]): Promise<void> {
   await cluster.start(...hosts);
 }
 
-function tell({ member }: Host, from: Host, report: Partial<HistoryReport>): void {
+function tell({ member }: Host, from: Host, report: Partial<LogReport>): void {
   member.receive(
     from.member.self,
-    encodePeerMessage({ ...EMPTY_HISTORY, name: String(from.number), ...report }, STORE.results),
+    encodePeerMessage({ ...EMPTY_LOG_REPORT, name: String(from.number), ...report }, STORE.results),
   );
 }
 
@@ -243,7 +243,7 @@ it.each(["a", "b"] as const)(
 it("a false claim of a fork and of a quorum does not stop the real quorum", async () => {
   const { cluster, a, b, c } = await founded();
   await cluster.elect(b);
-  const lie = encodePeerMessage({ ...EMPTY_HISTORY, name: "1", differsAt: slot(1), alarmed: true }, STORE.results);
+  const lie = encodePeerMessage({ ...EMPTY_LOG_REPORT, name: "1", differsAt: slot(1), alarmed: true }, STORE.results);
   for (let round = 0; round < 40; round++) {
     for (const host of [b, c]) host.receive(a.number, lie);
     await cluster.write(c, "served");
@@ -281,7 +281,7 @@ it("damage does not make one side of a fork disposable", async () => {
 });
 
 it.each([0, 0.2, 0.4, 0.6, 0.8, 1, 100])(
-  "no history is spliced if A links %d ms after B or C began to campaign",
+  "no log is spliced if A links %d ms after B or C began to campaign",
   async (afterMs) => {
     const { cluster, a, b, c } = await rolledBack();
     cluster.cut(a, b, c);
@@ -304,7 +304,7 @@ it("a member that chooses past a peer's report finds the fork without another re
   const { cluster, a, b, c } = await rolledBack();
   cluster.cut(a, b);
   a.filter = () => null;
-  c.filter = (message) => (message.type === "history" ? { ...message, boots: [] } : null);
+  c.filter = (message) => (message.type === "logReport" ? { ...message, boots: [] } : null);
   await cluster.start(c);
   expect(c.member.forks).toEqual([]);
   c.filter = (message, from) => (from === a.number ? null : message);
@@ -316,7 +316,7 @@ it("members report each election at once", async () => {
   const { cluster, a, b, c } = await founded();
   let reported: unknown;
   a.filter = (message) => {
-    if (message.type === "history") reported = message.epochs.at(-1)?.origin;
+    if (message.type === "logReport") reported = message.epochs.at(-1)?.origin;
     return message;
   };
   await cluster.elect(a);
@@ -339,7 +339,7 @@ it("A protects its overruled vote without the help of its peers", async () => {
 it("the state of a peer that is always ahead is compared too", async () => {
   const { cluster, a, b } = await founded();
   await cluster.elect(b);
-  b.filter = (message) => (message.type === "history" ? null : message);
+  b.filter = (message) => (message.type === "logReport" ? null : message);
   const reportAhead = () => tell(b, a, { applied: { slot: slot(b.member.appliedSlot + 1), checksum: 1 } });
   reportAhead();
   await cluster.write(b, "next");

@@ -1,8 +1,8 @@
 import { slot } from "../../../../src/paxos/ids.ts";
 
-/** The report of a peer with an empty log. It agrees with every history, and so opens a link. */
-export const EMPTY_HISTORY = {
-  type: "history",
+/** The report of a peer with an empty log. It agrees with every log, and so opens a link. */
+export const EMPTY_LOG_REPORT = {
+  type: "logReport",
   name: "peer",
   through: slot(0),
   epochs: [],

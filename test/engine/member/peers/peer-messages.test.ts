@@ -27,7 +27,7 @@ import {
   anySlot,
 } from "../../../paxos/arbitraries.ts";
 import type { MemberRequest, MemberAnswer } from "../../../../src/engine/member/peers/member-request-codec.ts";
-import { EMPTY_HISTORY } from "../forks/report.ts";
+import { EMPTY_LOG_REPORT } from "../forks/report.ts";
 
 const KINDS = 19;
 const anyBytes = fc.uint8Array({ maxLength: 40 });
@@ -97,7 +97,7 @@ const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ type: type("snapshotChunk"), handle: anyHandle, size: anyNumber, offset: anyNumber, bytes: anyBytes }),
   fc.record({ type: type("snapshotUnavailable"), minSlot: anySlot }),
   fc.record({
-    type: type("history"),
+    type: type("logReport"),
     name: fc.string(),
     through: anySlot,
     epochs: anyEpochs,
@@ -244,7 +244,7 @@ describe("the lane of a message", () => {
     { type: "paxos", message: { type: "accepted", ballot, from: at, through: at } },
     { type: "snapshotRequest", minSlot: at, slot: at, offset: 0, length: 0 },
     { type: "snapshotUnavailable", minSlot: at },
-    EMPTY_HISTORY,
+    EMPTY_LOG_REPORT,
     { type: "disk", full: false },
   ];
   const bulk: PeerMessage[] = [

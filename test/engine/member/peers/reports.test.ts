@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { conflictOf, extendEpochs, overruledAt } from "../../../../src/engine/member/apply/timeline.ts";
+import { conflictOf, extendEpochs, overruledAt } from "../../../../src/engine/member/apply/log-outline.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { put } from "../../../store/helpers.ts";
 import { LEADER, LoneMember, SELF } from "../lone-member.ts";
-import { EMPTY_HISTORY } from "../forks/report.ts";
+import { EMPTY_LOG_REPORT } from "../forks/report.ts";
 
 const THIRD = memberIdOf(3);
 const ballot = (round: number) => ({ round, memberId: LEADER });
@@ -19,7 +19,7 @@ it.each([
   [{ nonce: 1, from: 41, through: 42 }, ["copied"]],
 ])("a member with 41 records hears of its boot %j, and has the fences %j", async (boot, fences) => {
   const lone = new LoneMember();
-  await lone.receive({ ...EMPTY_HISTORY, boots: [{ member: SELF, ...boot }] });
+  await lone.receive({ ...EMPTY_LOG_REPORT, boots: [{ member: SELF, ...boot }] });
   expect(lone.fences.map(({ kind }) => kind)).toEqual(fences);
 });
 
@@ -27,12 +27,12 @@ it("the first report on a link has the member's votes, and the boots that it has
   const progress = { peers: null, save: async () => {} };
   const lone = new LoneMember({ progress });
   const boots = [1, 2].map((nonce) => ({ member: THIRD, nonce, from: 10 * nonce, through: 10 * nonce + 5 }));
-  await lone.receive({ ...EMPTY_HISTORY, boots });
+  await lone.receive({ ...EMPTY_LOG_REPORT, boots });
   const values = [encodeValue({ kind: "commands", origin: ballot(1), commands: [put("k", "v")] })];
   const message = { type: "accept", ballot: ballot(1), firstSlot: slot(1), values, chosenThrough: slot(0) } as const;
   await lone.receive({ type: "paxos", message });
   lone.member.linkUp(THIRD, 1);
-  expect(lone.sent.findLast(({ type }) => type === "history")).toMatchObject({
+  expect(lone.sent.findLast(({ type }) => type === "logReport")).toMatchObject({
     votes: [{ slot: 1, origin: ballot(1) }],
     boots: expect.arrayContaining(boots),
   });
@@ -45,10 +45,8 @@ it.each([
   [5, [3, null, 3]],
   [6, [3, null, null]],
 ])("round 2 chose the slots 3 to 5, so votes of the rounds 1 to 3 for slot %i are overruled at %j", (at, expected) => {
-  const timeline = { through: slot(5), epochs: [{ slot: slot(3), origin: ballot(2), checksum: 0 }] };
-  expect([1, 2, 3].map((round) => overruledAt([{ slot: slot(at), origin: ballot(round) }], timeline))).toEqual(
-    expected,
-  );
+  const outline = { through: slot(5), epochs: [{ slot: slot(3), origin: ballot(2), checksum: 0 }] };
+  expect([1, 2, 3].map((round) => overruledAt([{ slot: slot(at), origin: ballot(round) }], outline))).toEqual(expected);
 });
 
 it("two logs conflict if different rounds chose a slot, even if a later round is the same", () => {

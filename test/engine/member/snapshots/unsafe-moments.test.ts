@@ -75,7 +75,7 @@ it.each<[string, string[], Moment]>([
 
 it.each(["stop", "repair"])("a fenced member writes no state on a %s", async (name) => {
   const member = memberWith({
-    enter: (status) => status.enterFence({ kind: "forked", reason: "its history differs" }),
+    enter: (status) => status.enterFence({ kind: "forked", reason: "its log differs" }),
   });
   await OCCASIONS[name]?.(member);
   expect(member.written).toEqual([]);

@@ -6,7 +6,7 @@ const DEFAULT_CAPACITY = 512;
 type Listener = (event: ServiceEvent) => void;
 
 /** The latest events of a member, and the listeners that follow them. */
-export class EventHistory {
+export class RecentEvents {
   readonly #capacity: number;
   readonly #member: string;
   readonly #nowMs: () => number;

@@ -9,7 +9,7 @@ export const MAX_EPOCHS = 256;
 const MAX_VOTES = 16;
 
 /** The outline of a log: its last chosen slot, and its newest epochs in order. */
-export interface Timeline {
+export interface LogOutline {
   readonly through: Slot;
   readonly epochs: readonly Epoch[];
 }
@@ -42,7 +42,7 @@ export function epochsFrom(epochs: readonly Epoch[], slot: number): readonly Epo
 }
 
 /** A slot by which the two logs have parted. Null if one continues the other, or if the epochs do not reach back. */
-export function conflictOf(a: Timeline, b: Timeline): Slot | null {
+export function conflictOf(a: LogOutline, b: LogOutline): Slot | null {
   const common = Math.min(a.through, b.through);
   const one = epochAt(a.epochs, common);
   const other = epochAt(b.epochs, common);
@@ -51,7 +51,7 @@ export function conflictOf(a: Timeline, b: Timeline): Slot | null {
 }
 
 /** The first slot that the epochs of the longer log cover, if the other log has epochs but ends before it. */
-export function outOfReach(a: Timeline, b: Timeline): Slot | null {
+export function outOfReach(a: LogOutline, b: LogOutline): Slot | null {
   const [shorter, longer] = a.through < b.through ? [a, b] : [b, a];
   const [oldest] = longer.epochs;
   return shorter.epochs.length > 0 && oldest !== undefined && shorter.through < oldest.slot ? oldest.slot : null;
@@ -69,7 +69,7 @@ export function votesIn(entries: readonly Entry[]): Vote[] {
 }
 
 /** A slot from which a log has gone on without one of these votes; null if there is none. */
-export function overruledAt(votes: readonly Vote[], { through, epochs }: Timeline): Slot | null {
+export function overruledAt(votes: readonly Vote[], { through, epochs }: LogOutline): Slot | null {
   for (const { slot, origin } of votes) {
     const epoch = epochAt(epochs, slot);
     if (epoch === undefined) continue;

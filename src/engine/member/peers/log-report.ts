@@ -3,7 +3,7 @@ import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import { readBallot, readMemberId, readSlot, writeBallot, writeMemberId } from "../../../paxos/encoding.ts";
 import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
 import type { MemberId, Slot } from "../../../paxos/ids.ts";
-import type { Timeline, Vote } from "../apply/timeline.ts";
+import type { LogOutline, Vote } from "../apply/log-outline.ts";
 
 /**
  * One run of a member's process, which made the records above `from` durable, at least up to `through`. On an honest
@@ -33,23 +33,23 @@ export function readCheckpoint(reader: ByteReader): Checkpoint {
 /** No correct report is this large. The bound limits the work of a comparison (rule 26, bounded work). */
 const MAX_REPORT_BYTES = 32 * 1024;
 
-/** A member's description of its history, for one peer. */
-export interface HistoryReport extends Timeline {
+/** A member's description of its log, for one peer. */
+export interface LogReport extends LogOutline {
   /** The sender's name. An alarm needs it even after the sender was removed. */
   readonly name: string;
-  /** With `ReplicatedState.historyChecksum`. */
+  /** With `ReplicatedState.logChecksum`. */
   readonly applied: Checkpoint;
   readonly votes: readonly Vote[];
   readonly boots: readonly Boot[];
   /** Whether the sender has a report from the receiver on this link. */
   readonly heard: boolean;
-  /** The sender has found that the two histories differ at this slot. */
+  /** The sender has found that the two logs differ at this slot. */
   readonly differsAt: Slot | null;
   /** Whether the sender's state has an alarm about the receiver. Only a side with a quorum can write one. */
   readonly alarmed: boolean;
 }
 
-export function writeHistoryReport(writer: ByteWriter, report: HistoryReport): ByteWriter {
+export function writeLogReport(writer: ByteWriter, report: LogReport): ByteWriter {
   writeEpochs(writer.u53(report.through), report.epochs).text(report.name);
   writeCheckpoint(writer, report.applied).u32(report.votes.length);
   for (const { slot, origin } of report.votes) writeBallot(writer.u53(slot), origin);
@@ -63,8 +63,8 @@ export function writeHistoryReport(writer: ByteWriter, report: HistoryReport): B
 }
 
 /** Throws `DecodeError`. */
-export function readHistoryReport(reader: ByteReader): HistoryReport {
-  if (reader.remaining > MAX_REPORT_BYTES) throw new DecodeError(`a history report of ${reader.remaining} bytes`);
+export function readLogReport(reader: ByteReader): LogReport {
+  if (reader.remaining > MAX_REPORT_BYTES) throw new DecodeError(`a log report of ${reader.remaining} bytes`);
   return {
     through: readSlot(reader),
     epochs: readEpochs(reader),
