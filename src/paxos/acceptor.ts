@@ -23,9 +23,12 @@ export class Acceptor {
    */
   #from: Slot;
   #through: Slot;
-  /** The highest `chosenThrough` from the leader of `#promised`. A heartbeat can overtake accepts. */
+  /**
+   * The highest `chosenThrough` from the leader of `#promised`. It is kept because a heartbeat can overtake the accepts
+   * that it calls chosen.
+   */
   #announcedThrough = 0;
-  /** The leader that is owed an acknowledgement of that range. */
+  /** The leader that is owed an acknowledgement of the slots `#from` to `#through`. */
   #ackTo: MemberId | null = null;
 
   constructor(context: Context, recovered: RecoveredState) {
@@ -100,18 +103,6 @@ export class Acceptor {
     this.#report(from, request, entries);
   }
 
-  /** Continues `answerPrepare` with chosen values from the disk. A higher ballot may have been promised meanwhile. */
-  reportFromDisk(to: MemberId, request: Prepare, values: readonly ValueBytes[]): void {
-    if (!this.promise(request.ballot)) return this.reject(to, request.ballot);
-    const { ballot, fromSlot } = request;
-    if (values.length === 0)
-      return this.#context.outbox.sendWhenDurable(to, { type: "promiseNeedsSnapshot", ballot, snapshotSlot: fromSlot });
-    const entries = values.map((value, index) => {
-      return { slot: (fromSlot + index) as Slot, ballot: ZERO_BALLOT, chosen: true, value };
-    });
-    this.#report(to, request, entries);
-  }
-
   #report(from: MemberId, { ballot, fromSlot }: Prepare, entries: readonly ReportedEntry[]): void {
     const { outbox, log } = this.#context;
     assert(ballotsEqual(ballot, this.#promised), "an acceptor reports only to the ballot that it has promised");
@@ -130,54 +121,20 @@ export class Acceptor {
   }
 
   /**
-   * Phase 2b: accepts the slots of one message (rule 3a, when chosen).
-   *
-   * The acknowledged range may only start where the leader says that everything below is chosen, or right after the
-   * entries that have left memory. Otherwise there is a gap, and the response tells the leader which slot to resend
-   * from.
+   * Phase 2b: accepts the values of one message, unless a higher ballot is promised (rule 3a, when chosen). `flushAck`
+   * then acknowledges them.
    */
   answerAccept(from: MemberId, message: Accept): void {
-    const { outbox, log } = this.#context;
-    const { ballot, firstSlot, values, chosenThrough } = message;
+    const { ballot, firstSlot, values } = message;
     if (!this.promise(ballot)) return this.reject(from, ballot);
-    if (firstSlot <= log.truncatedThrough && !log.isOnlyOnDisk(firstSlot))
-      outbox.send(from, { type: "needsSnapshot", snapshotSlot: log.snapshotSlot });
-    if (values.length === 0) return this.#answerProbe(from, message);
-    const start = Math.max(firstSlot, log.truncatedThrough + 1) as Slot;
-    const end = firstSlot + values.length - 1;
-    if (start > end) return;
-    const empty = this.#through < this.#from;
-    if (empty || start > this.#through + 1) {
-      const latestStart = Math.max(chosenThrough, log.truncatedThrough) + 1;
-      if (start > latestStart) {
-        return outbox.send(from, {
-          type: "acceptGap",
-          ballot,
-          expected: (empty ? latestStart : this.#through + 1) as Slot,
-        });
-      }
-      this.#restartRange(start);
-    }
-    for (let slot = Math.max(start, this.#through + 1); slot <= end; slot++) {
+    if (!this.#alignRange(from, message)) return;
+    for (let slot = this.#through + 1; slot < firstSlot + values.length; slot++) {
       const value = values[slot - firstSlot] as ValueBytes;
-      // A different value was chosen here at a higher ballot that this member has not promised. The sender is out of
-      // date.
-      if (log.conflictsWith(slot, value)) return this.reject(from, ballot);
+      // The proposer is out of date if a higher ballot has already chosen another value here.
+      if (this.#context.log.conflictsWith(slot, value)) return this.reject(from, ballot);
       this.acceptAt(slot as Slot, value);
     }
     this.#ackTo = from;
-  }
-
-  /**
-   * An empty accept says that the slots below `firstSlot` were sent. Unless it calls them all chosen, the leader waits
-   * to hear whether they arrived.
-   */
-  #answerProbe(from: MemberId, { ballot, firstSlot, chosenThrough }: Accept): void {
-    const { outbox, log } = this.#context;
-    if (firstSlot <= chosenThrough + 1) return;
-    const expected = (Math.max(this.acceptedThrough, chosenThrough, log.truncatedThrough) + 1) as Slot;
-    if (expected < firstSlot) outbox.send(from, { type: "acceptGap", ballot, expected });
-    else if (this.acceptedThrough > chosenThrough) this.#ackTo ??= from;
   }
 
   /**
@@ -227,6 +184,60 @@ export class Acceptor {
     const ack = { type: "accepted", ballot: this.#promised, from: this.#from, through: this.#through } as const;
     this.#context.outbox.sendWhenDurable(this.#ackTo, ack);
     this.#ackTo = null;
+  }
+
+  // The rest handles what the paper leaves out: gaps, entries that have left memory, and restarts.
+
+  /**
+   * Returns true if `message` continues the accepted range, as it usually does, or if a new range could be started for
+   * it. A range may start only where the leader says that everything below is chosen, or right after the entries that
+   * have left memory. Any later start is a gap: with slots 5 to 7 accepted but not chosen, an accept for slot 9 is
+   * answered with "resend from 8".
+   */
+  #alignRange(from: MemberId, message: Accept): boolean {
+    const { outbox, log } = this.#context;
+    const { ballot, firstSlot, values, chosenThrough } = message;
+    if (firstSlot <= log.truncatedThrough && !log.isOnlyOnDisk(firstSlot))
+      outbox.send(from, { type: "needsSnapshot", snapshotSlot: log.snapshotSlot });
+    if (values.length === 0) {
+      this.#answerProbe(from, message);
+      return false;
+    }
+    const start = Math.max(firstSlot, log.truncatedThrough + 1) as Slot;
+    if (start >= firstSlot + values.length) return false;
+    const empty = this.#through < this.#from;
+    if (!empty && start <= this.#through + 1) return true;
+    const latestStart = Math.max(chosenThrough, log.truncatedThrough) + 1;
+    if (start > latestStart) {
+      outbox.send(from, { type: "acceptGap", ballot, expected: (empty ? latestStart : this.#through + 1) as Slot });
+      return false;
+    }
+    this.#restartRange(start);
+    return true;
+  }
+
+  /**
+   * An empty accept says that the slots below `firstSlot` were sent. Unless it calls them all chosen, the leader waits
+   * to hear whether they arrived.
+   */
+  #answerProbe(from: MemberId, { ballot, firstSlot, chosenThrough }: Accept): void {
+    const { outbox, log } = this.#context;
+    if (firstSlot <= chosenThrough + 1) return;
+    const expected = (Math.max(this.acceptedThrough, chosenThrough, log.truncatedThrough) + 1) as Slot;
+    if (expected < firstSlot) outbox.send(from, { type: "acceptGap", ballot, expected });
+    else if (this.acceptedThrough > chosenThrough) this.#ackTo ??= from;
+  }
+
+  /** Continues `answerPrepare` with chosen values from the disk. A higher ballot may have been promised meanwhile. */
+  reportFromDisk(to: MemberId, request: Prepare, values: readonly ValueBytes[]): void {
+    if (!this.promise(request.ballot)) return this.reject(to, request.ballot);
+    const { ballot, fromSlot } = request;
+    if (values.length === 0)
+      return this.#context.outbox.sendWhenDurable(to, { type: "promiseNeedsSnapshot", ballot, snapshotSlot: fromSlot });
+    const entries = values.map((value, index) => {
+      return { slot: (fromSlot + index) as Slot, ballot: ZERO_BALLOT, chosen: true, value };
+    });
+    this.#report(to, request, entries);
   }
 
   assertInvariants(): void {

@@ -74,7 +74,7 @@ export class Backlog {
     return this.#stalled;
   }
 
-  /** Updates `stalled`. The followers wait longer before they replace the leader: see `ChosenStall`. */
+  /** Updates `stalled`. Followers detect the same stall later, and then replace the leader: see `ChosenStall`. */
   checkStall(): void {
     const { nowMs, timings, timeouts } = this.#context;
     const waitedMs = nowMs - this.#waitingSinceMs;

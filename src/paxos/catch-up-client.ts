@@ -4,7 +4,7 @@ import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { ChosenEntries } from "./messages.ts";
 
-/** The longest time between two notices from a removed member. */
+/** The longest time between two notices in which a removed member tells the voters what is chosen. */
 const MAX_NOTICE_DELAY_MS = 60_000;
 
 /** Decides when to ask whom for the entries that are chosen, but missing here. `CatchUpServer` answers. */
@@ -84,12 +84,13 @@ export class CatchUpClient {
     return this.#source === null ? Infinity : this.#waitUntilMs;
   }
 
-  /** The learner has taken these entries. Before that, `expected` was the first slot that it lacked. */
+  /** Call this after the learner has stored these entries. `expected` is the first slot that it lacked before. */
   noteAnswer(from: MemberId, { fromSlot, values, chosenThrough }: ChosenEntries, expected: number): void {
     const { log, nowMs, timeouts } = this.#context;
     if (from === this.#reportedBy && values.length === 0) this.#reportedBy = null;
     this.noteChosen(from, chosenThrough);
-    // Every later message shows the same gap. A report costs a window, so repeat it only after a silence.
+    // Every later message shows the same gap. Reporting it makes the peer resend a whole window of entries, so repeat
+    // the report only after a silence.
     if (values.length > 0 && this.#gap?.reported === true) this.#waitUntilMs = nowMs + timeouts.contactMs(from) / 2;
     const isNewGap = fromSlot > expected && this.#gap?.fromSlot !== expected;
     if (isNewGap) this.#gap = { fromSlot: expected, reported: false };

@@ -61,7 +61,7 @@ export class CatchUpServer {
     this.#streams.delete(peer);
   }
 
-  /** Fills the window. Returns false if the peer gets no message from this. */
+  /** Sends entries until `maxInflightBytes` are unacknowledged. Returns false if the peer will get no message. */
   #pump(peer: MemberId, stream: Stream): boolean {
     const { log, limits, outbox } = this.#context;
     const through = Math.min(stream.through, log.chosenThrough);
@@ -76,7 +76,7 @@ export class CatchUpServer {
       }
       const request = { type: "catchUp", fromSlot: stream.next, gap: false } as const;
       const throughSlot = Math.min(through, log.truncatedThrough) as Slot;
-      // One read runs at a time, and takes several turns. So it covers more than one message.
+      // Read enough for several messages, because disk reads run one at a time and each takes several event loop turns.
       const maxBytes = Math.ceil(limits.maxInflightBytes / 2);
       if (log.isOnlyOnDisk(stream.next)) outbox.readLog({ peer, request, throughSlot, maxBytes });
       // The peer may just be installing an older snapshot than the newest. That is enough if the log continues it.

@@ -17,7 +17,7 @@ export class ChosenStall {
   readonly #learner: Learner;
   /** The highest slot known to be chosen at the last update. */
   #chosenThrough = 0 as Slot;
-  /** The promise at the last update. Each new leader gets the whole time. */
+  /** The promise at the last update. A new ballot restarts the wait, so a leader does not inherit an old stall. */
   #ballot: Ballot = ZERO_BALLOT;
   /** When an accepted slot began to wait without any progress; null if none is waiting. */
   #waitingSinceMs: number | null = null;
@@ -49,7 +49,7 @@ export class ChosenStall {
     this.update();
     const { nowMs, timings, timeouts } = this.#context;
     const waitedMs = nowMs - (this.#waitingSinceMs ?? nowMs);
-    // This runs for every accept, and the lower bound is cheaper to read.
+    // This runs for every accept, so test the constant lower bound before computing the measured timeout.
     return waitedMs >= timings.diskStallMs && waitedMs >= timeouts.chosenStallMs;
   }
 }

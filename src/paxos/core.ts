@@ -52,7 +52,7 @@ export interface CoreOptions {
    */
   readonly configurationSlot?: Slot;
   readonly recovered: RecoveredState;
-  /** Default: the snapshot. */
+  /** The slots that the state already includes. Default: those of the recovered snapshot. */
   readonly applied?: AppliedPrefix;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
@@ -62,7 +62,7 @@ export interface CoreOptions {
    * The first nonce of this boot. It is random, so a late response to a message from the previous boot matches nothing.
    */
   readonly nonceSeed: number;
-  /** Marks the barriers of this boot. See `Value`. */
+  /** A random number for the barriers of this boot, so that they differ even if a restored disk reuses a ballot. */
   readonly boot?: number;
 }
 
@@ -127,7 +127,7 @@ export class PaxosCore {
   readonly #transfer: LeadershipTransfer;
   readonly #diskStall: DiskStall;
   readonly #chosenStall: ChosenStall;
-  /** See the input `logKept`. */
+  /** The disk keeps the entries above this slot for a peer, even if a snapshot covers them. Null: it keeps none. */
   #keptAbove: Slot | null = null;
 
   constructor(options: CoreOptions) {
@@ -499,7 +499,7 @@ export class PaxosCore {
     return this.#leader?.replication.unannounced ?? null;
   }
 
-  /** Whether this leader is waiting for the input `release`. */
+  /** Whether this thrifty leader withholds entries from some followers until the input `release`. */
   get holdsBack(): boolean {
     return this.#leader?.replication.holdsBack ?? false;
   }
@@ -527,7 +527,7 @@ export class PaxosCore {
     return this.#outbox.hasRecords ? null : this.#context.log.recordsAbove(slot);
   }
 
-  /** For readers of chosen entries. */
+  /** A read-only view of the log, for reading chosen entries. */
   get log(): Pick<ReplicaLog, "slice" | "truncatedThrough" | "isOnlyOnDisk"> {
     return this.#context.log;
   }
@@ -542,7 +542,7 @@ export class PaxosCore {
     return this.#leader?.replication.waitsForCatchUp ?? false;
   }
 
-  /** As in `CoreStatus`. Cheap enough to call in every turn. */
+  /** The highest slot that any member has reported as chosen. Cheaper than building a `CoreStatus`. */
   get knownChosenThrough(): Slot {
     return this.#learner.catchUp.knownChosenThrough;
   }

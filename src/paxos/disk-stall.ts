@@ -1,7 +1,7 @@
 import { assert } from "../base/codec/assert.ts";
 import type { Context } from "./context.ts";
 
-/** A disk that responded within this time needs no probe. With the wait for it, a hung disk is found within 10 s. */
+/** A disk that has been idle for this long gets a probe write, so that a hung disk is detected within 10 s. */
 export const PROBE_MS = 3_000;
 
 /**

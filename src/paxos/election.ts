@@ -15,7 +15,7 @@ import type { PreVoteReply } from "./messages.ts";
  */
 const LINK_LOSS_DELAY_MS = 20;
 
-/** Answers count for this many of the latest rounds of pre-votes. A round trip can span several. */
+/** Replies count for this many of the latest rounds of pre-votes, because a slow reply can be several rounds late. */
 const MAX_OPEN_PRE_VOTES = bound("openPreVotes", 16, 2);
 
 /**
@@ -195,7 +195,7 @@ export class Election {
     return this.#promiseRecord;
   }
 
-  /** The promise to the candidate is not durable yet. The candidate's time begins only when the promise leaves. */
+  /** Prolongs the support for a candidate while the promise to it still waits for this member's disk. */
   extendSupport(): void {
     if (this.#candidate !== null) this.noteCampaign(this.#candidate.memberId);
   }

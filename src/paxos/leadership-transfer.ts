@@ -33,7 +33,7 @@ export interface TransferParts extends FollowingParts {
 export class LeadershipTransfer {
   readonly #context: Context;
   readonly #parts: TransferParts;
-  /** Voters that this leader has asked to take over, without an order to do so. */
+  /** The voters that this leader has asked to take over on its own initiative, as when its disk lags. */
   readonly #backOff = new TransferBackOff(HANDOVER_BACK_OFF_MS);
 
   constructor(context: Context, parts: TransferParts) {
@@ -41,7 +41,7 @@ export class LeadershipTransfer {
     this.#parts = parts;
   }
 
-  /** See the input `transferLeadership`. */
+  /** Begins a transfer to `wanted`, or to the most caught-up voter. `stopping`: this member is about to stop. */
   start(leader: Leader, wanted: MemberId | null, stopping = false): void {
     const { configuration, self, nowMs, timeouts, outbox } = this.#context;
     const target = wanted ?? leader.followers.mostCaughtUp();
@@ -143,7 +143,10 @@ export class LeadershipTransfer {
     else if (this.#mayTakeOver) proposer.campaign();
   }
 
-  /** A campaign or a promise ends this, so a repeated message is ignored. */
+  /**
+   * Whether this member still follows `member` at `ballot`. That is false after a campaign or a new promise, so a
+   * duplicate `resign` or `transferLeadership` is ignored.
+   */
   #isLedBy(member: MemberId, ballot: Ballot): boolean {
     const { acceptor, election } = this.#parts;
     return member === election.leader && ballotsEqual(ballot, acceptor.promised);

@@ -16,7 +16,7 @@ export interface LearnerStart {
   readonly applied: AppliedPrefix | null;
   /** The slot of the entry that set the configuration in force. */
   readonly configurationSlot: Slot;
-  /** As in `RecoveredState`. */
+  /** The slot up to which the disk recorded the log as chosen, at the start of this boot. */
   readonly recoveredThrough: Slot;
 }
 
@@ -37,7 +37,7 @@ export class Learner {
   #recordedAtMs = 0;
   /** `chosen` records that are not yet durable, in order. */
   readonly #chosenRecords: { readonly record: number; readonly through: Slot }[] = [];
-  /** As in `HeartbeatReply`. */
+  /** The highest slot that a durable `chosen` record or a snapshot covers. */
   #durableThrough: Slot;
 
   constructor(context: Context, proposals: Proposals, start: LearnerStart) {

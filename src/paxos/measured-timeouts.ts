@@ -126,6 +126,6 @@ export class Timeouts {
 /** A vote takes a round trip and a sync. The sync may first wait for one that is under way. */
 const voteMs = ({ roundTripMs, syncMs }: Latency): number => roundTripMs + 2 * syncMs;
 
-/** The lower bound wins over the ceiling: the operator has chosen it. */
+/** Clamps a timeout. A lower bound above the ceiling wins, because the administrator has configured it. */
 const clamp = (ms: number, lowerBoundMs: number, ceilingMs: number): number =>
   Math.max(lowerBoundMs, Math.min(ms, ceilingMs));

@@ -18,7 +18,7 @@ const MAX_FIRST_ROUND = 2 ** 48;
 /** No cluster reaches this slot. Below it, adding small numbers to a slot never loses precision. */
 const MAX_SLOT = 2 ** 50;
 
-/** Above the largest command that a peer may forward, and low enough for every message that carries the value on. */
+/** The size limit of a value. It exceeds the largest forwarded command, but fits into every message with values. */
 const MAX_VALUE_BYTES = 17 * 1024 * 1024;
 
 /** The part of the receiver's state that is needed to validate a message. */

@@ -61,8 +61,9 @@ export class Pacemaker {
   }
 
   /**
-   * A follower's full disk keeps its reserve for promises and deletes. A member without a leader may be on a restored
-   * volume. Probes would raise the number of records by which its peers notice that (rule 13, lost disk, new member).
+   * When to probe the disk. A follower with a full disk writes no probe, to keep its reserve for promises and deletes.
+   * Nor does a member without a leader: it may be on a restored volume, and probes would raise the record count by
+   * which its peers notice that (rule 13, lost disk, new member).
    */
   get #probeAtMs(): number {
     const { proposer, election, diskStall } = this.#parts;

@@ -4,7 +4,7 @@ import type { Slot } from "./ids.ts";
 import type { ValueBytes } from "./messages.ts";
 import type { LogRecord, RecoveredState } from "./records.ts";
 
-/** A small entry takes many times its size in memory, so their number has a bound too. */
+/** The most chosen entries in memory. A limit in bytes is not enough: a small entry takes many times its size. */
 const MAX_CHOSEN_ENTRIES = 4_096;
 
 /** One slot of a member's log: the value that it accepted last, or the value that it knows to be chosen. */

@@ -12,7 +12,10 @@ import type { LeaderView, Reconfiguration } from "./reconfiguration.ts";
 import { Thrift } from "./thrift.ts";
 
 const MAX_PROBE_DOUBLINGS = bound("probeDoublings", 4);
-/** Members report their progress only in replies to heartbeats. Without one for too long, they would seem to lag. */
+/**
+ * A leader sends a heartbeat after this many slots, because members report their progress only in replies to
+ * heartbeats, and would otherwise seem to lag.
+ */
 const MAX_SLOTS_PER_HEARTBEAT = bound("slotsPerHeartbeat", 100);
 
 interface Leadership extends LeaderView {
@@ -297,7 +300,10 @@ export class Replication {
     return (this.#savesHeartbeats ? this.#toldThrough : this.#announcedThrough) < this.#context.log.chosenThrough;
   }
 
-  /** A thrifty leader uses an accept, which may be empty. If all that was sent is chosen, it gets no reply. */
+  /**
+   * Tells the followers what is chosen. A thrifty leader uses an accept, which may be empty, because that needs no
+   * reply if all that was sent is chosen.
+   */
   #announce(): void {
     if (!this.#savesHeartbeats) return void this.heartbeat();
     this.release();

@@ -11,14 +11,14 @@ import type { Progress } from "./follower-progress.ts";
 export class Thrift {
   readonly #context: Pick<Context, "configuration" | "log">;
   #releasedThrough: Slot = 0 as Slot;
-  /** The fastest member comes first. */
+  /** The followers, fastest first. */
   #ranking: Progress[] = [];
 
   constructor(context: Pick<Context, "configuration" | "log">) {
     this.#context = context;
   }
 
-  /** Slots up to this one go to every member. It may not be proposed yet. */
+  /** Slots up to this one go to every member. It can be ahead of the last proposed slot. */
   get releasedThrough(): Slot {
     return this.#releasedThrough;
   }

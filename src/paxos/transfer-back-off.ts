@@ -1,6 +1,6 @@
 import type { MemberId } from "./ids.ts";
 
-/** The ceiling of the delay. */
+/** The longest wait before a leader may ask the same voter to take over again. */
 const MAX_DELAY_MS = 80_000;
 
 interface Delay {

@@ -15,13 +15,13 @@ export const AGREEMENT: readonly Plant[] = [
       },
       {
         file: "paxos/acceptor.ts",
-        replace: `    const { ballot, firstSlot, values, chosenThrough } = message;
+        replace: `    const { ballot, firstSlot, values } = message;
     if (!this.promise(ballot)) return this.reject(from, ballot);`,
-        by: `    const { ballot, firstSlot, values, chosenThrough } = message;
+        by: `    const { ballot, firstSlot, values } = message;
     const before = this.#promised;
     if (compareBallots(ballot, before) < 0) return this.reject(from, ballot);
     this.#promised = ballot;
-    if (compareBallots(ballot, before) > 0) this.#restartRange((log.last + 1) as Slot);`,
+    if (compareBallots(ballot, before) > 0) this.#restartRange((this.#context.log.last + 1) as Slot);`,
       },
       {
         file: "paxos/acceptor.ts",
