@@ -1939,7 +1939,7 @@ spec:
                       description: The way in which it began.
                       type: string
                       enum:
-                        - founded
+                        - bootstrapped
                         - restored
                         - imported
                         - recovered
@@ -1947,7 +1947,7 @@ spec:
                       description: When it began.
                       type: string
                     revision:
-                      description: The revision that the restore, import or recovery chose. 0 for a founded cluster.
+                      description: The revision that the restore, import or recovery chose. 0 for a cluster that began empty.
                       type: integer
                       format: int64
                     cluster:

@@ -7,7 +7,7 @@ export type {
   ClientLoad,
   ClientWatches,
   Consistency,
-  FoundingStatus,
+  BootstrapStatus,
   Health,
   LinkState,
   MemberEntry,

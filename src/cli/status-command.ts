@@ -71,7 +71,7 @@ function originNote({ cluster, origin }: Status): string {
     ancestors: [last],
   } = origin;
   const from = last === undefined ? "a snapshot of etcd at" : `cluster ${last.cluster} at slot ${last.slot} and`;
-  return `\nCluster ${cluster} was ${how} at ${at}${how === "founded" ? "" : `, from ${from} revision ${revision}`}.\n`;
+  return `\nCluster ${cluster} was ${how} at ${at}${how === "bootstrapped" ? "" : `, from ${from} revision ${revision}`}.\n`;
 }
 
 function archiveNote({ name, revision, unarchivedMs, error, choose, warning }: ArchiveStatus): string {

@@ -8,7 +8,7 @@ import type { Leader, LocalNode } from "./local-node.ts";
 import { OWN_PROGRAM } from "./own-program.ts";
 import { PeerProxies, type StartProxy } from "./peer-proxies.ts";
 import { HOST } from "./ports.ts";
-import { foundCluster } from "./bootstrap-cluster.ts";
+import { bootstrapCluster } from "./bootstrap-cluster.ts";
 
 /** Time limit for a node to stop gracefully before it is killed, in milliseconds. */
 const STOP_MS = 10_000;
@@ -123,7 +123,7 @@ export class NodeProcesses extends EventEmitter<{ change: [] }> {
 
   /** Makes one new cluster of the nodes at `urls`. It may have no leader yet. */
   async bootstrap(keys: KeyRing | null = null, urls = this.list().map(({ url }) => url)): Promise<void> {
-    await foundCluster(urls, { keys, signal: this.ending, timeoutMs: this.#readyTimeoutMs });
+    await bootstrapCluster(urls, { keys, signal: this.ending, timeoutMs: this.#readyTimeoutMs });
   }
 
   /** Resolves once a node claims to lead. Rejects with `SYNOD_ERR_NO_LEADER` after `timeoutMs`. */

@@ -96,7 +96,7 @@ it("a watch reads the current keys again if the client moves while the loop is b
   expect([moves, (await changes.next()).value]).toMatchObject([[NEW], { type: "put", key: "c/first" }]);
 });
 
-it("an idle client hears of a cluster that an empty member founds later", async () => {
+it("an idle client hears of a cluster that an empty member bootstraps later", async () => {
   const old = await member(OLD);
   const { client, moves } = connect([old]);
   await client.get("k");

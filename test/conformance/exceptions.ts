@@ -39,7 +39,7 @@ export const LEFT_OUT: readonly Entry[] = [
   },
   {
     suite: "e2e",
-    reason: "They found a cluster with discovery. synod refuses that, and needs --initial-cluster.",
+    reason: "They bootstrap a cluster with discovery. synod refuses that, and needs --initial-cluster.",
     tests: `TestClusterOf1UsingV3Discovery_1endpoint TestClusterOf1UsingV3Discovery_3endpoints
       TestClusterOf3UsingV3Discovery_1endpoint TestClusterOf3UsingV3Discovery_3endpoints
       TestTLSClusterOf5UsingV3Discovery_1endpoint TestTLSClusterOf5UsingV3Discovery_3endpoints`,
@@ -62,7 +62,7 @@ export const LEFT_OUT: readonly Entry[] = [
   },
   {
     suite: "e2e",
-    reason: "They expect Go's TLS errors, and that two of three members found a cluster. synod needs all three.",
+    reason: "They expect Go's TLS errors, and that two of three members bootstrap a cluster. synod needs all three.",
     tests: "TestEtcdPeerCNAuth TestEtcdPeerMultiCNAuth TestEtcdPeerNameAuth",
   },
   {

@@ -36,7 +36,7 @@ async function medianRatio(measure: () => Promise<number>): Promise<number> {
   return ratios.toSorted((a, b) => a - b)[RUNS >> 1] as number;
 }
 
-/** From an empty directory until the member has founded a cluster and is ready. */
+/** From an empty directory until the member has bootstrapped a cluster and is ready. */
 async function memberCpuMs(): Promise<number> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const flags = ["--name=a", `--data=${scratch.directory()}`, `--peers=a=${address}`, "--without-key"];

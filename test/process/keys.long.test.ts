@@ -12,7 +12,7 @@ import {
   SeparateMembers,
   synod as run,
 } from "../harness/process/separate-members.ts";
-import { foundCluster } from "../../src/local/bootstrap-cluster.ts";
+import { bootstrapCluster } from "../../src/local/bootstrap-cluster.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 
 const scratch = new Scratch();
@@ -43,7 +43,7 @@ async function processes(names: readonly string[], flags: readonly string[] = []
 }
 
 const found = (members: readonly Process[], keys: KeyRing | null = new KeyRing([key(1)])): Promise<void> =>
-  foundCluster(
+  bootstrapCluster(
     members.map(({ url }) => url),
     { keys, timeoutMs: 20_000 },
   );

@@ -86,7 +86,7 @@ const unavailable = whyNoStrace();
 describe.skipIf(unavailable !== null)(
   `everything is synced before anything relies on it${unavailable === null ? "" : ` (skipped: ${unavailable})`}`,
   () => {
-    it("while three members found a cluster, write, restart, and take and receive snapshots", () =>
+    it("while three members bootstrap a cluster, write, restart, and take and receive snapshots", () =>
       traced(3, async (run) => {
         const { cluster } = run;
         await run.write("all run");

@@ -1,6 +1,6 @@
 import { slot } from "../../src/paxos/ids.ts";
 import type { startNode } from "../../src/etcd/process/start-node.ts";
-import { foundedAt } from "../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../src/engine/storage/directory/origin.ts";
 
 /** Makes a member in this process the only voter of a new cluster. */
 export function bootstrapAlone({
@@ -10,7 +10,7 @@ export function bootstrapAlone({
   const { id, name } = service.identity();
   const configuration = { voters: [{ id, name, address: new URL(url).host }], learners: [], removed: [] };
   return service.bootstrap(
-    { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) },
+    { cluster: "c".repeat(32), origin: bootstrappedAt(0), configuration, configurationSlot: slot(0) },
     id,
   );
 }

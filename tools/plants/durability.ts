@@ -233,7 +233,7 @@ export const DURABILITY: readonly Plant[] = [
       {
         file: "engine/storage/recovery/segment-scan.ts",
         replace: "import { readRecords }",
-        by: 'import { SECTOR_BYTES, sectorTag } from "../log/sector.ts";\nimport { readRecords }',
+        by: 'import { SECTOR_BYTES, sectorTag } from "../wal/sector.ts";\nimport { readRecords }',
       },
       {
         file: "engine/storage/recovery/segment-scan.ts",

@@ -5,18 +5,18 @@ const GUARD = "engine/member/forks/fork-guard.ts";
 const STATE = "store/store-state.ts";
 const INHERIT = "this.#tables.leases.inherit(this.logTimeMs, nowMs);";
 
-/** Beginnings, damage and repair. These bugs run in the simulation of a lifetime. */
+/** Bootstrap, damage and repair. These bugs run in the simulation of a lifetime. */
 export const LIFETIMES: readonly Plant[] = [
   {
-    name: "lone-founder-does-not-listen",
+    name: "single-member-does-not-listen",
     rule: "13a",
-    mistake: "A member that lists only itself founds a cluster at once.",
+    mistake: "A member that lists only itself bootstraps a cluster at once.",
     patches: [{ file: JOINER, replace: "listenMs > 0", by: "listenMs < 0" }],
   },
   {
-    name: "lone-founder-ignores-late-calls",
+    name: "single-member-ignores-late-calls",
     rule: "13a",
-    mistake: "A lone founder goes on serving when its former peers get through.",
+    mistake: "A lone initial member goes on serving when its former peers get through.",
     patches: [{ file: JOINER, replace: "this.#parts.stopServing(reason);", by: "void reason;" }],
   },
   {

@@ -1,36 +1,36 @@
 import type { Plant } from "./plant.ts";
 
-const FOUNDING = "engine/bootstrap/preconditions.ts";
+const PRECONDITIONS = "engine/bootstrap/preconditions.ts";
 const JOINER = "engine/bootstrap/joiner.ts";
 const REPLACEMENT = "engine/bootstrap/replacement.ts";
-/** The calls of former peers would stop such a founding too. */
+/** The calls of former peers would stop such a bootstrap too. */
 const NO_CALLS = {
   file: JOINER,
   replace: "this.#callers.size < MAX_MEMBERS",
   by: "this.#callers.size < MAX_MEMBERS && this.#parts.peers.length === 1",
 };
-/** While a founder listens, most saves of its earlier record end. */
+/** While an initial member listens, most saves of its earlier record end. */
 const NO_LISTENING = { file: JOINER, replace: "listenMs > 0", by: "listenMs > 0 && this.#parts.peers.length === 1" };
 
 /** Rule 13a: members with a list of peers. These bugs run in the simulation of a lifetime. */
 export const PEERS: readonly Plant[] = [
   {
-    name: "founds-without-all",
+    name: "bootstraps-without-all",
     rule: "13a",
-    mistake: "Members found a cluster although a listed one does not answer.",
+    mistake: "Members bootstrap a cluster although a listed one does not answer.",
     patches: [
       NO_CALLS,
       {
-        file: FOUNDING,
+        file: PRECONDITIONS,
         replace: "return [...missing, ...objections];",
         by: "return answers.length > missing.length ? objections : [...missing];",
       },
     ],
   },
   {
-    name: "founds-beside-data",
+    name: "bootstraps-beside-data",
     rule: "13a",
-    mistake: "The first member founds a cluster whenever it is empty itself.",
+    mistake: "The first member bootstraps a cluster whenever it is empty itself.",
     patches: [
       NO_CALLS,
       {
@@ -46,13 +46,13 @@ export const PEERS: readonly Plant[] = [
     ],
   },
   {
-    name: "founder-trusts-one-survey",
+    name: "bootstrap-trusts-one-survey",
     rule: "13a",
-    mistake: "The founder does not wait until the others have seen the same ids.",
+    mistake: "The first member does not wait until the others have seen the same ids.",
     patches: [
       NO_CALLS,
       NO_LISTENING,
-      { file: FOUNDING, replace: "report.founding?.seenEmpty.join() === ids", by: "ids.includes(report.id)" },
+      { file: PRECONDITIONS, replace: "report.bootstrap?.seenEmpty.join() === ids", by: "ids.includes(report.id)" },
     ],
   },
   {
@@ -64,22 +64,22 @@ export const PEERS: readonly Plant[] = [
   {
     name: "lists-are-not-compared",
     rule: "13a",
-    mistake: "The founder looks only at its own list.",
+    mistake: "The first member looks only at its own list.",
     patches: [
-      { file: FOUNDING, replace: "founding.peers !== list", by: 'list === ""' },
+      { file: PRECONDITIONS, replace: "bootstrap.peers !== list", by: 'list === ""' },
       {
-        file: FOUNDING,
-        replace: "report.founding?.seenEmpty.join() === ids",
-        by: 'ids.includes(report.founding?.seenEmpty.at(-1) ?? "none")',
+        file: PRECONDITIONS,
+        replace: "report.bootstrap?.seenEmpty.join() === ids",
+        by: 'ids.includes(report.bootstrap?.seenEmpty.at(-1) ?? "none")',
       },
     ],
   },
   {
     name: "existing-is-ignored",
     rule: "13a",
-    mistake: "A member with --existing takes part in a founding.",
+    mistake: "A member with --existing takes part in a bootstrap.",
     patches: [
-      { file: FOUNDING, replace: "if (founding.existing)", by: "if (founding.existing && peers.length === 0)" },
+      { file: PRECONDITIONS, replace: "if (bootstrap.existing)", by: "if (bootstrap.existing && peers.length === 0)" },
     ],
   },
   {

@@ -22,7 +22,7 @@ const RULES: readonly (readonly [rule: string, name: string])[] = [
   ["11a", "no read before the replay"],
   ["12", "leadership transfer"],
   ["13", "lost disk, new member"],
-  ["13a", "founding and returning"],
+  ["13a", "bootstrap and rejoin"],
   ["14", "corrupt disk"],
   ["15", "full disk"],
   ["16", "configuration in the log"],

@@ -178,12 +178,12 @@ export const TRACES: readonly Trace[] = [
   {
     rule: "13a",
     trace: "A and B lose their disks while C keeps the data.",
-    plants: ["founds-without-all", "founds-beside-data"],
+    plants: ["bootstraps-without-all", "bootstraps-beside-data"],
   },
   {
     rule: "13a",
     trace: "B is still saving A's record when A loses its disk, returns and finds everybody empty.",
-    plants: ["founder-trusts-one-survey"],
+    plants: ["bootstrap-trusts-one-survey"],
   },
   {
     rule: "13a",
@@ -207,8 +207,8 @@ export const TRACES: readonly Trace[] = [
   },
   {
     rule: "13a",
-    trace: "A founds a cluster alone, and B and C are added. A loses its disk, and starts with the same command.",
-    plants: ["lone-founder-does-not-listen", "lone-founder-ignores-late-calls"],
+    trace: "A bootstraps a cluster alone, and B and C are added. A loses its disk, and starts with the same command.",
+    plants: ["single-member-does-not-listen", "single-member-ignores-late-calls"],
   },
   {
     rule: "14",

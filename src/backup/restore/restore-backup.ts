@@ -66,7 +66,7 @@ async function write(options: RestoreOptions, note: RestoreNote): Promise<NewIds
     directory: join(directory, RECOVERED_DIRECTORY),
     state,
     from: backup.isNew
-      ? { how: "founded", revision: 0 }
+      ? { how: "bootstrapped", revision: 0 }
       : {
           how: facts === undefined ? "imported" : "restored",
           revision,

@@ -12,7 +12,7 @@ import {
 } from "../../engine/storage/directory/directory-layout.ts";
 import { emptySubdirectory } from "../../engine/storage/directory/directory-swap.ts";
 import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
-import { beginCluster, type Inheritance } from "../../engine/cluster/bootstrap-record.ts";
+import { newBootstrapRecord, type Inheritance } from "../../engine/cluster/bootstrap-record.ts";
 import { type RestoreNote, saveNote } from "../../engine/storage/directory/restore-note.ts";
 import { locked } from "./empty-directory.ts";
 
@@ -82,7 +82,7 @@ export async function writeSoleMember(options: SoleMember): Promise<NewIds> {
   const storage = await openIdle(options, name, listener);
   try {
     const { id: memberId } = storage.identity;
-    const record = beginCluster({
+    const record = newBootstrapRecord({
       cluster: options.drawClusterId(),
       voters: [{ id: memberId, name, address }],
       nowMs,

@@ -48,7 +48,7 @@ export function restoredOf(situation: Situation): Verdict | null {
   }
   if (origin === undefined)
     return { status: "Unknown", reason: "InProgress", message: "The cluster has not started yet." };
-  if (origin.how === "founded")
+  if (origin.how === "bootstrapped")
     return { status: "False", reason: "AsExpected", message: "The archive was empty, so the cluster began empty." };
   const source = origin.cluster === undefined ? "an etcd snapshot" : `the cluster ${origin.cluster}`;
   const advice = hasPoint

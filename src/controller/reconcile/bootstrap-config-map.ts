@@ -6,7 +6,7 @@ import { keptMetadata } from "../manifests/kept-objects.ts";
 import type { ObservedBootstrap } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { beginCluster } from "../../engine/cluster/bootstrap-record.ts";
+import { newBootstrapRecord } from "../../engine/cluster/bootstrap-record.ts";
 import { listOf } from "../../base/input/checks.ts";
 import { readMember } from "../../engine/storage/directory/origin.ts";
 import { tryJson } from "../../base/input/json.ts";
@@ -48,7 +48,7 @@ export function readBootstrap({ metadata, data }: V1ConfigMap): ObservedBootstra
 /** The cluster began when its ConfigMap was created, so every member gets the same origin. */
 export function bootstrapOf(record: V1ConfigMap): BootstrapBody {
   const { cluster, voters } = readBootstrap(record);
-  return beginCluster({ cluster, voters, nowMs: new Date(record.metadata?.creationTimestamp ?? 0).getTime() });
+  return newBootstrapRecord({ cluster, voters, nowMs: new Date(record.metadata?.creationTimestamp ?? 0).getTime() });
 }
 
 function parseVoters(text: string): readonly Voter[] | null {

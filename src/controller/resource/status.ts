@@ -1,4 +1,5 @@
-// The fields of a PaxosCluster's status. After a change, run `npm run generate k8s` to renew the CRD and its reference page.
+// The fields of a PaxosCluster's status. After a change, run `npm run generate k8s` to renew the CRD and its reference
+// page.
 import type { ReasonName } from "./reasons.ts";
 import { boolean, int32, int64, list, object, oneOf, required, type Schema, string } from "./schema.ts";
 import { accessRule } from "./spec.ts";
@@ -42,9 +43,11 @@ export const condition = object("", {
 });
 
 const origin = object("How the cluster began.", {
-  how: required(oneOf("The way in which it began.", ["founded", "restored", "imported", "recovered"])),
+  how: required(oneOf("The way in which it began.", ["bootstrapped", "restored", "imported", "recovered"])),
   at: required(string("When it began.")),
-  revision: required(int64("The revision that the restore, import or recovery chose. 0 for a founded cluster.")),
+  revision: required(
+    int64("The revision that the restore, import or recovery chose. 0 for a cluster that began empty."),
+  ),
   cluster: string("The id of the cluster that had this revision."),
 });
 

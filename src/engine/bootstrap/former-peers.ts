@@ -3,7 +3,7 @@ import { isClusterId, isMemberName, type MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { ageMs } from "../storage/directory/origin.ts";
 
-/** After this time, a lone founder has too much to lose. No disk or link changes that. */
+/** After this time, a lone initial member has too much to lose. No disk or link changes that. */
 export const PROBATION_MS = 10 * 60_000;
 
 /** A member has dialed this one. It has proved the key or its certificate, if this member requires one. */

@@ -15,7 +15,7 @@ import {
 } from "./preconditions.ts";
 import { describeMismatch, formatPeers, type Peer } from "./peer-list.ts";
 import { lastHeard, planReplacement } from "./replacement.ts";
-import { beginCluster } from "../cluster/bootstrap-record.ts";
+import { newBootstrapRecord } from "../cluster/bootstrap-record.ts";
 import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
 import { type Pace, Rounds } from "./rounds.ts";
 import { type JoinCalls, takeJoinStep } from "../membership/learner-promotion.ts";
@@ -39,11 +39,11 @@ const MAX_LISTENS = 4;
 
 export interface JoinerParts extends Pace {
   readonly self: MemberInfo;
-  /** Sorted by name. The first one writes the founding record. */
+  /** Sorted by name. The first one writes the bootstrap record. */
   readonly peers: readonly Peer[];
   readonly existing: boolean;
-  /** The list serves only to found a cluster. To join one, the member waits until the leader admits it. */
-  readonly onlyFounds?: boolean;
+  /** The list serves only to bootstrap a cluster. To join one, the member waits until the leader admits it. */
+  readonly onlyBootstraps?: boolean;
   readonly tokenHash?: string;
   readonly hasKey: boolean;
   /** How long an empty member listens for former peers. */
@@ -69,8 +69,8 @@ export interface JoinerParts extends Pace {
 }
 
 /**
- * Makes a listed member a voter: it founds a cluster with its peers, or replaces its old self (rule 13a, founding and
- * returning). Only the bootstrap record is durable. Each round asks for everything else, so a restart resumes.
+ * Makes a listed member a voter: it bootstraps a cluster with its peers, or replaces its old self (rule 13a, bootstrap
+ * and rejoin). Only the bootstrap record is durable. Each round asks for everything else, so a restart resumes.
  */
 export class Joiner {
   readonly #parts: JoinerParts;
@@ -90,23 +90,24 @@ export class Joiner {
 
   constructor(parts: JoinerParts) {
     const names = parts.peers.map(({ name }) => name);
-    assert(names.join() === names.toSorted().join(), "the peers are sorted, so all agree on the founder");
+    assert(names.join() === names.toSorted().join(), "the peers are sorted, so all agree on which one bootstraps");
     this.#parts = parts;
   }
 
   /** Only a running member has a `configuration`. */
-  status(configuration?: Configuration): Pick<Status, "founding" | "waiting" | "mismatch"> {
-    const { self, peers, existing, tokenHash, onlyFounds = false } = this.#parts;
-    const mismatch = configuration === undefined || onlyFounds ? null : describeMismatch(self.id, peers, configuration);
+  status(configuration?: Configuration): Pick<Status, "bootstrap" | "waiting" | "mismatch"> {
+    const { self, peers, existing, tokenHash, onlyBootstraps = false } = this.#parts;
+    const mismatch =
+      configuration === undefined || onlyBootstraps ? null : describeMismatch(self.id, peers, configuration);
     const record = this.#parts.record();
-    const founders = record?.configurationSlot === 0 ? record.configuration.voters : [];
+    const initialMembers = record?.configurationSlot === 0 ? record.configuration.voters : [];
     const [caller] = record === null ? this.#calls : [];
     return {
-      founding: {
+      bootstrap: {
         peers: formatPeers(peers),
         existing,
         seenEmpty: this.#seenEmpty,
-        founders,
+        initialMembers,
         ...(tokenHash && { tokenHash }),
         ...(caller && { calledBy: describeCaller(caller) }),
       },
@@ -126,13 +127,13 @@ export class Joiner {
   }
 
   /**
-   * Gives former peers time to call a member that may found a cluster, or that they have stopped before. The time runs
-   * from the first call of this.
+   * Gives former peers time to call a member that may bootstrap a cluster, or that they have stopped before. The time
+   * runs from the first call of this.
    */
   async listen(): Promise<void> {
     const { existing, listenMs } = this.#parts;
-    const mayFound = !existing && this.#parts.record() === null;
-    if (listenMs > 0 && (mayFound || this.#parts.wasStopped?.() === true))
+    const mayBootstrap = !existing && this.#parts.record() === null;
+    if (listenMs > 0 && (mayBootstrap || this.#parts.wasStopped?.() === true))
       await (this.#listening ??= this.#listenAwake());
   }
 
@@ -174,16 +175,16 @@ export class Joiner {
   }
 
   #ask(address: string): Promise<Report> {
-    const { self, peers, onlyFounds = false } = this.#parts;
-    // Such a lone founder may list an address that leads nowhere, because nobody dials it.
-    if (onlyFounds && peers.length === 1 && address === self.address) return Promise.resolve(this.#parts.own());
+    const { self, peers, onlyBootstraps = false } = this.#parts;
+    // Such a lone initial member may list an address that leads nowhere, because nobody dials it.
+    if (onlyBootstraps && peers.length === 1 && address === self.address) return Promise.resolve(this.#parts.own());
     return this.#parts.call(address).status();
   }
 
   /** Takes at most one step. Returns why the member waits, or null after a step. */
   async #round(): Promise<string | null> {
-    const { self, existing, onlyFounds = false } = this.#parts;
-    this.#done = onlyFounds && this.#parts.record() !== null;
+    const { self, existing, onlyBootstraps = false } = this.#parts;
+    this.#done = onlyBootstraps && this.#parts.record() !== null;
     if (this.#done) return null;
     const found = await survey(this.#known(), (address) => this.#ask(address));
     this.#seenEmpty = [];
@@ -193,13 +194,13 @@ export class Joiner {
     if (!found.answers.some(({ report }) => report.id === self.id))
       return [`This process does not answer at its listed address, ${self.address}.`, ...found.missing].join(" ");
     const holders = found.answers.filter(({ report }) => report.cluster !== null);
-    if (onlyFounds && !empty) return null;
+    if (onlyBootstraps && !empty) return null;
     this.#abandoned ??= abandonedCluster(this.#parts.tokenHash, holders);
     const bringer = holders.find(({ report }) => report.restoring !== undefined);
     const wasAdded = bringer?.report.configuration?.voters.some(({ name }) => name === self.name) === true;
     if (empty && bringer !== undefined && !wasAdded)
       return `${bringer.name} has a restored state, and has yet to add this member. See its status.`;
-    if (onlyFounds && (existing || holders.length > 0)) return NEEDS_RESERVATION;
+    if (onlyBootstraps && (existing || holders.length > 0)) return NEEDS_RESERVATION;
     return empty && holders.length === 0 ? this.#found(found) : this.#replace(holders, found.missing);
   }
 
@@ -214,13 +215,15 @@ export class Joiner {
     const voters = votersOf(found.answers);
     this.#seenEmpty = voters.map(({ id }) => id);
     if (!allAgree(found.answers)) return "All listed members are empty, but not all of them have reached each other.";
-    if (voters[0]?.id !== self.id) return `${voters[0]?.name} has yet to found the cluster.`;
-    return this.#accept(beginCluster({ cluster: this.#parts.drawClusterId(), voters, nowMs: this.#parts.wallMs() }));
+    if (voters[0]?.id !== self.id) return `${voters[0]?.name} has yet to bootstrap the cluster.`;
+    return this.#accept(
+      newBootstrapRecord({ cluster: this.#parts.drawClusterId(), voters, nowMs: this.#parts.wallMs() }),
+    );
   }
 
   #wayBack(): string {
-    const { self, onlyFounds, hasKey } = this.#parts;
-    if (onlyFounds === true)
+    const { self, onlyBootstraps, hasKey } = this.#parts;
+    if (onlyBootstraps === true)
       return "To rejoin instead, run `etcdctl member remove` and `etcdctl member add` for this member.";
     return hasKey
       ? "It rejoins if that cluster answers."
@@ -228,11 +231,11 @@ export class Joiner {
   }
 
   async #accept(record: BootstrapRecord): Promise<null> {
-    assert(this.#parts.record() === null, "only an empty member takes a founding record");
+    assert(this.#parts.record() === null, "only an empty member takes a bootstrap record");
     assert((this.#accepting ?? record) === record, "a member never turns to a second record");
     this.#accepting = record;
     await this.#parts.accept(record);
-    this.#parts.onProgress("info", `founded the new cluster ${record.cluster}`);
+    this.#parts.onProgress("info", `bootstrapped the new cluster ${record.cluster}`);
     return null;
   }
 
@@ -258,7 +261,7 @@ export class Joiner {
       if (!this.#askedToJoin) this.#parts.onProgress("warn", LOST_DATA);
       this.#askedToJoin = true;
     }
-    assert(this.#parts.onlyFounds !== true, "a member that only founds never changes the members");
+    assert(this.#parts.onlyBootstraps !== true, "a member that only bootstraps never changes the members");
     await takeJoinStep(led.via, step, { plannedFrom: configuration });
     if (step.type === "promote") this.#parts.onProgress("info", `replaced its old self, ${step.replaces}`);
     return null;

@@ -32,8 +32,8 @@ export interface StartParts
 }
 
 /**
- * Takes a process from its open directory to a vote: it decides when the member begins, and whether it founds, joins or
- * gathers a cluster. Real and simulated processes both call `begin`, and then `run`.
+ * Takes a process from its open directory to a vote: it decides when the member begins, and whether it bootstraps,
+ * joins or gathers a cluster. Real and simulated processes both call `begin`, and then `run`.
  */
 export class MemberStart {
   readonly #parts: StartParts;
@@ -80,7 +80,7 @@ export class MemberStart {
     if (this.#gatherer?.holds !== true && !this.#parts.isFenced()) await this.#parts.beginIfBootstrapped();
   }
 
-  /** Founds, joins or gathers the cluster. Resolves when nothing is left to do. */
+  /** Bootstraps, joins or gathers the cluster. Resolves when nothing is left to do. */
   async run(): Promise<void> {
     await (this.#gatherer ?? this.#joiner)?.run();
   }
@@ -112,7 +112,7 @@ export class MemberStart {
     else if (!this.#parts.isFenced()) this.#parts.reportFence(fence);
   }
 
-  status(): Pick<Status, "founding" | "restoring" | "waiting" | "mismatch"> {
+  status(): Pick<Status, "bootstrap" | "restoring" | "waiting" | "mismatch"> {
     const { member, note } = this.#parts;
     return (
       this.#gatherer?.status() ?? {

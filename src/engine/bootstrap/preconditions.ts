@@ -7,7 +7,7 @@ import { formatPeers, type Peer } from "./peer-list.ts";
 import { firstRecord } from "../cluster/bootstrap-record.ts";
 import { readOrigin } from "../storage/directory/origin.ts";
 
-export type Report = Pick<Status, "name" | "id" | "cluster" | "origin" | "fence" | "founding" | "restoring"> &
+export type Report = Pick<Status, "name" | "id" | "cluster" | "origin" | "fence" | "bootstrap" | "restoring"> &
   Partial<Pick<Status, "security" | "configuration" | "leader">>;
 
 /** A listed member with its status. */
@@ -27,7 +27,7 @@ export async function survey(peers: readonly Peer[], ask: (address: string) => P
     try {
       const report = await ask(peer.address);
       if (report.name !== peer.name) return `The process at ${peer.address} is not named ${peer.name}.`;
-      const hasValidIds = [report, ...(report.founding?.founders ?? [])].every(({ id }) => isMemberId(id));
+      const hasValidIds = [report, ...(report.bootstrap?.initialMembers ?? [])].every(({ id }) => isMemberId(id));
       return hasValidIds ? { ...peer, report } : `${peer.name} reports an invalid member id.`;
     } catch (error) {
       return `It cannot ask ${peer.name}: ${asSentence((error as Error).message)}`;
@@ -40,12 +40,12 @@ export async function survey(peers: readonly Peer[], ask: (address: string) => P
   };
 }
 
-/** The founding record of a peer, if it has this id. A name is not enough (rule 13, lost disk, new member). */
+/** The bootstrap record of a peer, if it has this id. A name is not enough (rule 13, lost disk, new member). */
 export function recordNaming(self: MemberId, answers: readonly Answer[]): BootstrapRecord | null {
-  for (const { cluster, origin, founding } of answers.map(({ report }) => report)) {
-    const founders = founding?.founders ?? [];
-    if (cluster !== null && founders.some(({ id }) => id === self))
-      return firstRecord(cluster, founders, readOrigin(origin, "origin"));
+  for (const { cluster, origin, bootstrap } of answers.map(({ report }) => report)) {
+    const initialMembers = bootstrap?.initialMembers ?? [];
+    if (cluster !== null && initialMembers.some(({ id }) => id === self))
+      return firstRecord(cluster, initialMembers, readOrigin(origin, "origin"));
   }
   return null;
 }
@@ -60,39 +60,40 @@ export function includesQuorum(some: readonly { id: string }[], voters: readonly
 }
 
 /**
- * The cluster of these `holders`, if they were founded with another token than this member has. A new
+ * The cluster of these `holders`, if they were bootstrapped with another token than this member has. A new
  * --initial-cluster-token is how etcd's users ask to start over. Members that joined later can have any token.
  */
 export function abandonedCluster(tokenHash: string | undefined, holders: readonly Answer[]): string | null {
-  const hasOldToken = ({ report: { id, founding } }: Answer): boolean =>
-    founding?.founders.some((founder) => founder.id === id) === true && founding.tokenHash !== tokenHash;
+  const hasOldToken = ({ report: { id, bootstrap } }: Answer): boolean =>
+    bootstrap?.initialMembers.some((initialMember) => initialMember.id === id) === true &&
+    bootstrap.tokenHash !== tokenHash;
   return tokenHash === undefined ? null : (holders.find(hasOldToken)?.report.cluster ?? null);
 }
 
-/** Why members without a cluster may not found one. Empty if they may. */
+/** Why members without a cluster may not bootstrap one. Empty if they may. */
 export function obstacles(peers: readonly Peer[], { answers, missing }: Survey): string[] {
   const list = formatPeers(peers);
-  const objections = answers.flatMap(({ name, report: { fence, founding, restoring } }) => {
+  const objections = answers.flatMap(({ name, report: { fence, bootstrap, restoring } }) => {
     if (fence !== null) return `${name} is fenced, and may hold data.`;
     if (restoring !== undefined)
       return `${name} expects a restored cluster. Run the restore on the member whose name sorts first.`;
-    if (founding === undefined) return `${name} runs without --peers.`;
-    if (founding.existing) return `${name} runs with --existing, which forbids a new cluster.`;
-    if (founding.peers !== list) return `${name} has another list of peers: ${founding.peers}.`;
-    if (founding.calledBy !== undefined)
-      return `${founding.calledBy} remembers a member at the address of ${name}. To start over, stop that cluster, and then restart ${name}.`;
+    if (bootstrap === undefined) return `${name} runs without --peers.`;
+    if (bootstrap.existing) return `${name} runs with --existing, which forbids a new cluster.`;
+    if (bootstrap.peers !== list) return `${name} has another list of peers: ${bootstrap.peers}.`;
+    if (bootstrap.calledBy !== undefined)
+      return `${bootstrap.calledBy} remembers a member at the address of ${name}. To start over, stop that cluster, and then restart ${name}.`;
     return [];
   });
-  const tokens = new Set(answers.flatMap(({ report: { founding } }) => (founding ? [founding.tokenHash] : [])));
+  const tokens = new Set(answers.flatMap(({ report: { bootstrap } }) => (bootstrap ? [bootstrap.tokenHash] : [])));
   if (tokens.size > 1) objections.push("The listed members differ in --initial-cluster-token.");
   return [...missing, ...objections];
 }
 
 /**
  * Whether every member has itself found exactly these ids empty. One survey is not enough: a member that answers
- * "empty" may be saving the record of a founder that has lost its disk since.
+ * "empty" may be saving the record of an initial member that has lost its disk since.
  */
 export function allAgree(answers: readonly Answer[]): boolean {
   const ids = answers.map(({ report }) => report.id).join();
-  return answers.every(({ report }) => report.founding?.seenEmpty.join() === ids);
+  return answers.every(({ report }) => report.bootstrap?.seenEmpty.join() === ids);
 }

@@ -18,7 +18,7 @@ export interface Situation {
   readonly silentMs: (id: string) => number;
 }
 
-/** The next step by which a member takes the place of its old self (rule 13a, founding and returning). */
+/** The next step by which a member takes the place of its old self (rule 13a, bootstrap and rejoin). */
 export function planReplacement(situation: Situation): Step {
   const { self, bootstrapped, members } = situation;
   const own = members.find(({ id }) => id === self.id);
@@ -26,7 +26,9 @@ export function planReplacement(situation: Situation): Step {
   const voter = namesakes.find(({ role }) => role === "voter");
   if (bootstrapped && (own === undefined || voter === undefined)) return { type: "done" };
   if (own?.role === "voter")
-    return wait("It is a founder, but no peer with the founding record answers. If none is left, empty its directory.");
+    return wait(
+      "It is an initial member, but no peer with the bootstrap record answers. If none is left, empty its directory.",
+    );
   if (voter === undefined)
     return wait(`The cluster has no voter named ${self.name}. To add it, run: synod member add ${self.address}`);
   const reason = objection(situation, namesakes);

@@ -131,7 +131,9 @@ export class Gatherer {
     return null;
   }
 
-  /** A bystander that was out of reach may have begun from a state too. The limits are those of a lone founder. */
+  /**
+   * A bystander that was out of reach may have begun from a state too. The limits are those of a lone initial member.
+   */
   async #watchBystanders(): Promise<null> {
     const isYoung = isOnProbation(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));
     if (this.#bystanders.length === 0 || !isYoung) return this.#finish();
@@ -160,7 +162,7 @@ export class Gatherer {
 
   /** Whether this stranger serves a cluster that also began from a state. */
   #isTwin(report: Report): boolean {
-    return hasLeader(report) && report.origin?.how !== "founded" && !this.#isOfAncestor(report);
+    return hasLeader(report) && report.origin?.how !== "bootstrapped" && !this.#isOfAncestor(report);
   }
 
   #isOfAncestor(report: Report): boolean {

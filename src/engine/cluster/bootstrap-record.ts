@@ -1,5 +1,5 @@
 import { memberId, slot } from "../../paxos/ids.ts";
-import { foundedAt, MAX_ANCESTORS, type Origin } from "../storage/directory/origin.ts";
+import { bootstrappedAt, MAX_ANCESTORS, type Origin } from "../storage/directory/origin.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import type { ConfiguredMember } from "./types.ts";
 
@@ -22,8 +22,8 @@ export interface Beginning {
  * Builds the bootstrap record of a new cluster; see docs/explanation/bootstrap.md. The cluster exists once a voter has
  * saved this record.
  */
-export function beginCluster({ cluster, voters, nowMs, from }: Beginning): BootstrapRecord {
-  return firstRecord(cluster, voters, { ...foundedAt(nowMs), ...(from && inherit(from)) });
+export function newBootstrapRecord({ cluster, voters, nowMs, from }: Beginning): BootstrapRecord {
+  return firstRecord(cluster, voters, { ...bootstrappedAt(nowMs), ...(from && inherit(from)) });
 }
 
 function inherit({ predecessor, ...from }: Inheritance): Partial<Origin> {
@@ -33,7 +33,11 @@ function inherit({ predecessor, ...from }: Inheritance): Partial<Origin> {
 }
 
 /** The bootstrap record of a cluster's first voters. A voter that missed it rebuilds it from a peer's status. */
-export function firstRecord(cluster: string, founders: readonly ConfiguredMember[], origin: Origin): BootstrapRecord {
-  const voters = founders.map(({ id, name, address }) => ({ id: memberId(id), name, address }));
+export function firstRecord(
+  cluster: string,
+  initialMembers: readonly ConfiguredMember[],
+  origin: Origin,
+): BootstrapRecord {
+  const voters = initialMembers.map(({ id, name, address }) => ({ id: memberId(id), name, address }));
   return { cluster, origin, configuration: { voters, learners: [], removed: [] }, configurationSlot: slot(0) };
 }

@@ -133,8 +133,8 @@ export interface UnreachablePeer extends PeerAddress {
   readonly problem: string;
 }
 
-/** The part of a status that listed members read from each other to found a cluster. */
-export interface FoundingStatus {
+/** The part of a status that listed members read from each other to bootstrap a cluster. */
+export interface BootstrapStatus {
   /** The member's list of peers (`--peers`), sorted by name. */
   readonly peers: string;
   /** Whether the member was told to join an existing cluster, and never to bootstrap a new one. */
@@ -149,7 +149,7 @@ export interface FoundingStatus {
   /** The ids of all listed members, if this member has just seen that none of them belongs to a cluster. */
   readonly seenEmpty: readonly string[];
   /** The first voters of the cluster, if this member is one of them. */
-  readonly founders: readonly ConfiguredMember[];
+  readonly initialMembers: readonly ConfiguredMember[];
 }
 
 /** The status of a member: the JSON of `GET /v1/status`. */
@@ -211,7 +211,7 @@ export interface Status {
   /** The recent peak of the member's own syncs, and the timeouts in force. Unset until it is bootstrapped. */
   readonly timings?: { readonly syncMs: number; readonly electionTimeoutMs: number; readonly diskStallMs: number };
   /** Set if the member has a list of peers. */
-  readonly founding?: FoundingStatus;
+  readonly bootstrap?: BootstrapStatus;
   /** Names the restore that this member waits for, or whose other members it is adding. */
   readonly restoring?: string;
   /** Why a member with a list of peers is not a voter yet, or why its restore is not complete. */

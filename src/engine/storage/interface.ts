@@ -3,15 +3,17 @@ import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
 import type { Origin } from "./directory/origin.ts";
 
-/** The member that owns a data directory. Written once, when the directory is created (rule 13, lost disk, new member). */
+/**
+ * The member that owns a data directory. Written once, when the directory is created (rule 13, lost disk, new member).
+ */
 export interface Identity {
   readonly name: string;
   readonly id: MemberId;
 }
 
 /**
- * The document that makes a member part of a cluster (rule 13, lost disk, new member). `beginCluster` creates it once,
- * for all initial members. A member that joins later gets the configuration that added it.
+ * The document that makes a member part of a cluster (rule 13, lost disk, new member). `newBootstrapRecord` creates it
+ * once, for all initial members. A member that joins later gets the configuration that added it.
  */
 export interface BootstrapRecord {
   /** The cluster id, generated at bootstrap. See `isClusterId`. */

@@ -10,7 +10,7 @@ import { BOOTSTRAP_FILE, join } from "../../engine/storage/directory/directory-l
 import type { Given } from "./given.ts";
 import { dialAddress } from "./urls.ts";
 
-/** How the member founds or finds its cluster, and how clients may change the members. */
+/** How the member bootstraps or finds its cluster, and how clients may change the members. */
 export function clusterOptions(given: Given, name: string, data: string): Partial<NodeOptions> {
   // The list has the given name, which may differ from the one that the member keeps.
   const peerUrls = ownPeerUrls(given, given.text("name") ?? "default");
@@ -20,7 +20,7 @@ export function clusterOptions(given: Given, name: string, data: string): Partia
   const existing = hasCluster || given.text("initial-cluster-state") === "existing";
   // etcdctl prints other unstarted members without a name.
   if (existing) members.delete("");
-  // With learners, a cluster can outgrow a list of founders. A newcomer needs only some of its members.
+  // With learners, a cluster can outgrow a list of initial members. A newcomer needs only some of its members.
   const others = [...members.keys()].filter((peer) => peer !== name);
   if (existing) for (const peer of others.slice(MAX_MEMBERS - 1)) members.delete(peer);
   const maxLearners = given.number("max-learners");

@@ -28,13 +28,13 @@ export const OPTIONS = {
     "synod has no gates. Even with SetMemberLocalAddr, the routes choose its source address.",
   ),
 
-  // Founding
+  // Bootstrap
   "initial-cluster": honoured("text", "All members, as NAME=URL. Default: only this one."),
   "initial-advertise-peer-urls": honoured("text", "Where peers reach this member."),
-  "initial-cluster-token": honoured("text", "Members found a cluster only if their tokens are equal."),
+  "initial-cluster-token": honoured("text", "Members bootstrap a cluster only if their tokens are equal."),
 
   // Changes of members
-  "initial-cluster-state": honoured(["new", "existing"], "With existing, the member never founds a cluster."),
+  "initial-cluster-state": honoured(["new", "existing"], "With existing, the member never bootstraps a cluster."),
   "strict-reconfig-check": honoured("boolean", "Refuses changes of members that risk the quorum. Default: true."),
   "max-learners": honoured("integer", "The most learners that clients may add. Default: 1."),
 

@@ -57,14 +57,14 @@ async function findNewcomer(parts: AdmissionParts, { peerUrls, memberId }: Liste
   const { address, status } = await Promise.any(peerUrls.flatMap((url) => addressOf(url) ?? []).map(ask)).catch(
     ({ errors }: AggregateError) => Promise.reject(errors[0]),
   );
-  const { id, name, cluster, fence, founding } = status;
+  const { id, name, cluster, fence, bootstrap } = status;
   if (id === memberId && cluster !== null) return { id, name, address, bootstrapped: true };
-  // Any other process may be about to found a cluster of its own.
-  const onlyJoins = founding !== undefined && (founding.existing || founding.calledBy !== undefined);
+  // Any other process may be about to bootstrap a cluster of its own.
+  const onlyJoins = bootstrap !== undefined && (bootstrap.existing || bootstrap.calledBy !== undefined);
   if (typeof id !== "string" || !isMemberId(id) || cluster !== null || fence !== null || !onlyJoins)
     throw new Error(`The process at ${address} needs an empty directory and --initial-cluster-state=existing.`);
   // An old reservation may name an address that another cluster uses now.
-  const others = parsePeers(founding.peers).filter((peer) => peer.name !== name);
+  const others = parsePeers(bootstrap.peers).filter((peer) => peer.name !== name);
   if (memberId === null && others.length > 0 && !(await includesMember(parts, others)))
     throw new Error(`The process at ${address} has no member of this cluster in its --initial-cluster.`);
   return { id, name, address, bootstrapped: false };

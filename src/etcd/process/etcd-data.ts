@@ -10,7 +10,9 @@ import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/directory/dire
 const IMPORTED = "synod";
 const LOG_OR_SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)/;
 
-/** Whether this is etcd's data directory, its subdirectory `member`, the directory of its log, or the remains of one. */
+/**
+ * Whether this is etcd's data directory, its subdirectory `member`, the directory of its log, or the remains of one.
+ */
 export function hasEtcdData(directory: string): boolean {
   const member = list(join(directory, "member"));
   // etcd lets only its own user look inside.
@@ -76,7 +78,7 @@ export function hasSynodData(directory: string): boolean {
 }
 
 /**
- * Throws `SYNOD_ERR_BAD_REQUEST`. The guides put data into subdirectories. A start above one would found an empty
+ * Throws `SYNOD_ERR_BAD_REQUEST`. The guides put data into subdirectories. A start above one would bootstrap an empty
  * cluster.
  */
 export function refuseDirectoryAboveData(data: string, flag: string): void {

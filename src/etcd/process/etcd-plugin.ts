@@ -37,7 +37,7 @@ export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
     removed: removed.promise,
     warnings,
     addresses: listenersOf(options).map(({ address }) => address),
-    founding: { onlyFounds: asEtcd, clusterToken, ignoredPeers },
+    bootstrap: { onlyBootstraps: asEtcd, clusterToken, ignoredPeers },
     peerTls,
     async beforeDirectoryOpens({ settings, ...parts }) {
       if (forceNewCluster === undefined) return;

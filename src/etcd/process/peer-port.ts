@@ -17,7 +17,7 @@ const OPEN_TO_PEERS =
 const PEERS_ONLY = "This is the peer port of `synod etcd`. Send requests to its client URL, with a client for etcd.";
 
 /**
- * The ids of the routes that a peer port serves: the probes, and what members ask each other to found or join a
+ * The ids of the routes that a peer port serves: the probes, and what members ask each other to bootstrap or join a
  * cluster. synod's own API knows nothing of etcd's users, so all other routes are closed. That holds for verified peers
  * too, because clients often have certificates from the same CA.
  */

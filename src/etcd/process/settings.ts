@@ -20,7 +20,7 @@ export interface EtcdPluginOptions extends LoginOptions, EtcdOptions, MemberRule
   readonly forceNewCluster?: Recovery | undefined;
   /** With `asEtcd`: the URLs that this member publishes for its peers at its first start. */
   readonly peerUrls?: readonly string[];
-  /** With `peers`: found a cluster only with members that have the same token. */
+  /** With `peers`: bootstrap a cluster only with members that have the same token. */
   readonly clusterToken?: string;
 }
 

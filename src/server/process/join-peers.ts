@@ -23,14 +23,17 @@ const CHANGE_MS = 35_000;
 /** One redial interval of a former peer, and time for its handshake. No link exists yet that could be measured. */
 const LISTEN_MS = DEFAULT_LIMITS.backoffMaxMs + 200;
 
-/** How a plugin changes the founding of a cluster. */
-export interface FoundingRules extends Pick<StartParts, "onlyFounds" | "ignoredPeers"> {
-  /** Only members with the same token found a cluster. */
+/** How a plugin changes the bootstrap of a cluster. */
+export interface BootstrapRules extends Pick<StartParts, "onlyBootstraps" | "ignoredPeers"> {
+  /**
+   * etcd's `--initial-cluster-token`. Members bootstrap together only if their tokens match, so two new clusters cannot
+   * mix.
+   */
   readonly clusterToken?: string | undefined;
 }
 
 export interface JoinParts {
-  readonly options: FoundingRules & { readonly data: string };
+  readonly options: BootstrapRules & { readonly data: string };
   readonly settings: Settings;
   readonly fileSystem: FileSystem;
   readonly directory: MemberDirectory;
@@ -47,13 +50,13 @@ export interface JoinParts {
 export function createStart(parts: JoinParts): MemberStart {
   const { settings, fileSystem, directory, note, service, log, signal, reportFence } = parts;
   const { peers, existing } = settings;
-  const { data, onlyFounds = false, clusterToken, ignoredPeers } = parts.options;
+  const { data, onlyBootstraps = false, clusterToken, ignoredPeers } = parts.options;
   return new MemberStart({
     identity: directory.identity,
     peers,
     ignoredPeers,
     existing,
-    onlyFounds,
+    onlyBootstraps,
     ...(clusterToken === undefined ? {} : { tokenHash: hash("sha256", clusterToken) }),
     hasKey: settings.keys !== null,
     // No peer can remember a port that the kernel has just picked.
@@ -86,7 +89,8 @@ function peerCalls(url: string, { fetch, signal, service }: JoinParts): PeerCall
   return {
     async status() {
       const status = await within(QUESTION_MS).status();
-      // A peer with another state machine counts as missing, so nobody founds a cluster with it, or joins its cluster.
+      // A peer with another state machine counts as missing, so nobody bootstraps a cluster with it, or joins its
+      // cluster.
       requireMachine(status, service.identity().machine);
       return status;
     },

@@ -44,7 +44,7 @@ export function openDirectory(
   });
 }
 
-/** A bare mount point must not become a new member, which could found an empty cluster. */
+/** A bare mount point must not become a new member, which could bootstrap an empty cluster. */
 export async function requireOwnDirectory(pinned: PinnedDirectory, { data, reopens }: MemberOptions): Promise<void> {
   if (reopens === undefined) return;
   try {

@@ -18,9 +18,11 @@ export interface MemberOptions {
   readonly alsoListen?: readonly string[];
   /** The host:port of each member is the name of a socket file. */
   readonly unixPeers?: boolean;
-  /** All members, as in `a=host:port,b=host:port`. They found their cluster, and return after the loss of a disk. */
+  /**
+   * All members, as in `a=host:port,b=host:port`. They bootstrap their cluster, and return after the loss of a disk.
+   */
   readonly peers?: string;
-  /** With `peers`: never found a cluster. */
+  /** With `peers`: never bootstrap a cluster. */
   readonly existing?: boolean;
   /** A JSON file that maps member names to host:port, read again on every dial. */
   readonly peersFile?: string;

@@ -6,19 +6,21 @@ import type { FileSystem } from "../../engine/storage/interface.ts";
 import type { NameLookup } from "../../net/name-lookup.ts";
 import type { Fetch } from "../../engine/calls/http-call.ts";
 import type { LimitReports } from "../metrics/limit-reports.ts";
-import type { FoundingRules } from "./join-peers.ts";
+import type { BootstrapRules } from "./join-peers.ts";
 import type { MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 import type { LinkTls } from "./peer-transport.ts";
 import type { Settings } from "./settings.ts";
 import type { Status } from "../../engine/cluster/types.ts";
 
-/** Adds another protocol to a member's process. `startMember` calls the methods in the order in which they stand here. */
+/**
+ * Adds another protocol to a member's process. `startMember` calls the methods in the order in which they stand here.
+ */
 export interface Plugin<S> {
   /** Sentences about its options, for the log. */
   readonly warnings: readonly string[];
   /** Where it will listen. */
   readonly addresses: readonly ListenAddress[];
-  readonly founding: FoundingRules;
+  readonly bootstrap: BootstrapRules;
   /** Protects the links in place of the cluster key. */
   readonly peerTls: LinkTls | null;
   beforeDirectoryOpens(parts: DirectoryParts): Promise<void>;

@@ -247,7 +247,7 @@ class MemberProcess<S extends MemberService> {
   }
 
   #joinParts(): JoinParts {
-    const options = { data: this.#parts.options.data, ...this.#parts.plugin?.founding };
+    const options = { data: this.#parts.options.data, ...this.#parts.plugin?.bootstrap };
     return {
       ...this.#parts,
       options,
@@ -444,7 +444,7 @@ class MemberProcess<S extends MemberService> {
     );
   }
 
-  /** A disk that fails may have taken its mount with it. A restart could then found an empty cluster. */
+  /** A disk that fails may have taken its mount with it. A restart could then bootstrap an empty cluster. */
   async #restartInPlace(): Promise<void> {
     const lost = await this.#parts.pinned.check().catch(() => null);
     if (this.#stopping !== null) return;

@@ -78,7 +78,7 @@ export interface ServiceParts {
   readonly limits: Pick<LimitReports, "within">;
   pluginStatus(): Partial<Status> | undefined;
   /** The status fields of a member with a list of peers. */
-  joining?(): Pick<Status, "founding" | "restoring" | "waiting" | "mismatch"> | undefined;
+  joining?(): Pick<Status, "bootstrap" | "restoring" | "waiting" | "mismatch"> | undefined;
   /** Asks another member for the list of members; null when it does not respond. */
   askMembers(member: MemberInfo): Promise<Members | null>;
   /** Dials `member` at a different address from the one in the configuration. */

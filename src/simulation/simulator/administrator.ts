@@ -8,7 +8,7 @@ import type { Computer } from "./computer.ts";
 import type { SafetyChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
 import type { MemberAnswer } from "../../engine/member/peers/member-request-codec.ts";
-import { foundedAt } from "../../engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../engine/storage/directory/origin.ts";
 
 export interface AdministratorParts {
   readonly world: World;
@@ -195,7 +195,7 @@ export class Administrator {
     if (change.type === "addLearner")
       this.#computerOf(change.member.id).join({
         cluster: this.#parts.cluster,
-        origin: foundedAt(0),
+        origin: bootstrappedAt(0),
         configuration,
         configurationSlot,
       });

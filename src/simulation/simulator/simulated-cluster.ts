@@ -4,7 +4,7 @@ import { slot } from "../../paxos/ids.ts";
 import { memberNumber, scenarioConfiguration } from "../scenario/names.ts";
 import { Administrator } from "./administrator.ts";
 import { Network } from "./network.ts";
-import { foundedAt } from "../../engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../engine/storage/directory/origin.ts";
 import type { Member } from "../../engine/member/member.ts";
 import { peerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
@@ -58,7 +58,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
     this.#newestVersion = machine.versions.newest;
     this.bounds = boundsFor(plan);
     const configuration = scenarioConfiguration(plan.size);
-    const bootstrap = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };
+    const bootstrap = { cluster: "c".repeat(32), origin: bootstrappedAt(0), configuration, configurationSlot: slot(0) };
     this.checker = new SafetyChecker(configuration, plan.limits, log, { silentMs: this.bounds.silentMs });
     const { limits, segmentBytes, snapshotBytes, snapshotPartBytes } = plan;
     // Faults added later draw from their own stream, so that older seeds still lead to the same run.

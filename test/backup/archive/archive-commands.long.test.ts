@@ -64,7 +64,7 @@ it("gives an early point its leases for one more TTL, and revisions above those 
   expect(machine.text("k2")).toBeNull();
 });
 
-it("founds a cluster from an empty archive only if it may, and the same flag restores a full one", () =>
+it("bootstraps a cluster from an empty archive only if it may, and the same flag restores a full one", () =>
   SeparateMembers.use(async (members) => {
     const a = new ArchivedCluster();
     const ports = await freePorts(1);

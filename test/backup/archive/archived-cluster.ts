@@ -9,7 +9,7 @@ import { mergeSegments } from "../../../src/backup/archive/merge.ts";
 import { prune } from "../../../src/backup/archive/prune.ts";
 import { stampCommand } from "../../../src/engine/state/commands.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
-import { foundedAt, type Origin } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt, type Origin } from "../../../src/engine/storage/directory/origin.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { BackupDirectory } from "../../../src/backup/files/backup-directory.ts";
@@ -44,7 +44,7 @@ export class ArchivedCluster {
   readonly store: BackupStore;
   readonly cluster: string;
   state = new StoreState();
-  origin: Origin = foundedAt(START_MS);
+  origin: Origin = bootstrappedAt(START_MS);
   branch = 1;
   nowMs = START_MS;
   log: LogEntry[] = [];
@@ -122,7 +122,13 @@ export class ArchivedCluster {
     );
     const { cluster, slot, revision } = facts;
     const ancestors = [{ cluster, slot, revision }, ...facts.origin.ancestors];
-    const origin: Origin = { ...foundedAt(nowMs), how: "restored", revision, ancestors, ...(archive && { archive }) };
+    const origin: Origin = {
+      ...bootstrappedAt(nowMs),
+      how: "restored",
+      revision,
+      ancestors,
+      ...(archive && { archive }),
+    };
     state.beginNewCluster(nowMs);
     return Object.assign(new ArchivedCluster(this.store, digit), { state, origin, nowMs });
   }

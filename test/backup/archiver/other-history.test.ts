@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { parsePiece } from "../../../src/backup/archive/piece.ts";
 import { Archiver } from "../../../src/backup/archiver/archiver.ts";
 import type { ArchiveOptions } from "../../../src/backup/archiver/full-backups.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import { put } from "../../store/helpers.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -27,7 +27,7 @@ class Site {
   }
 
   found(digit: string, state = new StoreState()): Cluster {
-    return new Cluster(this.truth, { cluster: digit.repeat(32), origin: foundedAt(this.truth.nowMs) }, state);
+    return new Cluster(this.truth, { cluster: digit.repeat(32), origin: bootstrappedAt(this.truth.nowMs) }, state);
   }
 
   /** Another cluster with the present state of this one. It reports no fork, so only its id gives it away. */

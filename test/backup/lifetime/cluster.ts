@@ -15,7 +15,7 @@ import type { StoreState } from "../../../src/store/store-state.ts";
 import { listKeys } from "../../store/helpers.ts";
 import { factsOf } from "../files/facts.ts";
 
-/** A state that a cluster has had. The parents lead through restores, back to a founding. */
+/** A state that a cluster has had. The parents lead through restores, back to a bootstrap. */
 export interface Moment extends Position {
   readonly cluster: string;
   readonly parent: Moment | undefined;

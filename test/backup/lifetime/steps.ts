@@ -8,7 +8,7 @@ import { idOf, isBackup, parsePiece, type Piece } from "../../../src/backup/arch
 import { comparedIn, writeSuccessor } from "../../../src/backup/restore/recover.ts";
 import { restoreBackup, type RestoreOptions } from "../../../src/backup/restore/restore-backup.ts";
 import { readDirectory } from "../../../src/engine/member/disk/read-directory.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { STORE, StoreState } from "../../../src/store/store-state.ts";
 import { del, put } from "../../store/helpers.ts";
@@ -157,7 +157,7 @@ export async function reinstallWithRestore(world: World): Promise<void> {
 }
 
 export function reinstallEmpty(world: World): void {
-  replace(world, world.random.pick(world.sites), founded(world));
+  replace(world, world.random.pick(world.sites), bootstrapped(world));
 }
 
 /** The surviving member may lag. The person may compare its directory with the archive. */
@@ -289,7 +289,7 @@ async function piecesIn({ oracle }: Archive): Promise<Piece[]> {
 }
 
 export function install(world: World): void {
-  addSite(world, founded(world), world.archives[0]);
+  addSite(world, bootstrapped(world), world.archives[0]);
 }
 
 function addSite(world: World, cluster: Cluster, archive: Archive, retentionMs = world.random.pick(RETENTIONS)): void {
@@ -311,8 +311,12 @@ function drawId({ random }: World): string {
   return Buffer.from(random.bytes(16)).toString("hex");
 }
 
-function founded(world: World): Cluster {
-  return new Cluster(world.truth, { cluster: drawId(world), origin: foundedAt(world.truth.nowMs) }, new StoreState());
+function bootstrapped(world: World): Cluster {
+  return new Cluster(
+    world.truth,
+    { cluster: drawId(world), origin: bootstrappedAt(world.truth.nowMs) },
+    new StoreState(),
+  );
 }
 
 /** Null if the restore refuses. `replaces` makes it a restore in place. */

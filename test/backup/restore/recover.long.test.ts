@@ -18,7 +18,7 @@ import { A, ballot, Recorder } from "../../engine/storage/fixtures.ts";
 import { FlippedFiles } from "../../support/flipped-files.ts";
 import { listKeys } from "../../store/helpers.ts";
 import { ending } from "./ending.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const SMALL = { segmentBytes: 8_192 };
 const NEW_CLUSTER = "d".repeat(32);
@@ -58,7 +58,7 @@ async function oldDirectory(fileSystem: FileSystem, path: string): Promise<void>
   const storage = await open(fileSystem, path, recorder);
   const bootstrap: BootstrapRecord = {
     cluster: "e".repeat(32),
-    origin: foundedAt(0),
+    origin: bootstrappedAt(0),
     configuration: { voters: [{ id: A, name: "a", address: "a:1" }, ...MEMBERS], learners: [], removed: [] },
     configurationSlot: slot(0),
   };

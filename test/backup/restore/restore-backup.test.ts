@@ -162,7 +162,7 @@ it("keeps reservations in a snapshot, but not in a restored cluster", async () =
   await storage.close();
 });
 
-it("notes on each listed member which state it expects, so that none founds an empty cluster or joins another", async () => {
+it("notes on each listed member which state it expects, so that none bootstraps an empty cluster or joins another", async () => {
   const peers = ["a", "b"].map((name) => ({ name, address: `${name}:1` }));
   const sourceOn = async (name: string, value: string, digest?: string): Promise<string> => {
     const [fileSystem, machine] = [new FlippedFiles(new Map()).fileSystem(), new Machine()];

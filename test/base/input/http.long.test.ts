@@ -4,7 +4,7 @@ import { MAX_JSON_PARTS } from "../../../src/base/input/json.ts";
 import { MEMBER_ID } from "../../server/http/fake-service.ts";
 import { rawSocket, type Running, startApi } from "../../server/http/fixture.ts";
 import { AMBIGUOUS_TRANSACTIONS, mistakesIn, wholeTransaction, wrongJson } from "./mistakes.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const member = (digit: string): object => ({ id: digit.repeat(32), name: `m${digit}`, address: "h:1" });
 const PLAN = { configuration: 7, force: true };
@@ -28,7 +28,7 @@ const BODIES: Readonly<Record<string, object>> = {
     memberId: MEMBER_ID,
     bootstrap: {
       cluster: "f".repeat(32),
-      origin: foundedAt(0),
+      origin: bootstrappedAt(0),
       configuration: { voters: [member("1")], learners: [member("2")], removed: ["3".repeat(32)] },
       configurationSlot: 0,
     },

@@ -61,7 +61,7 @@ it("hands the access rules to the controller, and writes no data if they do not 
   expect((await restore(await save({ rules: rules.slice(0, 2) }))).rules).toEqual(rules.slice(0, 2));
 });
 
-it("founds a cluster without rules from an empty archive", async () => {
+it("bootstraps a cluster without rules from an empty archive", async () => {
   expect((await restore(join(directory, "archive"))).rules).toBe("none");
   expect(existsSync(join(directory, "data"))).toBe(true);
 });

@@ -67,7 +67,7 @@ it("forgets the old cluster, and only then starts a pod on every volume", () => 
 });
 
 it("does not show the origin of the old cluster for the new one", () => {
-  const status = { clusterId: CLUSTER, origin: { how: "founded", at: "", revision: 0 } } as const;
+  const status = { clusterId: CLUSTER, origin: { how: "bootstrapped", at: "", revision: 0 } } as const;
   const old = { ...stopped, bootstrap: null, cluster: { ...stopped.cluster, status } };
   expect([old, during(old, { written: true })].map((each) => plan(each).status?.origin)).toEqual([
     status.origin,

@@ -6,13 +6,13 @@ import { BOOTSTRAP_FILE } from "../../../src/engine/storage/directory/directory-
 import { SeparateMembers } from "../../harness/process/separate-members.ts";
 import { PATIENCE } from "./listed-members.ts";
 
-it("the second attempt to found a local cluster completes the first", () =>
+it("the second attempt to bootstrap a local cluster completes the first", () =>
   SeparateMembers.use(async (members) => {
     const [a = "", b = ""] = await members.start(["a", "b"]);
     const obstacle = join(members.directory, "a", BOOTSTRAP_FILE);
     await mkdir(obstacle);
     await expect(members.bootstrap()).rejects.toBeInstanceOf(Error);
-    await expect.poll(async () => (await fetchStatus(b, 10_000))?.origin?.how, PATIENCE).toBe("founded");
+    await expect.poll(async () => (await fetchStatus(b, 10_000))?.origin?.how, PATIENCE).toBe("bootstrapped");
     const first = await fetchStatus(b, 10_000);
     await rm(obstacle, { recursive: true });
     await members.bootstrap();

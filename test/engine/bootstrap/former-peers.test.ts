@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { beginCluster, type Inheritance } from "../../../src/engine/cluster/bootstrap-record.ts";
+import { newBootstrapRecord, type Inheritance } from "../../../src/engine/cluster/bootstrap-record.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { type Call, isFormerPeer, PROBATION_MS, reasonToStop } from "../../../src/engine/bootstrap/former-peers.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const SELF = memberInfo(1);
 const [OWN, OLD, OTHER] = ["a".repeat(32), "b".repeat(32), "c".repeat(32)];
@@ -17,7 +17,8 @@ interface Case {
 }
 
 function after(cluster: string, from?: Inheritance): Inheritance {
-  const origin = from === undefined ? foundedAt(0) : beginCluster({ cluster, voters: [], nowMs: 0, from }).origin;
+  const origin =
+    from === undefined ? bootstrappedAt(0) : newBootstrapRecord({ cluster, voters: [], nowMs: 0, from }).origin;
   return { how: "recovered", revision: 1, predecessor: { cluster, slot: 1, origin } };
 }
 
@@ -35,8 +36,8 @@ it.each<[boolean, string, Case]>([
   [false, "its predecessor calls", { from: after(OLD) }],
   [false, "an earlier ancestor calls", { from: after(OTHER, after(OLD)) }],
   [false, "it was imported", { from: { how: "imported", revision: 1 } }],
-])("a lone founder stops (%s) if %s", (stops, _when, { call: changes, members, ageMs = 0, ...from }) => {
-  const record = beginCluster({ cluster: OWN, voters: [SELF], nowMs: 0, ...from });
+])("a lone initial member stops (%s) if %s", (stops, _when, { call: changes, members, ageMs = 0, ...from }) => {
+  const record = newBootstrapRecord({ cluster: OWN, voters: [SELF], nowMs: 0, ...from });
   const call = { ...CALL, ...changes };
   const configuration = { ...record.configuration, ...members };
   expect(isFormerPeer(call, SELF) && reasonToStop(call, record, configuration, ageMs) !== null).toBe(stops);

@@ -2,12 +2,12 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { MAX_MEMBERS } from "../../../src/base/limits.ts";
-import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
+import { newBootstrapRecord } from "../../../src/engine/cluster/bootstrap-record.ts";
 import { type Call, PROBATION_MS } from "../../../src/engine/bootstrap/former-peers.ts";
 import type { Report } from "../../../src/engine/bootstrap/preconditions.ts";
 import { Joiner, type JoinerParts } from "../../../src/engine/bootstrap/joiner.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 // The simulator rarely or never reaches these cases.
 
@@ -16,7 +16,12 @@ const WORKS = { works: true, ready: true, reason: "ok" };
 const VOTER = { role: "voter", leader: false, behind: 0, heardMs: 0, caughtUp: true, health: WORKS } as const;
 const OLD_SELF = { ...VOTER, ...memberInfo(1), id: memberIdOf(9), heardMs: 60_000, health: null };
 const IN_CLUSTER = { 2: { cluster: "x" }, 3: { cluster: "x" } };
-const FOUNDING = { peers: "1=1:1,2=2:1,3=3:1", existing: false, seenEmpty: PEERS.map(({ id }) => id), founders: [] };
+const BOOTSTRAP = {
+  peers: "1=1:1,2=2:1,3=3:1",
+  existing: false,
+  seenEmpty: PEERS.map(({ id }) => id),
+  initialMembers: [],
+};
 const CALL = { cluster: "c".repeat(32), name: "4", dialled: OLD_SELF.id, from: "4:1", to: "1:1" };
 
 interface Changes extends Partial<JoinerParts> {
@@ -41,7 +46,7 @@ async function play(
     existing: false,
     hasKey: true,
     record: () => null,
-    accept: note("found"),
+    accept: note("bootstrap"),
     wantsVote: () => rounds.length > 0,
     call: ([name = ""]) => ({
       status: async () => {
@@ -50,7 +55,7 @@ async function play(
           ...memberInfo(Number(name)),
           cluster: null,
           fence: null,
-          founding: FOUNDING,
+          bootstrap: BOOTSTRAP,
           ...rounds[0]?.[name],
         };
       },
@@ -63,7 +68,7 @@ async function play(
       ...memberInfo(1),
       cluster: null,
       fence: null,
-      founding: { ...FOUNDING, peers: "1=1:1", seenEmpty: [memberIdOf(1)] },
+      bootstrap: { ...BOOTSTRAP, peers: "1=1:1", seenEmpty: [memberIdOf(1)] },
     }),
     drawClusterId: () => "new",
     nowMs: () => 0,
@@ -82,26 +87,29 @@ async function play(
 it.each([
   ["does not answer at its listed address", { 1: { id: memberIdOf(9) } }],
   ["2 reports an invalid member id", { 2: { id: "x" } }],
-  ["3 reports an invalid member id", { 3: { founding: { ...FOUNDING, founders: [{ ...memberInfo(2), id: "x" }] } } }],
+  [
+    "3 reports an invalid member id",
+    { 3: { bootstrap: { ...BOOTSTRAP, initialMembers: [{ ...memberInfo(2), id: "x" }] } } },
+  ],
   ["The process at 2:1 is not named 2", { 2: { name: "3" } }],
   ["2 is fenced, and may hold data", { 2: { fence: { kind: "corrupt" as const, reason: "damaged" } } }],
   ["2 expects a restored cluster", { 2: { restoring: "backup" } }],
-  ["differ in --initial-cluster-token", { 2: { founding: { ...FOUNDING, tokenHash: "other" } } }],
-  ["4 remembers a member at the address of 2", { 2: { founding: { ...FOUNDING, calledBy: "4" } } }],
+  ["differ in --initial-cluster-token", { 2: { bootstrap: { ...BOOTSTRAP, tokenHash: "other" } } }],
+  ["4 remembers a member at the address of 2", { 2: { bootstrap: { ...BOOTSTRAP, calledBy: "4" } } }],
   ["different clusters: 2 to x, 3 to y", { 2: { cluster: "x" }, 3: { cluster: "y" } }],
 ])("a member waits as long as it finds: %s", async (reason, round) => {
-  expect(await play([round, {}])).toEqual([expect.stringContaining(reason), "found"]);
+  expect(await play([round, {}])).toEqual([expect.stringContaining(reason), "bootstrap"]);
 });
 
 it.each([
-  [true, "found"],
+  [true, "bootstrap"],
   [false, "does not answer at its listed address"],
-])("a lone member whose address leads elsewhere, with onlyFounds %s: %s", async (onlyFounds, step) => {
-  const events = await play([{ 1: { id: memberIdOf(9) } }], { peers: [memberInfo(1)], onlyFounds });
+])("a lone member whose address leads elsewhere, with onlyBootstraps %s: %s", async (onlyBootstraps, step) => {
+  const events = await play([{ 1: { id: memberIdOf(9) } }], { peers: [memberInfo(1)], onlyBootstraps });
   expect(events).toEqual([expect.stringContaining(step)]);
 });
 
-it("a member that has asked to be added founds nothing, because the record may still arrive", async () => {
+it("a member that has asked to be added bootstraps nothing, because the record may still arrive", async () => {
   expect(await play([IN_CLUSTER, {}])).toEqual(["add", expect.stringContaining("Restart it")]);
 });
 
@@ -114,23 +122,23 @@ it.each([
   [1, [10]],
   [2, [3_000]],
   [4, Array<number>(9).fill(3_000)],
-])("a founder listens %i times for former peers if its timers are late by %j ms", async (count, lateMs) => {
+])("an initial member listens %i times for former peers if its timers are late by %j ms", async (count, lateMs) => {
   const steps: unknown[] = [];
   let nowMs = 0;
   await play([], {
     listenMs: 1_200,
     nowMs: () => nowMs,
-    wantsVote: () => !steps.includes("found"),
+    wantsVote: () => !steps.includes("bootstrap"),
     async pause(ms) {
       nowMs += ms + (lateMs[steps.length] ?? 0);
       steps.push(await nextTurn(ms));
     },
-    accept: async () => void steps.push("found"),
+    accept: async () => void steps.push("bootstrap"),
   });
-  expect(steps).toEqual([...Array(count).fill(1_200), "found"]);
+  expect(steps).toEqual([...Array(count).fill(1_200), "bootstrap"]);
 });
 
-it("a member founds nothing if a former peer calls while it waits for a slow answer", async () => {
+it("a member bootstraps nothing if a former peer calls while it waits for a slow answer", async () => {
   expect(await play([{}], { duringSurvey: [CALL] })).toEqual([expect.stringContaining("It rejoins")]);
 });
 
@@ -138,11 +146,11 @@ it.each([
   [true, { tokenHash: "old" }],
   [false, { tokenHash: "new" }],
   [true, { tokenHash: "old", existing: true, peers: "2=2:1" }],
-  [false, { tokenHash: "old", founders: [] }],
-])("members that are emptied one by one start over (%s), if the last old one had %j", async (founds, flags) => {
-  const old = { cluster: CALL.cluster, founding: { ...FOUNDING, founders: [memberInfo(2)], ...flags } };
-  const events = await play([{ 2: old }, {}], { onlyFounds: true, tokenHash: "new", duringSurvey: [CALL] });
-  expect(events.includes("found")).toBe(founds);
+  [false, { tokenHash: "old", initialMembers: [] }],
+])("members that are emptied one by one start over (%s), if the last old one had %j", async (bootstraps, flags) => {
+  const old = { cluster: CALL.cluster, bootstrap: { ...BOOTSTRAP, initialMembers: [memberInfo(2)], ...flags } };
+  const events = await play([{ 2: old }, {}], { onlyBootstraps: true, tokenHash: "new", duringSurvey: [CALL] });
+  expect(events.includes("bootstrap")).toBe(bootstraps);
 });
 
 it.each([
@@ -153,13 +161,17 @@ it.each([
   expect(await play([{ ...IN_CLUSTER, 2: bringer }])).toEqual([step]);
 });
 
-it("a member takes no founding record that names its old self", async () => {
-  const founder = { cluster: "x", origin: foundedAt(0), founding: { ...FOUNDING, founders: [OLD_SELF] } };
-  expect(await play([{ 2: founder }])).toEqual(["add"]);
+it("a member takes no bootstrap record that names its old self", async () => {
+  const initialMember = {
+    cluster: "x",
+    origin: bootstrappedAt(0),
+    bootstrap: { ...BOOTSTRAP, initialMembers: [OLD_SELF] },
+  };
+  expect(await play([{ 2: initialMember }])).toEqual(["add"]);
 });
 
 it.each<[string, Changes]>([
-  ["etcdctl member add", { onlyFounds: true }],
+  ["etcdctl member add", { onlyBootstraps: true }],
   ["no leader answers", { pending: null }],
 ])("a member asks its cluster for no change, and says: %s", async (reason, changes) => {
   expect(await play([IN_CLUSTER], changes)).toEqual([expect.stringContaining(reason)]);
@@ -175,9 +187,9 @@ it.each([
 });
 
 it.each([true, false])(
-  "a call stops an old lone founder before it begins only if it was stopped before: %s",
+  "a call stops an old lone initial member before it begins only if it was stopped before: %s",
   async (was) => {
-    const record = beginCluster({ cluster: "a".repeat(32), voters: [memberInfo(1)], nowMs: 0 });
+    const record = newBootstrapRecord({ cluster: "a".repeat(32), voters: [memberInfo(1)], nowMs: 0 });
     let stops = false;
     await play([{}], {
       duringSurvey: [CALL],

@@ -20,7 +20,7 @@ async function greetingAt(url: string): Promise<string | undefined> {
   return (await client.get("greeting"))?.value;
 }
 
-/** Kills a founding in which `late` could not save the record, because a directory was in the way of its file. */
+/** Kills a bootstrap in which `late` could not save the record, because a directory was in the way of its file. */
 async function interrupted(late: string[]) {
   const members = await listedMembers();
   const obstacles = late.map((name) => join(members.directory, name, BOOTSTRAP_FILE));
@@ -30,14 +30,15 @@ async function interrupted(late: string[]) {
   await members.start(early);
   for (const name of late) await members.waits(name, "Its last attempt failed");
   if (!late.includes("a"))
-    for (const name of early) await expect.poll(() => members.log(name), PATIENCE).toContain("founded the new cluster");
+    for (const name of early)
+      await expect.poll(() => members.log(name), PATIENCE).toContain("bootstrapped the new cluster");
   const { cluster } = await members.status("a");
   await members.kill();
   for (const path of obstacles) await rm(path, { recursive: true });
   return { members, cluster };
 }
 
-describe("a founding", { timeout: 120_000 }, () => {
+describe("a bootstrap", { timeout: 120_000 }, () => {
   it("waits for a member that is absent, has another list or has another key, and says why", async () => {
     const members = await listedMembers();
     await members.start(["a", "b"]);
@@ -70,7 +71,7 @@ describe("a founding", { timeout: 120_000 }, () => {
     expect(cluster).toBe(saved === 0 ? null : formed);
   });
 
-  it("survives the loss of the founder's disk after one more member has the record", async () => {
+  it("survives the loss of the first member's disk after one more member has the record", async () => {
     const { members, cluster } = await interrupted(["c"]);
     await members.loseDisks(["a"]);
     await members.start();
@@ -88,7 +89,8 @@ describe("a founding", { timeout: 120_000 }, () => {
   it("does not merge members that first ran alone, and they warn of it", async () => {
     const members = await listedMembers(["a", "b"]);
     await Promise.all(["a", "b"].map((name) => members.start([name], `--peers=${members.list([name])}`)));
-    for (const name of ["a", "b"]) await expect.poll(() => members.log(name), PATIENCE).toContain("founded the new");
+    for (const name of ["a", "b"])
+      await expect.poll(() => members.log(name), PATIENCE).toContain("bootstrapped the new");
     await members.kill();
     await members.start();
     const warning = `Its cluster lacks the listed ${members.list(["b"])}. Check that no second cluster runs there.`;
@@ -123,7 +125,7 @@ describe("an empty member", { timeout: 120_000 }, () => {
     await members.loseDisks(["a", "b"]);
     await members.start(["a", "b"]);
     for (const name of ["a", "b"]) await members.waits(name, "The cluster exists, but no leader answers");
-    await expect.poll(async () => (await members.status("a")).founding?.calledBy, PATIENCE).toBeDefined();
+    await expect.poll(async () => (await members.status("a")).bootstrap?.calledBy, PATIENCE).toBeDefined();
     await members.loseDisks(["c"]);
     await members.start(["c"], "--existing");
     for (const name of ["a", "b", "c"]) await members.waits(name, "c runs with --existing");

@@ -1,16 +1,16 @@
 import { expect, it } from "vitest";
-import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
+import { newBootstrapRecord } from "../../../src/engine/cluster/bootstrap-record.ts";
 import type { MemberEntry, Members } from "../../../src/api/types.ts";
 import { PROBATION_MS } from "../../../src/engine/bootstrap/former-peers.ts";
 import type { Report } from "../../../src/engine/bootstrap/preconditions.ts";
 import { Gatherer } from "../../../src/engine/bootstrap/restore-coordinator.ts";
 import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import type { RestoreNote } from "../../../src/engine/storage/directory/restore-note.ts";
 
 const SELF = memberInfo(1);
-const predecessor = { cluster: "old", slot: 1, origin: foundedAt(0) };
-const record = beginCluster({
+const predecessor = { cluster: "old", slot: 1, origin: bootstrappedAt(0) };
+const record = newBootstrapRecord({
   cluster: "new",
   voters: [SELF],
   nowMs: 0,
@@ -122,7 +122,7 @@ it.each<[string, string, Case]>([
   ["another restore serves", "stop", { second: TWIN }],
   ["another restore waits", "", { second: { ...TWIN, leader: null } }],
   ["another restore has stopped", "", { second: { ...TWIN, fence: { kind: "usurper", reason: "second cluster" } } }],
-  ["an empty cluster serves", "", { second: { ...TWIN, origin: foundedAt(0) } }],
+  ["an empty cluster serves", "", { second: { ...TWIN, origin: bootstrappedAt(0) } }],
   ["an ancestor serves", "", { second: { ...TWIN, cluster: "old" } }],
   ["the list leads to itself", "", { second: { ...TWIN, cluster: "new" } }],
   ["it does not know its members yet", "", { second: TWIN, list: { pending: null } }],

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { askNewcomer, sendBootstrapRecord } from "../../../src/engine/calls/newcomer.ts";
 import { scenarioConfiguration, memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { slot } from "../../../src/paxos/ids.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 it("reports an unknown outcome if an added member does not confirm its record in time", async () => {
   let calls = 0;
@@ -12,7 +12,7 @@ it("reports an unknown outcome if an added member does not confirm its record in
   };
   const bootstrap = {
     cluster: "c".repeat(32),
-    origin: foundedAt(0),
+    origin: bootstrappedAt(0),
     configuration: scenarioConfiguration(3),
     configurationSlot: slot(7),
   };
@@ -26,7 +26,7 @@ it("reports an unknown outcome if an added member does not confirm its record in
 it("quotes the error of an added member that cannot store its record", async () => {
   const bootstrap = {
     cluster: "c".repeat(32),
-    origin: foundedAt(0),
+    origin: bootstrappedAt(0),
     configuration: scenarioConfiguration(3),
     configurationSlot: slot(7),
   };

@@ -3,7 +3,7 @@ import { slot } from "../../../src/paxos/ids.ts";
 import { scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { Computer, type ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { type StoreComputer, storeProgram } from "../../../src/simulation/simulator/store-program.ts";
@@ -28,6 +28,6 @@ type Options = Partial<ComputerOptions<StoreMember>> & Pick<ComputerOptions, "wo
 export function createComputers(size: number, options: Options, learners = 0): StoreComputer[] {
   const { voters: all } = scenarioConfiguration(size);
   const configuration = { voters: all.slice(0, size - learners), learners: all.slice(size - learners), removed: [] };
-  const bootstrap = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };
+  const bootstrap = { cluster: "c".repeat(32), origin: bootstrappedAt(0), configuration, configurationSlot: slot(0) };
   return all.map((_, index) => new Computer(index + 1, 1, bootstrap, { ...DEFAULTS, ...options }));
 }

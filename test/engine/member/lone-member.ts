@@ -14,7 +14,7 @@ import { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE, StoreState } from "../../../src/store/store-state.ts";
 import type { Fence } from "../../../src/engine/storage/directory/fence-file.ts";
 import type { Storage, StorageStats } from "../../../src/engine/storage/interface.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { EMPTY_LOG_REPORT } from "./forks/report.ts";
 
 export const SELF = memberIdOf(1);
@@ -23,7 +23,7 @@ export const LEADER = memberIdOf(2);
 const voters = [1, 2, 3].map((number) => ({ id: memberIdOf(number), name: `m${number}`, address: "" }));
 const BOOTSTRAP = {
   cluster: "c".repeat(32),
-  origin: foundedAt(0),
+  origin: bootstrappedAt(0),
   configuration: { voters, learners: [], removed: [] },
   configurationSlot: slot(0),
 };

@@ -11,7 +11,7 @@ import type {
   MembersView,
   MemberAnswer,
 } from "../../../src/engine/member/peers/member-request-codec.ts";
-import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
+import { newBootstrapRecord } from "../../../src/engine/cluster/bootstrap-record.ts";
 
 const info = (number: number, name: string): Configuration["voters"][number] => ({
   id: memberIdOf(number),
@@ -51,7 +51,7 @@ function serviceThat(
   const service = new MembershipService({
     machine: "store",
     member: () => member,
-    record: () => beginCluster({ cluster: "c".repeat(32), voters: [], nowMs: 0 }),
+    record: () => newBootstrapRecord({ cluster: "c".repeat(32), voters: [], nowMs: 0 }),
     stateVersion: () => 1,
     fetch,
     pause: () => Promise.resolve(),

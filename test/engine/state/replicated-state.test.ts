@@ -30,12 +30,12 @@ it.each([
   [NaN, 0],
   [2 ** 60, Date.UTC(9999)],
 ])("records a wall clock of %d as %d, also in a snapshot and a new cluster, and keeps log time", (wallMs, stampMs) => {
-  const [state, founded, restorer] = [machine.create(), machine.create(), new StateRestorer(machine)];
+  const [state, bootstrapped, restorer] = [machine.create(), machine.create(), new StateRestorer(machine)];
   state.apply(1, stampCommand(1_000));
   state.apply(2, stampCommand(wallMs));
   for (const chunk of state.snapshot().chunks()) restorer.push(chunk);
-  founded.beginNewCluster(wallMs);
-  for (const each of [state, restorer.finish(), founded])
+  bootstrapped.beginNewCluster(wallMs);
+  for (const each of [state, restorer.finish(), bootstrapped])
     expect([each.loggedAtMs, each.logTimeMs]).toEqual([stampMs, 0]);
   expect(loggedAtOf([stampCommand(wallMs)])).toBe(stampMs);
 });

@@ -5,7 +5,7 @@ import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts"
 import { loadBootstrap } from "../../../src/engine/storage/directory/bootstrap-file.ts";
 import { BOOTSTRAP_FILE, IDENTITY_FILE, RESTORE_FILE } from "../../../src/engine/storage/directory/directory-layout.ts";
 import { readIdentity } from "../../../src/engine/storage/directory/identity-file.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { loadNote } from "../../../src/engine/storage/directory/restore-note.ts";
 import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
 import { temporaryDirectory } from "../../etcd/command/machine.ts";
@@ -26,7 +26,7 @@ function damaged(value: unknown): Record<string, unknown>[] {
 test.for<[string, Record<string, unknown>, (directory: string) => Promise<unknown>]>([
   [
     BOOTSTRAP_FILE,
-    { cluster: id, origin: foundedAt(0), configuration, configurationSlot: 0 },
+    { cluster: id, origin: bootstrappedAt(0), configuration, configurationSlot: 0 },
     (directory) => loadBootstrap(disk, directory),
   ],
   [

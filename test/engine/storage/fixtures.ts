@@ -5,7 +5,7 @@ import type { BootstrapRecord, Storage, StorageListener } from "../../../src/eng
 import { openStorage, type StorageOptions } from "../../../src/engine/storage/open.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import type { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { readAllRecovered } from "../../../src/simulation/simulator/checked-storage.ts";
 
 export const DIRECTORY = "/data";
@@ -13,7 +13,7 @@ export const A = memberId("a".repeat(32));
 
 export const BOOTSTRAP: BootstrapRecord = {
   cluster: "c".repeat(32),
-  origin: foundedAt(0),
+  origin: bootstrappedAt(0),
   configuration: { voters: [{ id: A, name: "one", address: "localhost:1" }], learners: [], removed: [] },
   configurationSlot: slot(0),
 };

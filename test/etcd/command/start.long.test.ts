@@ -67,7 +67,7 @@ describe.runIf(hasNetworks() && findTool("etcdctl"))("synod etcd (needs root and
     expect(output.match(/enable-pprof in etcd.yaml is needless/g)).toHaveLength(1);
   });
 
-  test("founds no cluster with a member that has another token", async () => {
+  test("bootstraps no cluster with a member that has another token", async () => {
     const machines = await Machine.create(2);
     const command = (n: number): string =>
       patroni(n)

@@ -6,7 +6,7 @@ import { StoreState } from "../../../src/store/store-state.ts";
 import type { Membership } from "../../../src/engine/cluster/membership.ts";
 
 const [FIRST, SECOND] = ["1".repeat(32), "2".repeat(32)];
-const EMPTY = { id: FIRST, name: "new", cluster: null, fence: null, founding: { existing: true, peers: "new=new:1" } };
+const EMPTY = { id: FIRST, name: "new", cluster: null, fence: null, bootstrap: { existing: true, peers: "new=new:1" } };
 
 /** A reservation in a real state. Each `meet` is a leader that has seen it unused, and gets this status. */
 async function reservation() {
@@ -47,7 +47,7 @@ it("admits nobody once the reservation is removed", async () => {
 
 it.each([
   ["belongs to a cluster", { cluster: SECOND }],
-  ["may found a cluster", { founding: { existing: false } }],
+  ["may bootstrap a cluster", { bootstrap: { existing: false } }],
   ["is fenced", { fence: { kind: "corrupt", reason: "damaged" } }],
   ["has a malformed id", { id: "x" }],
   ["sends a huge answer", { version: "x".repeat(300_000) }],

@@ -44,8 +44,8 @@ it("grows from one member to three and shrinks again, with the ids that add retu
 
 it("takes back a member that lost its disk only after remove and add", async () => {
   const [a, b, c] = [await patientMember("a"), await patientMember("b"), await patientMember("c")];
-  const founders = `--initial-cluster=${[a, b, c].map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()}`;
-  await Promise.all([a, b, c].map((each) => each.start(founders).says(READY)));
+  const initialMembers = `--initial-cluster=${[a, b, c].map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()}`;
+  await Promise.all([a, b, c].map((each) => each.start(initialMembers).says(READY)));
   const old = (await c.status()).header.member_id;
   await c.loseDisk();
   const joining = c.join(await a.list());
@@ -64,7 +64,7 @@ it("takes back a member that lost its disk only after remove and add", async () 
   const idB = (await b.status()).header.member_id;
   await b.kill();
   await c.remove(idB);
-  expect(await b.start(founders).ended).toBe(0);
+  expect(await b.start(initialMembers).ended).toBe(0);
 });
 
 it("refuses what etcd refuses, and keeps reservations through a crash", async () => {

@@ -7,7 +7,7 @@ export type Member = Awaited<ReturnType<typeof start>>;
 
 export const says = (member: Member, text: string) => expect.poll(member.log, PATIENCE).toContain(text);
 export const started = (member: Member) => says(member, "ready to serve client requests").then(() => member);
-export const founder = async (options: Partial<NodeOptions> = {}) =>
+export const initialMember = async (options: Partial<NodeOptions> = {}) =>
   started(await start(await freeUrl("http"), {}, options));
 
 export const change = (via: Member, how: string, body: object): Promise<Reply> =>

@@ -3,7 +3,7 @@ import { createServer, request, type ServerResponse } from "node:http";
 import { pipeline, Readable } from "node:stream";
 import { expect, it, onTestFinished } from "vitest";
 import { directory, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
-import { add, change, founder, joining, list, type Member, says, started } from "./in-process.ts";
+import { add, change, initialMember, joining, list, type Member, says, started } from "./in-process.ts";
 
 /** The leader's calls. It writes the id into the roster after the first, and adds the learner after the second. */
 const CALLS = ["GET /v1/status", "GET /v1/bootstrap", "POST /v1/bootstrap"];
@@ -34,7 +34,7 @@ async function newcomer(leader: Member, call: string, fault: (response: ServerRe
 const hangUp = (response: ServerResponse): void => void response.destroy();
 
 it.each(CALLS.slice(1))("a restarted leader resumes an admission that failed at %s", async (call) => {
-  const a = await founder();
+  const a = await initialMember();
   const { b, ID, heal } = await newcomer(a, call, hangUp);
   await a.stop();
   heal();
@@ -43,7 +43,7 @@ it.each(CALLS.slice(1))("a restarted leader resumes an admission that failed at 
 });
 
 it.each(CALLS.slice(1))("a member that is removed before %s stays out, and uses up no reservation", async (call) => {
-  const a = await founder();
+  const a = await initialMember();
   const { b, url, ID, heal } = await newcomer(a, call, hangUp);
   await change(a, "remove", { ID });
   expect(await list(a)).toHaveLength(1);
@@ -59,14 +59,14 @@ it.each(CALLS.slice(1))("a member that is removed before %s stays out, and uses 
 it.each(CALLS)("the leader reads no huge answer to %s", async (call) => {
   const outcome = Promise.withResolvers<string>();
   const megabytes = Array(64).fill(Buffer.alloc(2 ** 20));
-  await newcomer(await founder(), call, (response) => {
+  await newcomer(await initialMember(), call, (response) => {
     pipeline(Readable.from(megabytes), response, (error) => outcome.resolve(error ? "cut off" : "read"));
   });
   expect(await outcome.promise).toBe("cut off");
 });
 
 it("a forgotten reservation does not capture the newcomer of another cluster", async () => {
-  const [a, stranger, url] = [await founder(), await founder(), await freeUrl("http")];
+  const [a, stranger, url] = [await initialMember(), await initialMember(), await freeUrl("http")];
   await add(stranger, url);
   // etcd accepts another name for the same host.
   const b = await start(url, joining("b", url, a.url.replace("127.0.0.1", "localhost")));
@@ -76,7 +76,7 @@ it("a forgotten reservation does not capture the newcomer of another cluster", a
 });
 
 it("a member that was added as a voter serves no client until it votes", async () => {
-  const [a, url] = [await founder(), await freeUrl("http")];
+  const [a, url] = [await initialMember(), await freeUrl("http")];
   const ID = await add(a, url);
   const namesake = await start(url, joining("a", url, a.url));
   await says(a, "Another member has this name");
@@ -85,8 +85,8 @@ it("a member that was added as a voter serves no client until it votes", async (
   await namesake.removed;
 });
 
-it("a newcomer takes a list with more members than can found a cluster", async () => {
-  const [a, url] = [await founder(), await freeUrl("http")];
+it("a newcomer takes a list with more members than can bootstrap a cluster", async () => {
+  const [a, url] = [await initialMember(), await freeUrl("http")];
   const flags = joining("b", url, a.url);
   const others = Array.from({ length: 8 }, (_, index) => `m${index}=http://127.0.0.1:${index + 2}`);
   await add(a, url, true);

@@ -4,7 +4,7 @@ import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts"
 import type { DurableWriter } from "../../../src/engine/storage/interface.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { freeUrl, PATIENCE, start } from "../peer-port/members.ts";
-import { add, change, founder, joining, list, started } from "./in-process.ts";
+import { add, change, initialMember, joining, list, started } from "./in-process.ts";
 
 class SlowDisk extends NodeFileSystem {
   syncMs = 0;
@@ -21,7 +21,7 @@ class SlowDisk extends NodeFileSystem {
 
 it("a change waits for other changes that take longer than an election", async () => {
   const fileSystem = new SlowDisk();
-  const a = await founder({ fileSystem });
+  const a = await initialMember({ fileSystem });
   for (const name of "12345678")
     await a.service.membership.place({ id: memberId(name.repeat(32)), name, address: `127.0.0.1:${name}` });
   const [own, ...learners] = await list(a);
@@ -32,7 +32,7 @@ it("a change waits for other changes that take longer than an election", async (
 
 it("an update does not stop halfway when its caller leaves", async () => {
   const fileSystem = new SlowDisk();
-  const a = await founder({ fileSystem });
+  const a = await initialMember({ fileSystem });
   const [{ ID }] = await list(a);
   const peerURLs = ["http://127.0.0.1:1"];
   const leaving = new AbortController();
@@ -48,7 +48,7 @@ it("an update does not stop halfway when its caller leaves", async () => {
 });
 
 it("the leader can be removed although its successor has yet to hear from a distant voter", async () => {
-  const a = await founder();
+  const a = await initialMember();
   const join = async (name: string) => {
     const url = await freeUrl("http");
     await add(a, url);

@@ -49,7 +49,7 @@ async function twoCertificates(): Promise<Flags> {
 it.each([
   ["--peer-auto-tls", async () => ({ "peer-auto-tls": "true" })],
   ["a certificate for each direction", twoCertificates],
-])("with %s, members found a cluster and send nothing in clear text", async (_how, flags) => {
+])("with %s, members bootstrap a cluster and send nothing in clear text", async (_how, flags) => {
   const streams: Buffer[][] = [];
   const advertise = async (url: string) => (await tap(url, streams)).replace("127.0.0.1", "localhost");
   const { a, b } = await startPair(await flags(), advertise);
@@ -69,7 +69,7 @@ it("neither a link nor a call goes to an impostor at a peer's address", async ()
   const { a, b } = await startPair(flags);
   await b.stop();
   const url = await freeUrl();
-  const founder = await start(url, { ...flags, "initial-cluster": `a=${url},b=${b.url}` });
+  const initialMember = await start(url, { ...flags, "initial-cluster": `a=${url},b=${b.url}` });
   const impostors = [
     [await issue(ROOT_CA), /UNABLE_TO/],
     [await issue(CA, { expired: true }), /EXPIRED/],
@@ -84,7 +84,7 @@ it("neither a link nor a call goes to an impostor at a peer's address", async ()
     server.on("request", (request) => requests.push(request.url));
     await listen(server, b.url);
     await expect.poll(() => a.service.status().peers[0]?.refused, PATIENCE).toMatch(reason);
-    await expect.poll(() => founder.service.status().waiting, PATIENCE).toMatch(reason);
+    await expect.poll(() => initialMember.service.status().waiting, PATIENCE).toMatch(reason);
     await once(server.close(), "close");
     expect(requests).toEqual([]);
   }

@@ -6,7 +6,7 @@ import { CA, issue } from "./authority.ts";
 import { certified, directory, PATIENCE, start } from "./members.ts";
 
 test.for(["unix", "unixs"])(
-  "members found and grow a cluster over %s, and a recovery in another directory sees them",
+  "members bootstrap and grow a cluster over %s, and a recovery in another directory sees them",
   async (scheme) => {
     const before = process.cwd();
     process.chdir(directory());
@@ -14,9 +14,9 @@ test.for(["unix", "unixs"])(
     const [a, b, c] = [`${scheme}://localhost:1`, `${scheme}://peer:443`, `${scheme}://peer:80`];
     const tls = scheme === "unixs" ? certified(await issue(CA, { hosts: ["localhost", "peer"] })) : {};
     const flags = { ...tls, "initial-cluster": `a=${a},b=${b}` };
-    const founders = await Promise.all([start(a, flags), start(b, { ...flags, name: "b" })]);
-    for (const { log } of founders) await expect.poll(log, PATIENCE).toContain("ready to serve");
-    await founders[0].etcd("cluster/member/add", { peerURLs: [c] });
+    const initialMembers = await Promise.all([start(a, flags), start(b, { ...flags, name: "b" })]);
+    for (const { log } of initialMembers) await expect.poll(log, PATIENCE).toContain("ready to serve");
+    await initialMembers[0].etcd("cluster/member/add", { peerURLs: [c] });
     const data = directory();
     const third = await start(c, { ...tls, "data-dir": data, name: "c", "initial-cluster-state": "existing" });
     await expect.poll(() => third.service.configuration.voters.length, PATIENCE).toBe(3);
@@ -25,7 +25,7 @@ test.for(["unix", "unixs"])(
     expect(readdirSync(".").sort()).toEqual(["localhost:1", "peer:443", "peer:80"]);
 
     await third.stop();
-    for (const { service } of founders) await expect.poll(() => service.health().ready, PATIENCE).toBe(true);
+    for (const { service } of initialMembers) await expect.poll(() => service.health().ready, PATIENCE).toBe(true);
     process.chdir(before);
     const recovery = new Program([process.execPath, MAIN, "recover", "--yes", "--data", data]);
     expect(await recovery.ended).toBe(1);

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { destination, pino } from "pino";
-import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
+import { newBootstrapRecord } from "../../../src/engine/cluster/bootstrap-record.ts";
 import { drawClusterId } from "../../../src/engine/cluster/cluster-id.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../../../src/base/defaults.ts";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
@@ -37,7 +37,9 @@ export interface FastMember {
   readonly service: StoreService;
 }
 
-/** Founds a cluster in the plan's directory. Its members have the real storage, service and metrics, but no ports. */
+/**
+ * Bootstraps a cluster in the plan's directory. Its members have the real storage, service and metrics, but no ports.
+ */
 export async function startMembers(clock: FastClock, plan: Required<AgePlan>): Promise<FastMember[]> {
   // Log time may lead the log by only a few ticks, so it would run slow between rare ones.
   Object.assign(WAITS.logAhead, { leastMs: WAITS.logAhead.leastMs * plan.slowdown });
@@ -47,7 +49,7 @@ export async function startMembers(clock: FastClock, plan: Required<AgePlan>): P
     ...storage.identity,
     address: plan.addresses[index] as string,
   }));
-  const bootstrap = beginCluster({ cluster: drawClusterId(), voters, nowMs: clock.wallMs() });
+  const bootstrap = newBootstrapRecord({ cluster: drawClusterId(), voters, nowMs: clock.wallMs() });
   for (const { storage, service } of members) {
     byId.set(storage.identity.id, service);
     await service.bootstrap(bootstrap, storage.identity.id);

@@ -14,7 +14,7 @@ import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts"
 import { twoStepWriter } from "../../../src/engine/storage/disk/two-step-writer.ts";
 import { STEP_TIMEOUT_MS, until } from "../../harness/process/cluster.ts";
 import { ACCESS, ca, KEY, keys, TLS_PEM } from "./secure-cluster.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const server = await issueServerCertificate(ca, ["localhost"]);
 const client = await issueClientCertificate(ca, "client");
@@ -84,7 +84,12 @@ class Member {
     });
     const { id } = await admin.identity();
     const configuration = { voters: [{ id, name: this.name, address: "127.0.0.1:1" }], learners: [], removed: [] };
-    await admin.bootstrap(id, { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: 0 });
+    await admin.bootstrap(id, {
+      cluster: "c".repeat(32),
+      origin: bootstrappedAt(0),
+      configuration,
+      configurationSlot: 0,
+    });
   }
 
   async start(): Promise<string> {

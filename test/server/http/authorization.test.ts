@@ -7,12 +7,12 @@ import { jsonRoutes } from "../../../src/server/http/server.ts";
 import { FakeService, MEMBER_ID } from "./fake-service.ts";
 import { errorOf, startApi } from "./fixture.ts";
 import { startKeyedApi } from "./key-gate.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const MEMBER = { id: MEMBER_ID, name: "m1", address: "127.0.0.1:7001" };
 const BOOTSTRAP = {
   cluster: "f".repeat(32),
-  origin: foundedAt(0),
+  origin: bootstrappedAt(0),
   configuration: { voters: [MEMBER], learners: [], removed: [] },
 };
 

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { MEMBER_ID } from "./fake-service.ts";
 import { errorOf, json, startApi } from "./fixture.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 
 const CLUSTER = "f".repeat(32);
 const MEMBER = { id: MEMBER_ID, name: "m1", address: "127.0.0.1:7001" };
 const BOOTSTRAP = {
   cluster: CLUSTER,
-  origin: foundedAt(0),
+  origin: bootstrappedAt(0),
   configuration: { voters: [MEMBER], learners: [], removed: [] },
 };
 
@@ -41,7 +41,7 @@ describe("bootstrap", () => {
   const tooMany = Array.from({ length: 10 }, () => MEMBER);
   const bootstrap = (member: object): object => ({
     cluster: CLUSTER,
-    origin: foundedAt(0),
+    origin: bootstrappedAt(0),
     configuration: { voters: [member], learners: [], removed: [] },
   });
   const twice = { voters: [MEMBER], learners: [MEMBER], removed: [] };
@@ -57,24 +57,28 @@ describe("bootstrap", () => {
     [
       {
         memberId: MEMBER_ID,
-        bootstrap: { cluster: CLUSTER, origin: foundedAt(0), configuration: { voters: [], learners: [], removed: [] } },
+        bootstrap: {
+          cluster: CLUSTER,
+          origin: bootstrappedAt(0),
+          configuration: { voters: [], learners: [], removed: [] },
+        },
       },
     ],
     [
       {
         memberId: MEMBER_ID,
-        bootstrap: { cluster: CLUSTER, origin: foundedAt(0), configuration: { voters: [MEMBER] } },
+        bootstrap: { cluster: CLUSTER, origin: bootstrappedAt(0), configuration: { voters: [MEMBER] } },
       },
     ],
     [{ memberId: MEMBER_ID, bootstrap: bootstrap({ ...MEMBER, name: "a,b" }) }],
     [{ memberId: MEMBER_ID, bootstrap: bootstrap({ ...MEMBER, address: 1 }) }],
-    [{ memberId: MEMBER_ID, bootstrap: { cluster: CLUSTER, origin: foundedAt(0), configuration: twice } }],
+    [{ memberId: MEMBER_ID, bootstrap: { cluster: CLUSTER, origin: bootstrappedAt(0), configuration: twice } }],
     [
       {
         memberId: MEMBER_ID,
         bootstrap: {
           cluster: CLUSTER,
-          origin: foundedAt(0),
+          origin: bootstrappedAt(0),
           configuration: { voters: tooMany, learners: [], removed: [] },
         },
       },

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { beginCluster } from "../../../src/engine/cluster/bootstrap-record.ts";
+import { newBootstrapRecord } from "../../../src/engine/cluster/bootstrap-record.ts";
 import { limitReached } from "../../../src/base/limit-reached.ts";
 import { SynodClient } from "../../../src/index.ts";
 import { HOST } from "../../../src/local/ports.ts";
@@ -43,7 +43,7 @@ async function ready(...members: CountingMember[]): Promise<void> {
 
 async function bootstrap(...members: CountingMember[]): Promise<void> {
   const voters = members.map(({ service, url }) => ({ ...service.identity(), address: new URL(url).host }));
-  const record = beginCluster({ cluster: "c".repeat(32), voters, nowMs: 0 });
+  const record = newBootstrapRecord({ cluster: "c".repeat(32), voters, nowMs: 0 });
   for (const { service } of members) await service.bootstrap(record, service.identity().id);
 }
 
@@ -69,7 +69,7 @@ function keyDir(): string {
   return path;
 }
 
-it("counters in one thread found a cluster, replace a lost disk, and obey synod's commands", async () => {
+it("counters in one thread bootstrap a cluster, replace a lost disk, and obey synod's commands", async () => {
   const peers = await peersOf("a", "b", "c");
   const [a, b, c] = await Promise.all([start("a", { peers }), start("b", { peers }), start("c", { peers })]);
   await ready(a, b, c);
@@ -90,7 +90,7 @@ it("counters in one thread found a cluster, replace a lost disk, and obey synod'
   expect((await synod("member", "list", "--endpoint", a.url)).match(/^[abc](?= )/gm)).toEqual(["a", "c"]);
 });
 
-it("members of two machines found no cluster, and get no link after a forced bootstrap", async () => {
+it("members of two machines bootstrap no cluster, and get no link after a forced bootstrap", async () => {
   const peers = await peersOf("a", "b");
   const [a, b] = await Promise.all([start("a", { peers }), start("b", { peers }, "other")]);
   await expect.poll(() => a.service.status().waiting, PATIENCE).toContain('b runs the state machine "other"');

@@ -134,7 +134,7 @@ it("a member that votes cannot be reset and keeps its data", async () => {
   expect(await statusOf(again.url)).toMatchObject({ id: memberId, cluster: "c".repeat(32) });
 });
 
-it("a corrupt founder asks the members that joined later, and is reset only while they have a quorum", async () => {
+it("a corrupt initial member asks the members that joined later, and is reset only while they have a quorum", async () => {
   const disk = new SimulatedDisk();
   const [one, two, three] = [
     await start(disk),

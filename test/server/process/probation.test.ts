@@ -21,7 +21,7 @@ it.each([
   ["has stopped again", true, PROBATION_MS, { fence }],
   ["has not begun", true, PROBATION_MS, { replaying: true }],
   ["has a second member", false, 1_000, { configuration: { ...alone, learners: [member("b")] } }],
-])("a stopped founder that restarted and %s asks again: %s", async (_, asks, ms, changes) => {
+])("a stopped initial member that restarted and %s asks again: %s", async (_, asks, ms, changes) => {
   const fileSystem = new SimulatedDisk().fileSystem();
   await saveFence(fileSystem, DIRECTORY, fence);
   const probation = new Probation(fileSystem, DIRECTORY);

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { heapFlags, NODE_FLAGS } from "../../../src/server/process/size-heap.ts";
 import { findOldNode, Program, Scratch } from "../../harness/program.ts";
 import { MAIN } from "../../harness/paths.ts";
-import { foundCluster } from "../../../src/local/bootstrap-cluster.ts";
+import { bootstrapCluster } from "../../../src/local/bootstrap-cluster.ts";
 
 const MEMBER = ["node", "--name", "a", "--data", "data", "--listen", "127.0.0.1:0"];
 const MIB = 1024 * 1024;
@@ -23,7 +23,7 @@ async function start(command: readonly string[], env: Record<string, string> = {
 
 async function quotaBytes(program: Program): Promise<number> {
   const url = /"synod":"listening".*"url":"([^"]+)"/.exec(program.output)?.[1] ?? "";
-  await foundCluster([url], { timeoutMs: 60_000 });
+  await bootstrapCluster([url], { timeoutMs: 60_000 });
   const metrics = await (await fetch(`${url}/metrics`)).text();
   return Number(/^synod_state_quota_bytes\S* (\S+)$/m.exec(metrics)?.[1]);
 }

@@ -4,7 +4,7 @@ import type { Member } from "../../../src/engine/member/member.ts";
 import { handOver } from "../../../src/engine/member/shutdown.ts";
 import { startNode } from "../../../src/etcd/process/start-node.ts";
 import { Transport } from "../../../src/engine/transport/transport.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { put } from "../../store/helpers.ts";
@@ -52,7 +52,7 @@ it("a leader hands over before its process stops", async () => {
     return { id, name, address: new URL(url).host };
   });
   const configuration = { voters, learners: [], removed: [] };
-  const record = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };
+  const record = { cluster: "c".repeat(32), origin: bootstrappedAt(0), configuration, configurationSlot: slot(0) };
   for (const { service } of nodes) await service.bootstrap(record, service.identity().id);
   await expect.poll(() => nodes.every(({ service }) => service.health().ready)).toBe(true);
   const leader = nodes.find(({ service }) => service.member?.leads);

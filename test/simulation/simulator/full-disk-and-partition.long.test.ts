@@ -13,7 +13,7 @@ import { World } from "../../../src/simulation/simulator/world.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { del, put } from "../../store/helpers.ts";
-import { foundedAt } from "../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
 import { type StoreComputer, storeProgram } from "../../../src/simulation/simulator/store-program.ts";
 
 const QUIET = { latencyMs: 0.2, jitterMs: 0.2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
@@ -27,7 +27,7 @@ async function cluster(leader: number, full: number, paths: readonly Path[]) {
   const checker = new Proxy({}, { get: () => () => {} }) as SafetyChecker;
   const bootstrap = {
     cluster: "c".repeat(32),
-    origin: foundedAt(0),
+    origin: bootstrappedAt(0),
     configuration: scenarioConfiguration(5),
     configurationSlot: slot(0),
   };

@@ -11,7 +11,7 @@ const thread = new SeedThread({ limitMs: 60_000 });
 afterAll(() => thread.stop());
 
 it(
-  "whole lifetimes pass their checks, and reach every beginning and every fence",
+  "whole lifetimes pass their checks, and reach every origin and every fence",
   { timeout: SEEDS * 6_000 },
   async () => {
     const reached = new Set<string>();
@@ -21,7 +21,7 @@ it(
       for (const what of answer.report.reached.keys()) reached.add(what);
     }
     const expected = Object.entries({
-      offer: ["founded", "recovered", "restored"],
+      offer: ["bootstrapped", "recovered", "restored"],
       fence: ["corrupt", "copied", "forked", "usurper"],
       outcome: ["fork", "inherited-lease"],
       effect: ["repaired"],

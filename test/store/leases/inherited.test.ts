@@ -25,7 +25,7 @@ function expectEndAfter(machine: Machine, timeMs: number): void {
   expect(machine.text("lock/7")).toBeNull();
 }
 
-test("each beginning gives a lease one whole TTL", () => {
+test("each restore gives a lease one whole TTL", () => {
   expectEndAfter(inheritedAt(9_000), 19_000);
   expectEndAfter(inheritedAt(9_000, 18_000), 28_000);
 });

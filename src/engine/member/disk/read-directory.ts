@@ -21,7 +21,7 @@ import {
   SWAP_FILE,
 } from "../../storage/directory/directory-layout.ts";
 import { readIdentity } from "../../storage/directory/identity-file.ts";
-import { foundedAt } from "../../storage/directory/origin.ts";
+import { bootstrappedAt } from "../../storage/directory/origin.ts";
 import { readProgress } from "../../storage/directory/progress-file.ts";
 import type { BootstrapRecord, FileSystem, Identity } from "../../storage/interface.ts";
 import { type LogDirectory, readRun } from "../../storage/wal/read-run.ts";
@@ -129,7 +129,7 @@ function standInRecord(reading: Reading, cluster: string | null): BootstrapRecor
   damage.push("the bootstrap record is lost, so the old cluster may have members that are not named here");
   return {
     cluster,
-    origin: foundedAt(0),
+    origin: bootstrappedAt(0),
     configuration: { voters: [], learners: [], removed: [] },
     configurationSlot: 0 as Slot,
   };

@@ -41,7 +41,7 @@ export interface SeenArchive {
 
 /** Where a cluster came from. All of its members have the same origin, and it never changes. */
 export interface Origin {
-  readonly how: "founded" | "restored" | "imported" | "recovered";
+  readonly how: "bootstrapped" | "restored" | "imported" | "recovered";
   /** When it began according to one machine's clock, in ISO 8601. */
   readonly at: string;
   /** The revision of the state that it began from. 0 if it began from nothing. */
@@ -51,8 +51,8 @@ export interface Origin {
   readonly archive?: SeenArchive;
 }
 
-export function foundedAt(nowMs: number): Origin {
-  return { how: "founded", at: new Date(nowMs).toISOString(), revision: 0, ancestors: [] };
+export function bootstrappedAt(nowMs: number): Origin {
+  return { how: "bootstrapped", at: new Date(nowMs).toISOString(), revision: 0, ancestors: [] };
 }
 
 export function ageMs({ at }: Origin, nowMs: number): number {
@@ -86,7 +86,7 @@ export const readOrigin = titled(
   "Origin",
   object<Origin>(
     {
-      how: oneOf("founded", "restored", "imported", "recovered"),
+      how: oneOf("bootstrapped", "restored", "imported", "recovered"),
       at: readTime,
       revision: integer,
       ancestors: listOf(ancestor, MAX_ANCESTORS),

@@ -5,7 +5,7 @@ import { join, RESTORE_FILE } from "./directory-layout.ts";
 import { readId } from "./origin.ts";
 import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
 
-/** A restore, an import or a recovery that is not complete. A directory with this note founds no empty cluster. */
+/** A restore, an import or a recovery that is not complete. A directory with this note bootstraps no empty cluster. */
 export interface RestoreNote {
   /** Names the state and the list, so that members notice if they were given different ones. */
   readonly source: string;
@@ -28,7 +28,9 @@ export async function removeNote(fileSystem: FileSystem, directory: string): Pro
   await fileSystem.syncDirectory(directory);
 }
 
-/** The note of a member that waits for the state, or brings it. Others have no use for it. Throws `SYNOD_ERR_CORRUPT`. */
+/**
+ * The note of a member that waits for the state, or brings it. Others have no use for it. Throws `SYNOD_ERR_CORRUPT`.
+ */
 export async function loadNote(
   fileSystem: FileSystem,
   directory: string,

@@ -2,7 +2,7 @@ import type {
   CallerPermissions,
   ClientLoad,
   ClientWatches,
-  FoundingStatus,
+  BootstrapStatus,
   Health,
   MemberEntry,
   MemberIdentity,
@@ -104,16 +104,16 @@ export const status = shape<Status>(
     archives: listOf(archive),
     cpuThrottled: about("The share of the last minute, from 0 to 1, in which the CPU limit throttled it.", number),
     timings: shape({ syncMs: number, electionTimeoutMs: number, diskStallMs: number }),
-    founding: about(
+    bootstrap: about(
       "Internal.",
-      shape<FoundingStatus>(
+      shape<BootstrapStatus>(
         {
           peers: text,
           existing: boolean,
           tokenHash: text,
           calledBy: text,
           seenEmpty: listOf(readMemberId),
-          founders: listOf(shape(MEMBER)),
+          initialMembers: listOf(shape(MEMBER)),
         },
         ["tokenHash", "calledBy"],
       ),
@@ -125,7 +125,7 @@ export const status = shape<Status>(
     version: text,
     stateVersion: integer,
   },
-  ["origin", "forks", "archive", "archives", "timings", "founding", "restoring", "waiting", "mismatch", "etcd"],
+  ["origin", "forks", "archive", "archives", "timings", "bootstrap", "restoring", "waiting", "mismatch", "etcd"],
 );
 
 const entry = shape<MemberEntry>({

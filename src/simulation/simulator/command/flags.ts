@@ -37,7 +37,7 @@ export function readFlags(argv: readonly string[]): Flags {
   addPlanOptions(command);
   const planned = command.options.filter(({ helpGroupHeading, long }) => helpGroupHeading && long !== "--size");
   command.addOption(
-    new Option("--lifetimes", "run whole lifetimes: founding, damaged disks, recovery, restore and founding again")
+    new Option("--lifetimes", "run whole lifetimes: bootstrap, damaged disks, recovery, restore and a new bootstrap")
       .helpGroup("Options:")
       .conflicts(planned.map((option) => option.attributeName())),
   );

@@ -16,11 +16,11 @@ import type { Site } from "./site.ts";
 
 /** A command on a directory takes no simulated time. */
 const NO_TIMERS = { nowMs: () => 0, schedule: () => () => {} };
-/** Revisions follow the clock, and a person needs this long between two beginnings. */
+/** Revisions follow the clock, and a person needs this long between two bootstraps. */
 const COMMAND_MS = 1_000;
 
 /** The ways in which a person gives up a cluster and begins the next one. */
-export class Beginnings {
+export class Bootstraps {
   readonly #site: Site;
   readonly #holders: Holders;
   readonly #backups: Uint8Array[][] = [];
@@ -38,7 +38,7 @@ export class Beginnings {
   }
 
   /** The old members live on for a while, perhaps even with a quorum. */
-  async beginAgain(): Promise<void> {
+  async bootstrapAgain(): Promise<void> {
     const site = this.#site;
     const { random } = site.world;
     await site.pass(COMMAND_MS);
@@ -54,9 +54,10 @@ export class Beginnings {
       if (first === null || host.onDisk?.cluster !== first.onDisk?.cluster) site.loseDisk(host, "is emptied by hand");
     if (first === null) site.current = null;
     else site.lost.clear();
-    // No peer remembers a lone founder now, so only its command can tell it to wait.
-    const founder = site.hosts[0] as Host;
-    if (founder.flags.peers.length < site.hosts.length) founder.flags = { ...founder.flags, existing: first !== null };
+    // No peer remembers a lone initial member now, so only its command can tell it to wait.
+    const initialMember = site.hosts[0] as Host;
+    if (initialMember.flags.peers.length < site.hosts.length)
+      initialMember.flags = { ...initialMember.flags, existing: first !== null };
     if (random.chance(0.3)) await turmoil(site, 0);
   }
 
@@ -96,7 +97,7 @@ export class Beginnings {
       directory: DIRECTORY,
       name,
       address,
-      ...(flags.onlyFounds !== true && site.world.random.chance(0.5) && { peers: flags.peers }),
+      ...(flags.onlyBootstraps !== true && site.world.random.chance(0.5) && { peers: flags.peers }),
       nowMs: site.wallMs,
       drawClusterId: () => site.drawClusterId(),
       storage: { segmentBytes: 16_384, timers: NO_TIMERS, drawMemberId: () => id },

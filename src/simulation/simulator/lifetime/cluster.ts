@@ -55,7 +55,7 @@ export class Cluster {
     this.id = cluster;
     this.name = `cluster ${Number(cluster)}`;
     // Even an empty state begins with a snapshot at slot 1.
-    const inheritedSlots = origin.how === "founded" ? 0 : Math.max(1, origin.ancestors[0]?.slot ?? 0);
+    const inheritedSlots = origin.how === "bootstrapped" ? 0 : Math.max(1, origin.ancestors[0]?.slot ?? 0);
     this.#paxos = new SafetyChecker(configuration, DEFAULT_LIMITS, site.log, { inheritedSlots });
     const computers = () =>
       this.hosts.length > 0 ? this.hosts.map(({ computer }) => computer) : site.spares.slice(-1);

@@ -36,12 +36,12 @@ export async function turmoil(site: Site, lossRate = site.world.random.pick([0.1
 }
 
 /** The first member starts on an empty disk with its first command, which may list only itself. */
-export async function founderReturns(site: Site): Promise<void> {
-  const founder = site.loseDisk(site.hosts[0] as Host);
-  founder.flags = { ...founder.flags, existing: false };
-  const reconnect = site.world.random.chance(0.7) ? site.isolate(founder) : null;
+export async function initialMemberReturns(site: Site): Promise<void> {
+  const initialMember = site.loseDisk(site.hosts[0] as Host);
+  initialMember.flags = { ...initialMember.flags, existing: false };
+  const reconnect = site.world.random.chance(0.7) ? site.isolate(initialMember) : null;
   await site.passSomeTime();
-  founder.start();
+  initialMember.start();
   await site.pass(10_000 * site.world.random.next());
   reconnect?.();
   await site.passSomeTime();

@@ -77,7 +77,7 @@ export class Holders {
   #offer(host: Host, { cluster, session, lease, key, revision }: Held): void {
     const site = this.#site;
     site.count(`offer ${host.record.origin.how}`);
-    if (host.record.origin.how === "founded" && otherCluster(cluster, host.record.cluster) !== null) return;
+    if (host.record.origin.how === "bootstrapped" && otherCluster(cluster, host.record.cluster) !== null) return;
     const fail = (what: string): void =>
       site.world.fail(new BadInheritance(`${host.label} honours ${what} of cluster ${Number(cluster)}`));
     const send = (what: string, command: Command): void =>

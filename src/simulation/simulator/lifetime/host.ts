@@ -24,7 +24,7 @@ import type { World } from "../world.ts";
 import type { Membership } from "../../../engine/cluster/membership.ts";
 import type { StoreComputer } from "../store-program.ts";
 
-export type Flags = Peer & Pick<JoinerParts, "peers" | "existing" | "hasKey" | "onlyFounds">;
+export type Flags = Peer & Pick<JoinerParts, "peers" | "existing" | "hasKey" | "onlyBootstraps">;
 
 /** The site, as its hosts and clusters see it. */
 export interface Surroundings {

@@ -3,8 +3,8 @@ import { Violation } from "../../scenario/violation.ts";
 import type { Host } from "./host.ts";
 import type { Site } from "./site.ts";
 
-/** One member has flags that must keep all of them from founding a cluster. */
-export async function forbidFounding(site: Site): Promise<void> {
+/** One member has flags that must keep all of them from bootstrapping a cluster. */
+export async function forbidBootstrap(site: Site): Promise<void> {
   const { world, hosts } = site;
   const odd = world.random.pick(hosts);
   const { flags } = odd;
@@ -15,7 +15,7 @@ export async function forbidFounding(site: Site): Promise<void> {
     : { ...flags, peers: flags.peers.filter(({ name }) => name !== absent.flags.name) };
   for (const host of hosts) host.start();
   await world.run(5_000);
-  if (site.clusters.size > 0) throw new Violation(`a cluster was founded against the flags of ${flags.name}`);
+  if (site.clusters.size > 0) throw new Violation(`a cluster was bootstrapped against the flags of ${flags.name}`);
   odd.crash();
   odd.flags = flags;
 }

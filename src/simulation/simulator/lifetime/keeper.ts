@@ -119,11 +119,11 @@ function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader
 async function admit(site: Site, leader: Host, host: Host): Promise<void> {
   const { configuration, configurationSlot } = leader.member.membersView();
   const voter = configuration.voters.find(({ name }) => name === host.name);
-  if (voter?.id === host.self.id || (voter !== undefined && host.flags.onlyFounds !== true)) return;
+  if (voter?.id === host.self.id || (voter !== undefined && host.flags.onlyBootstraps !== true)) return;
   // This person is impatient, so the leader must refuse a learner that lags.
   const learners = configuration.learners.map((learner) => ({ ...learner, role: "learner" as const, caughtUp: true }));
   const step = nextJoinStep({ ...host.self, bootstrapped: host.onDisk !== null, replaces: voter?.id }, learners);
-  if (step.type === "add" && host.flags.onlyFounds === true && !host.flags.existing) {
+  if (step.type === "add" && host.flags.onlyBootstraps === true && !host.flags.existing) {
     host.kill("gets --initial-cluster-state=existing");
     host.flags = { ...host.flags, existing: true };
     return;

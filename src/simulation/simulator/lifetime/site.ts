@@ -157,19 +157,24 @@ export class Site implements Surroundings {
     return this.faulty && this.world.random.chance(0.1);
   }
 
-  /** A record has reached a disk. Only a lone founder that nobody can reach may found a cluster beside another. */
+  /**
+   * A record has reached a disk. Only a lone initial member that nobody can reach may bootstrap a cluster beside
+   * another.
+   */
   written(host: Host, record: BootstrapRecord): void {
     const others = this.hosts.filter(({ onDisk }) => onDisk !== null && onDisk.cluster !== record.cluster);
-    const founds = record.configurationSlot === 0 && record.origin.how === "founded";
+    const isNewCluster = record.configurationSlot === 0 && record.origin.how === "bootstrapped";
     const [witness] = host.flags.peers.length > 1 ? others : host.steadyCallers;
-    if (founds && witness !== undefined)
-      this.world.fail(new ClusterReplaced(`${host.label} founded a cluster, although ${witness.label} has another`));
+    if (isNewCluster && witness !== undefined)
+      this.world.fail(
+        new ClusterReplaced(`${host.label} bootstrapped a cluster, although ${witness.label} has another`),
+      );
     if (!this.clusters.has(record.cluster)) {
       const cluster = new Cluster(this, record);
       this.clusters.set(cluster.id, cluster);
       this.tell(`${host.label} has ${record.origin.how} ${cluster.name}`);
       this.count(`beginning ${record.origin.how}`);
-      if (!founds || others.length === 0) {
+      if (!isNewCluster || others.length === 0) {
         this.current = cluster;
         const gone = record.configuration.voters.filter(({ id, name }) => this.#hosts.get(name)?.self.id !== id);
         this.lost = new Set(gone.map(({ name }) => name));

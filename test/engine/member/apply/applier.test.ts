@@ -13,14 +13,14 @@ import type { Result } from "../../../../src/engine/state-machine.ts";
 import { StoreState } from "../../../../src/store/store-state.ts";
 import type { BootstrapRecord } from "../../../../src/engine/storage/interface.ts";
 import { bytesOfSnapshot, put, restore, transaction, TIME_BALLOT } from "../../../store/helpers.ts";
-import { foundedAt } from "../../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../../src/engine/storage/directory/origin.ts";
 
 /** More runs than any test here needs, even if each stops after one entry. */
 const MAX_STRETCHES = 100;
 const BOOTSTRAPPED = scenarioConfiguration(3);
 const BOOTSTRAP: BootstrapRecord = {
   cluster: "c",
-  origin: foundedAt(0),
+  origin: bootstrappedAt(0),
   configuration: BOOTSTRAPPED,
   configurationSlot: slot(0),
 };

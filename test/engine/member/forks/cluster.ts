@@ -20,7 +20,7 @@ import { drainPromises } from "../../../../src/simulation/simulator/drain-promis
 import { type Endpoint, Network } from "../../../../src/simulation/simulator/network.ts";
 import { SimulatedDisk } from "../../../../src/simulation/simulator/simulated-disk.ts";
 import { World } from "../../../../src/simulation/simulator/world.ts";
-import { foundedAt } from "../../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../../src/engine/storage/directory/origin.ts";
 import { openStorage } from "../../../../src/engine/storage/open.ts";
 import { STORE, type StoreState } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
@@ -61,7 +61,7 @@ export class Host implements Endpoint {
   }
 
   async start(addedIn?: Pick<MembersView, "configuration" | "configurationSlot">): Promise<void> {
-    const { world, network, founders } = this.#cluster;
+    const { world, network, initialMembers } = this.#cluster;
     const clock = this.#clock();
     const storage = await openStorage({
       fileSystem: this.disk.fileSystem(),
@@ -75,8 +75,8 @@ export class Host implements Endpoint {
       options: { segmentBytes: 65_536, drawMemberId: () => memberIdOf(this.number), timers: clock },
     });
     this.#closeStorage = () => storage.close();
-    const configuration = scenarioConfiguration(founders);
-    const first = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0), origin: foundedAt(0) };
+    const configuration = scenarioConfiguration(initialMembers);
+    const first = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0), origin: bootstrappedAt(0) };
     const bootstrap = storage.bootstrap ?? { ...first, ...addedIn };
     await storage.saveBootstrap(bootstrap);
     this.#member = new Member({
@@ -168,10 +168,10 @@ export class Cluster {
   readonly world = new World(1, drainPromises);
   readonly hosts: readonly Host[];
   readonly network: Network;
-  readonly founders: number;
+  readonly initialMembers: number;
 
-  constructor(size: number, founders = size) {
-    this.founders = founders;
+  constructor(size: number, initialMembers = size) {
+    this.initialMembers = initialMembers;
     this.hosts = Array.from({ length: size }, (_, index) => new Host(this, index + 1));
     this.network = new Network(this.world, () => ({ ...LOSSLESS, latencyMs: 0.2 }), this.hosts);
   }
@@ -185,7 +185,7 @@ export class Cluster {
     await this.passes(2_000);
   }
 
-  /** Starts a host that is no founder, and makes it a voter. */
+  /** Starts a host that is not an initial member, and makes it a voter. */
   async add({ member }: Host, host: Host): Promise<void> {
     const ask = (change: ConfigurationChange) =>
       this.answer((done) => member.requestMembers({ type: "change", change, plannedFrom: null, force: false }, done));

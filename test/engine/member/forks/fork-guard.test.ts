@@ -13,7 +13,7 @@ import { EMPTY_LOG_REPORT } from "./report.ts";
 
 const A_IS_OUT = ["forked", "ready !1", "ready !1"];
 
-async function founded(size = 3) {
+async function bootstrapped(size = 3) {
   const cluster = new Cluster(size);
   await cluster.start(...cluster.hosts);
   const [a, b, c, d, e] = cluster.hosts as [Host, Host, Host, Host, Host];
@@ -24,7 +24,7 @@ async function founded(size = 3) {
 
 /** A and B acknowledge writes while C is down. B's directory then goes back in time. Only A still runs. */
 async function rolledBack({ leader = "a" as "a" | "b", writes = 11, restMs = 600 } = {}) {
-  const all = await founded();
+  const all = await bootstrapped();
   const { cluster, b, c } = all;
   await cluster.elect(all[leader]);
   c.kill();
@@ -106,7 +106,7 @@ it.each([false, true])("only B is fenced if nothing conflicts (A reaches only C:
 });
 
 it("a fork is found although B used the same ballot on both sides", async () => {
-  const { cluster, a, b, c } = await founded();
+  const { cluster, a, b, c } = await bootstrapped();
   const leadWith = async (other: Host, prefix: string, writes: number) => {
     const copy = other.copy();
     const own = b.copy();
@@ -156,10 +156,13 @@ it("both sides wait while neither has a quorum, and the alarm then lasts until i
 });
 
 describe("a copy from before the cluster grew has a quorum of its own", () => {
-  /** The last founder goes back in time. The founders between the first and the last have missed the growth. */
-  async function grown(founders: number) {
-    const cluster = new Cluster(founders + 2, founders);
-    const [old, added] = [cluster.hosts.slice(0, founders), cluster.hosts.slice(founders)];
+  /**
+   * The last initial member goes back in time. The initial members between the first and the last have missed the
+   * growth.
+   */
+  async function grown(initialMembers: number) {
+    const cluster = new Cluster(initialMembers + 2, initialMembers);
+    const [old, added] = [cluster.hosts.slice(0, initialMembers), cluster.hosts.slice(initialMembers)];
     const [first, last] = [old[0], old.at(-1)] as [Host, Host];
     await cluster.start(...old);
     await cluster.elect(first);
@@ -175,7 +178,7 @@ describe("a copy from before the cluster grew has a quorum of its own", () => {
     return { cluster, hosts: cluster.hosts as [Host, Host, Host, Host, Host] };
   }
 
-  it.each([0, 5_000])("a lone founder gives way, when the others start %i ms apart", async (apartMs) => {
+  it.each([0, 5_000])("a lone initial member gives way, when the others start %i ms apart", async (apartMs) => {
     const { cluster, hosts } = await grown(1);
     const [a, b, c] = hosts;
     await b.start();
@@ -186,7 +189,7 @@ describe("a copy from before the cluster grew has a quorum of its own", () => {
     expect([a.has("stale0"), b.has("grown0")]).toEqual([true, true]);
   });
 
-  it("two of three founders give way to three of five members", async () => {
+  it("two of three initial members give way to three of five members", async () => {
     const { cluster, hosts } = await grown(3);
     const [a, b, c, d, e] = hosts;
     await cluster.start(a, d, e);
@@ -212,7 +215,7 @@ it("A keeps its writes although the others have forgotten its epoch", async () =
 });
 
 it("two of five members keep their side", async () => {
-  const { cluster, a, b, c, d, e } = await founded(5);
+  const { cluster, a, b, c, d, e } = await bootstrapped(5);
   await cluster.elect(a);
   for (const host of [d, e]) host.kill();
   const copy = c.copy();
@@ -229,7 +232,7 @@ it("two of five members keep their side", async () => {
 it.each(["a", "b"] as const)(
   "a state that differs on the same log is a fork, even when idle (%s leads)",
   async (leader) => {
-    const all = await founded();
+    const all = await bootstrapped();
     const { cluster, a, b } = all;
     await cluster.elect(all[leader]);
     a.member.state.apply(a.member.appliedSlot, put("only here", "v"));
@@ -241,7 +244,7 @@ it.each(["a", "b"] as const)(
 );
 
 it("a false claim of a fork and of a quorum does not stop the real quorum", async () => {
-  const { cluster, a, b, c } = await founded();
+  const { cluster, a, b, c } = await bootstrapped();
   await cluster.elect(b);
   const lie = encodePeerMessage({ ...EMPTY_LOG_REPORT, name: "1", differsAt: slot(1), alarmed: true }, STORE.results);
   for (let round = 0; round < 40; round++) {
@@ -255,7 +258,7 @@ it("a false claim of a fork and of a quorum does not stop the real quorum", asyn
 it.each([2, MAX_EPOCHS + 2])(
   "an honest member with an overruled vote catches up after %i elections",
   async (elections) => {
-    const { cluster, a, b, c } = await founded();
+    const { cluster, a, b, c } = await bootstrapped();
     await cluster.elect(a);
     cluster.cut(a, b, c);
     a.member.writes.submit(put("never chosen", "v"), () => {});
@@ -313,7 +316,7 @@ it("a member that chooses past a peer's report finds the fork without another re
 });
 
 it("members report each election at once", async () => {
-  const { cluster, a, b, c } = await founded();
+  const { cluster, a, b, c } = await bootstrapped();
   let reported: unknown;
   a.filter = (message) => {
     if (message.type === "logReport") reported = message.epochs.at(-1)?.origin;
@@ -337,7 +340,7 @@ it("A protects its overruled vote without the help of its peers", async () => {
 });
 
 it("the state of a peer that is always ahead is compared too", async () => {
-  const { cluster, a, b } = await founded();
+  const { cluster, a, b } = await bootstrapped();
   await cluster.elect(b);
   b.filter = (message) => (message.type === "logReport" ? null : message);
   const reportAhead = () => tell(b, a, { applied: { slot: slot(b.member.appliedSlot + 1), checksum: 1 } });
@@ -348,7 +351,7 @@ it("the state of a peer that is always ahead is compared too", async () => {
 });
 
 it("a voter counts for the alarm only once it has passed the slot of the fork", async () => {
-  const { cluster, a, b } = await founded();
+  const { cluster, a, b } = await bootstrapped();
   await cluster.elect(b);
   a.filter = () => null;
   tell(b, a, { differsAt: slot(b.member.appliedSlot + 1) });
@@ -360,7 +363,7 @@ it("a voter counts for the alarm only once it has passed the slot of the fork", 
 });
 
 it("a dispute does not fence at once, outlasts its link, and ends when the peer agrees", async () => {
-  const { cluster, a, b, c } = await founded();
+  const { cluster, a, b, c } = await bootstrapped();
   c.kill();
   b.filter = () => null;
   tell(b, a, { differsAt: slot(1), alarmed: true });

@@ -2,11 +2,11 @@ import { expect, it } from "vitest";
 import { checkNamed } from "../../../../src/engine/member/membership/bootstrap-check.ts";
 import { memberId, slot } from "../../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
-import { foundedAt } from "../../../../src/engine/storage/directory/origin.ts";
+import { bootstrappedAt } from "../../../../src/engine/storage/directory/origin.ts";
 
 const BOOTSTRAP = {
   cluster: "c".repeat(32),
-  origin: foundedAt(0),
+  origin: bootstrappedAt(0),
   configuration: scenarioConfiguration(3),
   configurationSlot: slot(0),
 };
