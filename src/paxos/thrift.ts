@@ -6,7 +6,7 @@ import type { Progress } from "./follower-progress.ts";
 /**
  * A thrifty leader sends a new entry at once only to the followers that it needs for a quorum. The others get several
  * entries together a few milliseconds later, which saves them messages and syncs. This cannot affect safety, because
- * the network may delay any message (docs/decisions/0014-a-thrifty-leader.md).
+ * the network may delay any message (docs/decisions/0014-thrifty-leader.md).
  */
 export class Thrift {
   readonly #context: Pick<Context, "configuration" | "log">;
