@@ -69,7 +69,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
     this.#sessions = new SessionTable(limits, machine.results);
   }
 
-  // Members that a subclass must implement.
+  // What a subclass must implement.
 
   /**
    * Applies one of the machine's commands, and keeps no reference to it. A `DecodeError` refuses the command, so throw
