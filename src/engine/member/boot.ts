@@ -26,7 +26,7 @@ export async function bootMember<M extends Member>(
   return member;
 }
 
-/** Hears of syncs, for logs and metrics. */
+/** Observes WAL syncs, for logs and metrics. */
 export type SyncObserver = Partial<Pick<StorageListener, "onSync" | "onSyncRetry" | "onSyncFailed">>;
 
 /**

@@ -21,7 +21,10 @@ import { WriteRouter } from "./writes/write-router.ts";
 import type { Context } from "./context.ts";
 import type { Condition, MemberStatus } from "./status.ts";
 
-/** The components of one member. Each gets the context, the components that it calls, and its own transitions. */
+/**
+ * The components of one member. Each gets the context, the components that it calls, and the `MemberStatus` transitions
+ * that it may make.
+ */
 export class Components {
   readonly reads: ReadRouter;
   readonly health: MemberHealth;
@@ -29,7 +32,7 @@ export class Components {
   readonly snapshots: MemberSnapshots;
   readonly space: SpaceGuard;
   readonly forks: ForkGuard;
-  /** Only for a user's machine. */
+  /** Null unless the state machine has `runsUserCode`. */
   readonly states: StateHashCheck | null;
   readonly admission: WriteAdmission;
   readonly writes: WriteRouter;
@@ -74,7 +77,7 @@ export class Components {
     this.latency = new LatencyMeter(context);
     this.logServer = new LogServer(context, (error) => {
       this.repair.found(error);
-      // The next read may fail as well. The peer can fetch a new snapshot instead.
+      // The next read of the WAL may fail as well, so take a snapshot that the peer can fetch instead.
       if (context.status.fence === null && !this.repair.busy) this.snapshots.taker.request();
     });
     status.onChange((entered, restartMayHelp) => this.#followStatus(entered, restartMayHelp));

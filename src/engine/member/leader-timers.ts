@@ -4,7 +4,10 @@ type Needs = Pick<Context, "clock" | "core" | "stepNow" | "tickAt" | "state">;
 
 /** How long a thrifty leader holds entries and writes back. A follower that hangs delays one write by this much. */
 const RELEASE_MS = 5;
-/** Node may fire a timer up to a millisecond early. With less, it would often beat the next write of a busy client. */
+/**
+ * How long the leader waits for the next accept to announce a chosen entry. Node may fire a timer up to 1 ms early, so
+ * a shorter wait would often end before a busy client's next write.
+ */
 const ANNOUNCE_MS = 2;
 
 /** The two timers of a leader that are shorter than a tick. */

@@ -47,7 +47,7 @@ export interface MemberObserver<R extends Result = Result> {
   roundTrip?(peer: MemberId, seconds: number): void;
   /** The member stopped voting and serving. With `mayPass`, a restart loses nothing and may mend it. */
   fenced(fence: Fence, mayPass: boolean): void;
-  /** The state of a user's machine differs from the cluster's. With `staysOut`, only a restart mends it. */
+  /** The state of an application's state machine has diverged. With `staysOut`, only a restart can repair it. */
   diverged?(error: SynodError, staysOut: boolean): void;
   /** Something failed that an operator may want to know about. The member keeps running. */
   warning(message: string, error?: unknown): void;
@@ -86,7 +86,7 @@ export interface MemberParts<S extends ReplicatedState = ReplicatedState> {
   readonly memory?: MemoryPlan;
   /** The space for this member's log and snapshots. Default: no limit. */
   readonly disk?: { readonly usableBytes: number };
-  /** A log that costs less than this needs no snapshot. See `SnapshotTaker`. */
+  /** The least growth of the log that triggers a snapshot. See `SnapshotTaker`. */
   readonly snapshotBytes?: number;
   /** Bytes of a snapshot per message. Default 192 KiB; only the simulator sends less. */
   readonly snapshotPartBytes?: number;

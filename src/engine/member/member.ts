@@ -45,7 +45,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   readonly self: MemberId;
   readonly status: StatusView;
   readonly clock: MemberClock;
-  /** The entry for writes. See `WriteAdmission`. */
+  /** The entry point for writes. See `WriteAdmission`. */
   readonly writes: {
     submit(command: Uint8Array, done: WriteDone<ResultOf<S>>): void;
     submitAsLeader(command: Uint8Array, done: WriteDone<ResultOf<S>>): void;
@@ -194,7 +194,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     if (proposalId !== null && this.status.isDiverged) writes.failed(proposalId, "unknown");
     else if (proposalId !== null) {
       this.#context.parts.observer.applied?.(results);
-      // Ask first: once the answers have made room, the writes that waited for it no longer count as paced.
+      // Check `isPacing` before answering. The answers free room, after which the waiting writes no longer count as
+      // paced.
       if (admission.isPacing) this.#context.schedule();
       writes.applied(proposalId, results);
     }
@@ -208,8 +209,9 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   }
 
   /**
-   * A leader that hangs keeps its links open, so the writes that were forwarded to it would time out. Once its link is
-   * closed, those that are safe to retry go to the next leader.
+   * Probes the links to former leaders that still owe answers. A leader that hangs keeps its links open, so the writes
+   * that were forwarded to it would time out. Once its link is closed, those that are safe to retry go to the next
+   * leader.
    */
   #probeFormerLeaders(): void {
     const { core, parts, peers } = this.#context;
@@ -220,7 +222,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
   /** Updates the links to the new configuration. A member that was removed stops serving reads. */
   #followConfiguration(): void {
     this.#context.parts.links.setPeers(this.#context.core.peers);
-    // The role would not tell. A member that learns of its removal during a pre-vote stays a candidate for a moment.
+    // Check the configuration, not the role: a member that learns of its removal during a pre-vote stays a candidate
+    // for a moment.
     if (!isMember(this.core.configuration, this.self) && !this.status.has("removed")) this.#status.leaveCluster();
   }
 
@@ -292,7 +295,8 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
 
   /** The disk failed: this member neither votes nor serves until it restarts (rule 15, full disk). */
   syncFailed(error: Error & { readonly code?: string }): void {
-    // A start on damaged files would fence the member for good, and one without files would make a new member.
+    // Do not suggest a restart if files are corrupt or missing. A start on corrupt files would fence the member for
+    // good, and a start without files would create a new member.
     const isDamaged = this.#components.repair.hasProof || error.code === "ENOENT";
     this.#status.enterFence({ kind: "disk", reason: `the disk failed: ${error.message}` }, !isDamaged);
   }
@@ -308,7 +312,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
    * requests. If its process ends in between, the next process starts from the snapshot.
    */
   async #replaceState(handle: SnapshotHandle): Promise<void> {
-    // A member is still loading here only if that has failed, which fenced it.
+    // `loading` is still set here only if an earlier load failed, which fenced the member.
     if (this.status.has("stopping") || this.status.has("loading")) return;
     if (this.#components.snapshots.needs(handle.slot)) {
       assert(handle.cluster === this.#context.parts.bootstrap.cluster, "an installed snapshot belongs to this cluster");
@@ -369,7 +373,7 @@ export class Member<S extends ReplicatedState = ReplicatedState> {
     return this.#context.applier.slot;
   }
 
-  /** Log time for readers. That of an idle state is older. */
+  /** The newest known log time, for readers. In an idle cluster it is ahead of `state.logTimeMs`. */
   get logTimeMs(): number {
     return this.#context.logClock.knownMs(this.state);
   }

@@ -22,7 +22,10 @@ const CLIENTS_SHARE = 1 / 6;
  * small buffers leaves holes in the heap of glibc's allocator. Decision 46 has the measurements.
  */
 const RESERVE_SHARE = 3 / 10;
-/** The smallest member keeps its whole quota, because the limits of one client are sized for that quota. */
+/**
+ * Only memory above this size contributes to the reserve. The smallest member needs its whole quota, because the
+ * per-client limits are sized for it.
+ */
 const RESERVE_FROM_BYTES = 192 * MIB;
 const MAX_RESERVE_BYTES = 96 * MIB;
 

@@ -1,15 +1,15 @@
 import { LIMITS } from "../../base/limits.ts";
 import type { Timeouts } from "../../paxos/measured-timeouts.ts";
 
-/** A slower commit lengthens no wait further. It allows for a round trip of 500 ms and syncs of 1 s. */
+/** Timeouts grow with the commit latency up to this value, which allows for a round trip of 500 ms and syncs of 1 s. */
 const SLOWEST_COMMIT_MS = 2_500;
 
 interface WaitRule {
-  /** The length on a fast network with fast disks. */
+  /** The minimum timeout, which applies on a fast network with fast disks. */
   readonly leastMs: number;
-  /** The length in commits, where that is longer. */
+  /** The timeout as a multiple of the measured commit latency. It applies if it exceeds `leastMs`. */
   readonly commits: number;
-  /** The fastest quorum sets the pace. The slowest member sets it if the wait can depend on any one member. */
+  /** Which latency to multiply: the fastest quorum's, or the slowest member's if the wait can depend on any member. */
   readonly pace: "commitMs" | "slowestVoteMs";
 }
 
@@ -20,7 +20,10 @@ interface WaitRule {
 export const WAITS = {
   /** A read or a write. It may have to outlast an election, the new leader's barrier, and its own commit. */
   request: { leastMs: LIMITS.writeWaitMs.value, commits: 6, pace: "commitMs" },
-  /** Log time's lead over what a quorum has confirmed. That can take a commit, and the next one starts a bit later. */
+  /**
+   * How far log time may run ahead of what a quorum has confirmed. A confirmation can take one commit, and the next one
+   * starts a bit later.
+   */
   logAhead: { leastMs: 1_000, commits: 1.5, pace: "commitMs" },
   /** A member without a leader keeps its streams open for this long, and for at least two election timeouts. */
   election: { leastMs: 0, commits: 4, pace: "commitMs" },

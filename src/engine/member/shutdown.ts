@@ -5,7 +5,7 @@ import type { Member } from "./member.ts";
 
 /** How often a member that stops looks for open requests. It is only the resolution of that wait. */
 const DRAIN_POLL_MS = 5;
-/** A stop gives the last snapshot of a user's machine time for this speed. */
+/** The lowest write rate that a shutdown allows for, when it takes the final snapshot of an application's state. */
 const SLOWEST_SNAPSHOT_BYTES_PER_MS = 2_000;
 
 /** A leader hands over to the most up-to-date voter. Resolves when that one serves, the transfer fails, or time is up. */

@@ -95,7 +95,7 @@ export class MemberStatus {
   /** The member's data can no longer be trusted; see `FenceKind`. Later calls do not change the reason. */
   enterFence(cause: Fence, restartMayHelp = false): void {
     if (this.has("fenced") || this.has("stopping")) return;
-    // One side of a fork must be kept, whatever else is wrong with it.
+    // A forked member stays `forked` whatever else fails, so that its side of the fork is not deleted.
     this.#fence = this.has("forked") && isDisposable(cause) ? { ...cause, kind: "forked" } : cause;
     this.#change(null, "fenced", restartMayHelp);
   }
@@ -105,7 +105,7 @@ export class MemberStatus {
     this.#change(null, "removed");
   }
 
-  /** A peer has another log, and the peers with this member's log are no quorum. */
+  /** A peer's log has forked from this member's, and this member's side has no quorum. */
   enterFork(): void {
     this.#change(null, "forked");
   }

@@ -7,7 +7,10 @@ import { MAX_STEP_MS } from "./time/log-clock.ts";
 const EARLY_MS = 1;
 /** A margin that covers the rounding errors from adding up times. */
 const ROUNDING_MS = 0.001;
-/** An idle member rests for at most this share of the election timeout, since it cannot tell a pause from a rest. */
+/**
+ * An idle member sleeps for at most this share of the election timeout, because it cannot detect a pause of the process
+ * while it sleeps.
+ */
 const REST_SHARE = 0.3;
 
 /**
@@ -29,7 +32,7 @@ export class Ticker {
     this.#setTimer(this.#lastMs + context.timings.tickMs, context.timings.tickMs);
   }
 
-  /** Passes the ticks that were left out so far. Call this before an input, which must not get an old time. */
+  /** Advances the clocks for the ticks skipped so far. Call this before an input, so that it sees the current time. */
   catchUp(): void {
     if (this.#cancel === null || this.#dueMs === Infinity) return;
     const { clock, timings } = this.#context;
@@ -49,11 +52,12 @@ export class Ticker {
     if (this.#cancel === null) return;
     const { tickMs, electionTimeoutMs } = this.#context.timings;
     const nowMs = this.#context.clock.nowMs();
-    // A tick that is near stays, so a busy member neither moves its timer in each turn nor puts it off forever.
+    // Keep a timer that is about to fire, so that a busy member neither resets it constantly nor postpones it forever.
     if (this.#dueMs - nowMs <= tickMs) return;
     const restMs = Math.min(electionTimeoutMs * REST_SHARE, MAX_STEP_MS);
     const dueMs = Math.max(this.#lastMs + tickMs, Math.min(this.#quietUntilMs + EARLY_MS, this.#lastMs + restMs));
-    // After a pause, `dueMs` is in the past. It must stay there, or `catchUp` would take the pause for a rest.
+    // After a pause of the process, `dueMs` is in the past. Leave it there, or `catchUp` would count the pause as awake
+    // time.
     if (Math.abs(dueMs - this.#dueMs) >= EARLY_MS) this.#setTimer(dueMs, Math.max(1, Math.ceil(dueMs - nowMs)));
   }
 

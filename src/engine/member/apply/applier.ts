@@ -13,9 +13,9 @@ import type { Epoch } from "../../../paxos/epochs.ts";
 import { extendEpochs, type LogOutline } from "./log-outline.ts";
 import { RecentPositions } from "./recent-positions.ts";
 
-/** Hears what one call of `Applier.run` does. */
+/** The options and callbacks for one call of `Applier.run`. */
 export interface ApplyListener {
-  /** The call only frees memory, and leaves the entries in their queue. */
+  /** If true, `run` only frees memory, and leaves the entries in the queue. */
   readonly paused?: boolean;
   /** The state now includes `entry`. There is one result for each of its commands. */
   applied?(entry: ChosenEntry, results: readonly Result[]): void;
@@ -32,7 +32,10 @@ const RECLAIM_STEPS = bound("reclaimSteps", 1_024);
 /** How many small commands to apply between clock checks. A larger one can have a thousand steps. */
 const COMMANDS_PER_TIME_CHECK = bound("commandsPerTimeCheck", 64);
 const SMALL_COMMAND_BYTES = 1_024;
-/** Time in a user's code counts as this much log, so that snapshots keep a replay within seconds. */
+/**
+ * Converts time in an application's `apply` into bytes of log, so that slow commands trigger snapshots sooner and a
+ * replay takes only seconds.
+ */
 const LOG_BYTES_PER_MS = 32_768;
 
 /**
@@ -96,7 +99,7 @@ export class Applier {
     return this.#handle.leaderChanges;
   }
 
-  /** It includes the entries that are not applied yet. */
+  /** A summary of the chosen log, for fork detection. It includes the entries that are not applied yet. */
   get outline(): LogOutline {
     return { through: (this.slot + this.waiting) as Slot, epochs: this.#epochs };
   }

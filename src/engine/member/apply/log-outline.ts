@@ -4,7 +4,7 @@ import type { Slot } from "../../../paxos/ids.ts";
 import { holdsCommands, originOf } from "../../../paxos/value.ts";
 import { Digest, mixInteger } from "../../../base/codec/digest.ts";
 
-/** An election begins one epoch, and a change of the members begins two. */
+/** How many epochs are kept. An election begins one epoch, and a membership change begins two. */
 export const MAX_EPOCHS = 256;
 const MAX_VOTES = 16;
 
@@ -41,7 +41,10 @@ export function epochsFrom(epochs: readonly Epoch[], slot: number): readonly Epo
   return epochs.filter((epoch) => epoch.slot >= first);
 }
 
-/** A slot by which the two logs have parted. Null if one continues the other, or if the epochs do not reach back. */
+/**
+ * A slot by which the two logs have forked. Null if one is a prefix of the other, or if the kept epochs do not reach
+ * back far enough to tell.
+ */
 export function conflictOf(a: LogOutline, b: LogOutline): Slot | null {
   const common = Math.min(a.through, b.through);
   const one = epochAt(a.epochs, common);
@@ -50,14 +53,17 @@ export function conflictOf(a: LogOutline, b: LogOutline): Slot | null {
   return Math.max(one.slot, other.slot) as Slot;
 }
 
-/** The first slot that the epochs of the longer log cover, if the other log has epochs but ends before it. */
+/**
+ * Detects logs that cannot be compared, because the shorter one ends before the longer one's oldest kept epoch. Returns
+ * the first slot of that epoch, or null.
+ */
 export function outOfReach(a: LogOutline, b: LogOutline): Slot | null {
   const [shorter, longer] = a.through < b.through ? [a, b] : [b, a];
   const [oldest] = longer.epochs;
   return shorter.epochs.length > 0 && oldest !== undefined && shorter.through < oldest.slot ? oldest.slot : null;
 }
 
-/** The last commands of each origin, among entries in slot order. */
+/** Summarizes accepted entries, given in slot order: one vote for the last entry with commands of each ballot. */
 export function votesIn(entries: readonly Entry[]): Vote[] {
   return entries
     .filter(({ value }) => holdsCommands(value))
@@ -68,7 +74,7 @@ export function votesIn(entries: readonly Entry[]): Vote[] {
     .slice(0, MAX_VOTES);
 }
 
-/** A slot from which a log has gone on without one of these votes; null if there is none. */
+/** The slot from which a chosen log contradicts one of these accepted entries; null if it contradicts none. */
 export function overruledAt(votes: readonly Vote[], { through, epochs }: LogOutline): Slot | null {
   for (const { slot, origin } of votes) {
     const epoch = epochAt(epochs, slot);

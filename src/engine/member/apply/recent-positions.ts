@@ -2,10 +2,10 @@ import type { ReplicatedState } from "../../state/replicated-state.ts";
 
 type Position = Pick<ReplicatedState, "slot" | "revision" | "checksum">;
 
-/** An archiver can be this many slots behind. Their positions take about 6 MiB. */
+/** How many slots' positions are kept (about 6 MiB), and so how far behind an archiver can be. */
 const KEPT_SLOTS = 256 * 1024;
 
-/** Remembers the state's position after each recent slot. Peers and archivers compare theirs with it. */
+/** Remembers the state's revision and checksum after each recent slot, for comparison with peers and archivers. */
 export class RecentPositions {
   /** The slot of the snapshot that the state was loaded from; 0 if there was none. */
   readonly loadedSlot: number;
@@ -13,7 +13,7 @@ export class RecentPositions {
   readonly #firstSlot: number;
   readonly #revisions: number[] = [];
   readonly #checksums: number[] = [];
-  /** Empty unless the machine runs a user's code. */
+  /** The checksums of the applied entries alone. Empty unless the state machine has `runsUserCode`. */
   readonly #logChecksums: number[] = [];
   #count = 0;
   #lastCommandSlot = 0;

@@ -10,7 +10,7 @@ import type { EventLoop, Timers } from "../../../base/time/clock.ts";
 import { Applier } from "./applier.ts";
 import { restoreState } from "./restore-state.ts";
 
-/** A replay holds this much of the log at a time. It exceeds a batch, so that none is read twice. */
+/** How much of the WAL a replay holds in memory. It exceeds the size of a batch, so that no batch is read twice. */
 const READ_BYTES = bound("replayReadBytes", 1280 * 1024);
 
 /**
@@ -33,7 +33,7 @@ export async function replay(
     const from = (applier.slot + 1) as Slot;
     applier.pushValues(await reread(() => storage.readValues(from, chosenThrough, READ_BYTES.value)));
     assert(applier.waiting > 0, "the log holds every chosen slot above the snapshot");
-    // The process answers its probes in between.
+    // Yield to the event loop between time slices, so that the process still answers health probes.
     while (applier.run()) await new Promise<void>((resolve) => clock.defer(resolve));
   }
   assert(applier.waiting === 0, "a member starts only after the whole replay");

@@ -117,7 +117,10 @@ async function readDocuments(reading: Reading, machine: MachineIdentity) {
   throw noMemberData(directory);
 }
 
-/** Replaces a lost bootstrap record. The members are then known only if the snapshot or the log names them. */
+/**
+ * Builds a substitute for a lost bootstrap record. The members are then known only if the snapshot or the log names
+ * them.
+ */
 function standInRecord(reading: Reading, cluster: string | null): BootstrapRecord {
   const { directory, damage } = reading;
   if (cluster === null && damage.length > 0) throw beyondSalvage(reading, "No file says which cluster this is");

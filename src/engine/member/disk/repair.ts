@@ -10,7 +10,7 @@ type Needs = Pick<Context, "parts" | "clock" | "core" | "applier" | "status">;
 /** The pause after an attempt doubles between these two, so that a bad disk is not rewritten without end. */
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5 * 60_000;
-/** Damage after this much time is a new event, and begins with the first pause. */
+/** Corruption that is found this long after the last repair resets the backoff. */
 const FORGET_MS = 60 * 60_000;
 /** After this many failed attempts in a row, the member gives up, unless its memory may be the last copy. */
 const MAX_FAILURES = 5;
@@ -25,7 +25,7 @@ export class Repair {
   readonly #health: MemberHealth;
   readonly #status: Pick<MemberStatus, "enterFence">;
   #damage: Error | null = null;
-  /** Whether the first of the two steps is done. */
+  /** Whether the current attempt has finished `Storage.beginRepair`. Rewriting the WAL and the snapshot comes next. */
   #begun = false;
   #running: Promise<void> | null = null;
   #failures = 0;
@@ -49,7 +49,10 @@ export class Repair {
     return this.#damage !== null && this.#context.status.fence === null;
   }
 
-  /** Whether a file is known to be wrong or gone. A disk that fails for a moment also fails to read intact files. */
+  /**
+   * Whether a file is known to be corrupt or missing. EIO is no proof, because a transient disk error also fails reads
+   * of intact files.
+   */
   get hasProof(): boolean {
     return this.#damage !== null && (this.#damage as NodeJS.ErrnoException).code !== "EIO";
   }
@@ -62,7 +65,8 @@ export class Repair {
     if (this.#damage !== null) return;
     this.#damage = error;
     parts.observer.damaged?.(error);
-    // If the end of the log is lost and the process dies before the repair, the next start must notice.
+    // Save how far the WAL reaches. If its tail is lost and the process dies before the repair, the next start must
+    // notice.
     void parts.storage.progress.save();
     if (clock.nowMs() > this.#notBeforeMs + FORGET_MS) this.#pauseMs = FIRST_PAUSE_MS;
   }
@@ -71,7 +75,7 @@ export class Repair {
     if (this.busy && this.#running === null && this.#context.clock.nowMs() >= this.#notBeforeMs) this.#start();
   }
 
-  /** The memory is about to be lost, so a repair that still waits gets a last attempt. */
+  /** Gives a pending repair a last attempt at shutdown, because the intact copy in memory is about to be lost. */
   async stop(): Promise<void> {
     await this.#running;
     if (this.busy) this.#start();
@@ -81,7 +85,7 @@ export class Repair {
   #start(): void {
     // A repair needs space, and must not use up the reserve (rule 15, full disk).
     if (this.#context.parts.storage.stats().full) return;
-    // It also writes a snapshot, which would make a wrong state permanent.
+    // A repair writes a snapshot, which would make a diverged state permanent.
     if (this.#context.status.isDiverged) return;
     assert(this.#running === null, "one repair runs at a time");
     this.#running = this.#attempt()
@@ -93,12 +97,13 @@ export class Repair {
     const { applier, core, parts } = this.#context;
     if (!this.#begun) {
       await parts.storage.beginRepair();
-      // Each rewrite of the log takes a segment, which only a snapshot frees. Endless attempts must not fill the disk.
+      // After repeated failures, write the snapshot first, so that endless attempts cannot fill the disk: each rewrite
+      // of the WAL takes a segment, which only a snapshot frees.
       if (this.#failures >= MAX_FAILURES && applier.canSnapshot) await this.#snapshots.rewrite();
     }
     this.#begun = true;
-    // A member whose log is forked repairs too, because it may hold the last copy of a write.
-    // The state and the entries above it are taken at one moment. If this is a bad one, the next tick goes on.
+    // A member whose log is forked repairs too, because it may hold the last copy of a write. The state and the entries
+    // above it must be captured together. If that is not possible now, the next tick tries again.
     if (!this.busy || !applier.canSnapshot || parts.storage.stats().full) return;
     const records = core.recordsAbove(applier.slot);
     if (records === null) return;
@@ -124,7 +129,10 @@ export class Repair {
     this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
   }
 
-  /** A disk that only failed to read may work again after a restart, which checks every file. */
+  /**
+   * Fences the member. Without proof of corruption, a restart clears the fence: the disk may work again by then, and a
+   * start checks every file.
+   */
   #giveUp(): void {
     const reason = `${this.#damage?.message}; ${this.#failures} repairs failed`;
     this.#status.enterFence({ kind: this.hasProof ? "corrupt" : "disk", reason }, !this.hasProof);

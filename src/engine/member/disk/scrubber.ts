@@ -6,13 +6,16 @@ type Needs = Pick<Context, "parts" | "core" | "applier" | "peers" | "status">;
 
 /** The scrubber ticks once a second, so this is its highest rate. */
 const BYTES_PER_TICK = bound("scrubBytesPerTick", 4 * 1024 * 1024);
-/** For each tick of a scrub, the scrubber then rests for this many. It also rests this long after a start. */
+/** The pause between scrubs, as a multiple of the last scrub's duration. Also the ticks before the first scrub. */
 const REST_TICKS = bound("scrubRestTicks", 10);
-/** Saving the progress costs two syncs. */
+/** How often the progress file is saved. Each save costs two syncs. */
 export const TICKS_PER_SAVE = bound("ticksPerProgressSave", 5);
-/** In an idle cluster only probes change the progress. They are no votes, and merely show the age of a copy. */
+/**
+ * An idle cluster saves the progress file less often. Its only new WAL records are disk probes, which hold no votes and
+ * merely show how old a copy of a data directory is.
+ */
 export const TICKS_PER_IDLE_SAVE = 30;
-/** The peers report their records within this many ticks. */
+/** The peers report their counts of WAL records within this many ticks. */
 const REPORT_TICKS = 2;
 
 /** Rereads the data directory again and again, so that damage is found while the memory can still repair it. */
@@ -22,7 +25,7 @@ export class Scrubber {
   #scrub: { readonly steps: AsyncIterator<number>; ticks: number } | null = null;
   #reading = false;
   #ticks = 0;
-  /** The signs that members may have voted, and the tick at which they last changed. */
+  /** A fingerprint that changes whenever members may have voted, and the tick at which it last changed. */
   #activity = "";
   #activeAtTick = 0;
   #savedAtTick = -Infinity;

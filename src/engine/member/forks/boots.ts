@@ -4,7 +4,7 @@ import type { Boot } from "../peers/log-report.ts";
 /** How many boots of each member are remembered. */
 export const MAX_BOOTS = 16;
 
-/** Keeps the best knowledge about the newest boots of each of these members. The newest comes first. */
+/** Merges reports of boots: for each member, its newest boots, newest first, each with its highest known record. */
 export function mergeBoots(boots: readonly Boot[], members: readonly MemberId[]): Boot[] {
   const sorted = boots.toSorted((a, b) => b.through - a.through || b.from - a.from);
   return members.flatMap((member) =>
@@ -15,7 +15,10 @@ export function mergeBoots(boots: readonly Boot[], members: readonly MemberId[])
   );
 }
 
-/** The boots that wrote a record which another boot wrote too. Each proves that a directory went back in time. */
+/**
+ * The boots whose WAL record numbers overlap with another boot of the same member. An overlap proves that the data
+ * directory was rolled back. For example, one boot wrote records 1 to 90, and a later one 51 to 60.
+ */
 export function overlapping(boots: readonly Boot[]): Boot[] {
   return boots.filter((a) =>
     boots.some(
@@ -24,13 +27,13 @@ export function overlapping(boots: readonly Boot[]): Boot[] {
   );
 }
 
-/** The part of a merged list that is worth repeating: the newest boot of each member, and all proofs. */
+/** The boots to repeat in every report: the newest of each member, and all that overlap. */
 export function newsIn(boots: readonly Boot[]): Boot[] {
   const newest = boots.filter(({ member }, index) => member !== boots[index - 1]?.member);
   return [...new Set([...newest, ...overlapping(boots)])];
 }
 
-/** The proof that the directory of the `running` boot went back in time, in words; null if there is none. */
+/** Describes the evidence that the `running` boot's data directory was rolled back; null if there is none. */
 export function findRollback(running: Boot, boots: readonly Boot[]): string | null {
   const own = boots.filter(({ member }) => member === running.member);
   for (const { nonce, through } of own) {

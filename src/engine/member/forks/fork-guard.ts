@@ -15,7 +15,10 @@ import { PeerHashes } from "./state-hash-check.ts";
 
 type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "status" | "state" | "others">;
 
-/** A member that has just started gets this many ticks to find its own side, before it gives way to the other. */
+/**
+ * How many ticks a member with a forked log waits before it fences itself. If it has just started, it needs that time
+ * to connect to the peers on its own side of the fork.
+ */
 const PATIENCE_TICKS = 2;
 
 export interface ForkGuardDeps {
@@ -29,7 +32,7 @@ interface Link {
   /** The peer's last report. */
   report: LogReport | null;
   readonly hashes: PeerHashes;
-  /** Once it is set, only reports pass on this link. */
+  /** The slot at which the two logs differ. Once it is set, the link carries only reports. */
   differsAt: Slot | null;
 }
 
@@ -43,15 +46,16 @@ interface Dissenter {
 /**
  * Keeps members with different logs apart (rule 6, same slot, same state).
  *
- * A link carries only reports until they agree, and again once they differ. So a side without a quorum can neither
- * serve nor be overwritten. A side with a quorum writes an alarm to its log. The other side then fences itself.
+ * Peers exchange reports that summarize their logs. A link carries other messages only while the reports agree. So a
+ * side without a quorum can neither serve nor be overwritten. A side with a quorum writes an alarm to its log. The
+ * other side then fences itself.
  */
 export class ForkGuard {
   readonly #context: Needs;
   readonly #writes: WriteAdmission;
   readonly #deps: ForkGuardDeps;
   readonly #links = new Map<MemberId, Link>();
-  /** A dissenter outlasts its link, until the log has an alarm about it. */
+  /** The peers with a forked log. An entry stays after its link closes, until the log has an alarm about the peer. */
   readonly #dissenters = new Map<MemberId, Dissenter>();
   readonly #recordsAtStart: number;
   #boots: readonly Boot[];
@@ -67,7 +71,7 @@ export class ForkGuard {
     this.#boots = (storage.progress.peers as readonly Boot[] | null) ?? [];
   }
 
-  /** The members with a forked log: those in the alarms of the state, and those that only this member has met. */
+  /** The members with a forked log: those in the replicated alarms, and those that only this member has detected. */
   get forks(): readonly Fork[] {
     return [...this.#context.state.forks, ...this.#unalarmed.map(([id, { name }]) => ({ id, name }))];
   }
@@ -95,20 +99,24 @@ export class ForkGuard {
       conflictOf(this.#context.applier.outline, report) ??
       link.hashes.compare(this.#context.applier, report.applied) ??
       (isFirst ? this.#lostVote(report) : null);
-    // A dissenter's boots are not remembered. They would fence a member that the only side with a quorum needs.
+    // Ignore the boots that a forked peer reports. They could fence a member that the only side with a quorum needs.
     if (slot !== null) return this.#separate(peer, link, report.name, slot);
     const proof = findRollback(this.#boot, [...this.#boots, ...report.boots]);
     if (proof !== null) return this.#fenceAsCopy(proof, report);
     this.#remember(report.boots);
     this.#dissenters.delete(peer);
-    // A new peer may know that another one went back in time. That one must hear it before it votes again.
+    // Pass a new peer's boots on to all peers at once. They may prove that a third member was rolled back, and that
+    // member must learn it before it votes again.
     if (isFirst) this.report();
     else if (!report.heard) this.#send(peer, link);
     if (isFirst) this.#deps.open(peer);
     this.#settle();
   }
 
-  /** More slots are chosen. A peer that was merely ahead may now differ, so call this before any message leaves. */
+  /**
+   * Compares the logs again after more slots were chosen. Call this before any message is sent, because a peer that
+   * only seemed to be ahead may now turn out to have forked.
+   */
   chosen(): void {
     const { outline } = this.#context.applier;
     for (const [peer, link] of this.#links) {
@@ -156,8 +164,11 @@ export class ForkGuard {
   }
 
   /**
-   * A killed member may hold an acknowledged write only as a vote. On honest disks, an overruled vote was never chosen.
-   * After a rollback nobody can tell, so it counts as a fork. So does a log that is too old to compare.
+   * After a data directory was rolled back, returns the slot at which one side may have lost a write; otherwise null.
+   *
+   * A killed member may hold an acknowledged write only as an accepted entry. Normally, an accepted entry that the
+   * chosen log contradicts was never chosen. After a rollback nobody can tell, so it counts as a fork. So does a log
+   * that is too old to compare.
    */
   #lostVote(report: LogReport): Slot | null {
     if (overlapping([this.#boot, ...this.#boots, ...report.boots]).length === 0) return null;
@@ -177,8 +188,9 @@ export class ForkGuard {
   }
 
   /**
-   * An old copy can have a quorum of an earlier configuration. Then both sides serve, unless the copy gives way. A sole
-   * voter does not wait for the other side's alarm, because its own would fence those members as they start.
+   * Fences this member if it runs on an old copy of its data directory. A copy can have a quorum of an earlier
+   * configuration, and then both sides of the fork would serve. A sole voter does not wait for the other side's alarm,
+   * because its own alarm would fence those members as they start.
    */
   #endSecondQuorum({ report, differsAt }: Link): void {
     if (report === null || differsAt === null || findRollback(this.#boot, report.boots) === null) return;
@@ -213,7 +225,10 @@ export class ForkGuard {
     if (!isForked && status.has("forked")) this.#deps.status.leaveFork();
   }
 
-  /** A voter that is behind agrees with both sides. So it counts only once it has passed the slot where they differ. */
+  /**
+   * Proposes a fork alarm once a quorum agrees with this member. A voter counts only after it has passed the slot of
+   * the fork, because a lagging voter agrees with both sides.
+   */
   #raise(id: MemberId, dissenter: Dissenter): void {
     const { core, peers, self } = this.#context;
     const confirms = (voter: MemberId): boolean =>

@@ -16,9 +16,15 @@ type Needs = Pick<
   "self" | "parts" | "plan" | "core" | "applier" | "peers" | "status" | "mayPropose" | "linkedLeader" | "others"
 >;
 
-/** A doubt raises the alarm after this many ticks. A voter that could end it may be unable to catch up. */
+/**
+ * An unresolved hash mismatch raises the alarm after this many ticks, because the voter that could break the tie may be
+ * unable to catch up.
+ */
 const PATIENCE_TICKS = 5;
-/** After a restart with a long log, a member needs time to mend. */
+/**
+ * How many ticks a diverged member gets to repair its state before a long log can fence it. Its log may already be long
+ * when it restarts.
+ */
 const MEND_TICKS = 600;
 
 const OTHER_REPLAY =
@@ -43,7 +49,7 @@ const VERDICTS = { sound: null, doubted: "maybeDiverged", diverged: "diverged", 
  * `ReplicatedState.logChecksum`. A difference there means that the logs differ, so `ForkGuard` handles it.
  */
 export class PeerHashes {
-  /** Both had the same hash at this slot. */
+  /** The last slot at which the peer and this member had the same hash. */
   sameAt = 0;
   /** A hash of the peer for a slot that this member has yet to apply. */
   #ahead: Checkpoint | null = null;
@@ -65,25 +71,30 @@ interface Link {
   report: StateReport;
   /** The oldest and the newest report whose slots this member has yet to apply. */
   ahead: StateReport[];
-  /** Both had the same state at this slot; -1 before that is known. */
+  /** The last slot at which the peer and this member had the same state; -1 if none is known. */
   sameAt: number;
 }
 
 /**
- * Compares the state hashes of a user's machine, on links whose logs agree (rule 6, same slot, same state).
+ * Compares the state hashes of an application's state machine, on links whose logs agree (rule 6, same slot, same
+ * state).
  *
- * A member that differs still votes, because its log is right. But nothing of its state leaves it, or reaches its disk.
- * So the earlier code finds the right state by a replay. Once for each start, it also takes the state of a majority.
+ * A member whose state has diverged still votes, because its log is correct. But it neither serves that state nor
+ * writes a snapshot of it, so after a rollback of the application, a replay gives the correct state again. Once per
+ * boot, the member also repairs itself by fetching a snapshot that a majority has confirmed.
  */
 export class StateHashCheck {
   readonly #context: Needs;
   readonly #deps: StateHashCheckDeps;
   readonly #links = new Map<MemberId, Link>();
-  /** The peers with another state. They outlast their links, so that an outvoted one raises no doubt again. */
+  /**
+   * The peers whose state differs. An entry stays after its link closes, so that an outvoted peer does not interrupt
+   * this member again by reconnecting.
+   */
   readonly #dissenters = new Set<MemberId>();
   /** The newest state that this member shared with a majority. It is saved, and a replay must lead to it again. */
   #confirmed: Checkpoint;
-  /** This member serves again once a majority has confirmed this slot. */
+  /** The slot of the newest hash mismatch. This member serves again once a majority has confirmed its state there. */
   #doubtedAt = 0;
   #doubtedTicks = 0;
   /** How this member found that it contradicts a confirmed state. */
@@ -100,7 +111,7 @@ export class StateHashCheck {
     if ((recovered.snapshot?.slot ?? 0) < this.#confirmed.slot) deps.status.setHashVerdict("hashUnchecked");
   }
 
-  /** Whether the state must stand still, until a peer's snapshot replaces it. */
+  /** Whether applying is paused until a peer's snapshot replaces the state. */
   get pausesApply(): boolean {
     return this.#pausesApply;
   }
@@ -109,7 +120,7 @@ export class StateHashCheck {
     return this.#context.status.has("hashUnchecked");
   }
 
-  /** The members that raise the alarm. */
+  /** The members whose state has diverged, by their own verdict. */
   get alarms(): readonly Fork[] {
     return this.#context.core.peers
       .filter(({ id }) => isOut(this.#standingOf(id)))
@@ -124,7 +135,10 @@ export class StateHashCheck {
     return !this.#isUnchecked && !status.isDiverged && others.every(({ id }) => agrees(id));
   }
 
-  /** Whether this part of a peer's snapshot may pass. An empty one makes the peer keep it until it is confirmed. */
+  /**
+   * Whether to accept this part of a peer's snapshot. A diverged member takes data only once a majority has confirmed
+   * the snapshot's slot. It accepts empty parts before that, so that the peer keeps the snapshot open.
+   */
   accepts(peer: MemberId, { handle, bytes }: Chunk): boolean {
     if (!this.#context.status.isDiverged) return true;
     const report = this.#links.get(peer)?.report;
@@ -133,7 +147,7 @@ export class StateHashCheck {
     );
   }
 
-  /** A peer that mends its state needs a snapshot of a later slot. An idle cluster would not reach one. */
+  /** Proposes an entry if a diverged peer needs a snapshot of a later slot, which an idle cluster would never reach. */
   snapshotWanted(slot: Slot): void {
     if (this.#context.mayPropose && slot > this.#context.core.status().lastSlot) this.#deps.writes.proposeTime();
   }
@@ -185,7 +199,7 @@ export class StateHashCheck {
     this.#doubtedTicks = this.#context.status.isDiverged ? this.#doubtedTicks + 1 : 0;
     this.#settle();
     this.#mend();
-    // Without snapshots, only a fence ends the growth of the log.
+    // A diverged member takes no snapshots, so its WAL keeps growing. Fence it before the disk is full.
     if (this.#doubtedTicks > MEND_TICKS && this.#deps.snapshots.taker.isOverdue)
       this.#deps.status.enterFence({ kind: "disk", reason: ALARM });
     this.#send(peers.all(), this.#context.status.isDiverged);
@@ -193,7 +207,7 @@ export class StateHashCheck {
 
   #send(to: Iterable<MemberId>, asks: boolean): void {
     const { applier, peers } = this.#context;
-    // Peers hear nothing of a replay that may yet turn out wrong.
+    // Report nothing until the replayed state has been checked against the last confirmed hash.
     if (this.#isUnchecked) return;
     const report = { ...this.#checkpoint(applier.slot), confirmed: this.#confirmed, standing: this.#standing };
     for (const peer of to) peers.send(peer, { type: "state", ...report, asks });
@@ -221,7 +235,7 @@ export class StateHashCheck {
       this.#dissenters.add(peer);
       this.#doubtedAt = Math.max(this.#doubtedAt, report.slot);
     }
-    // The newer majority counts. An outvoted peer can gain one, when other members restart with its code.
+    // The more recent confirmation wins. An outvoted peer can gain a majority when other members restart with its code.
     if (report.confirmed.slot <= this.#confirmed.slot) return;
     if (this.#matches(report.confirmed) === false) this.#wrongBy ??= "peer";
     this.#confirm(report.confirmed.slot);
@@ -258,7 +272,10 @@ export class StateHashCheck {
     return this.#isMajority((voter) => voter === this.#context.self || this.#mayAgree(voter)) ? "doubted" : "diverged";
   }
 
-  /** A state never goes back. So this one stands still until the leader has a later snapshot that is confirmed. */
+  /**
+   * Repairs a diverged state from the leader's snapshot. Applying pauses until the leader has a confirmed snapshot of a
+   * later slot, because installing a snapshot must never move the state backwards.
+   */
   #mend(): void {
     const { applier, linkedLeader: leader, status, plan } = this.#context;
     const mayMend = this.#standing === "wrong" && !this.#hasMended && status.fence === null;
@@ -267,13 +284,13 @@ export class StateHashCheck {
     if (this.#pausesApply && leader !== null) this.#deps.snapshots.fetch(leader, (applier.slot + 1) as Slot);
   }
 
-  /** The newest confirmed state stands in for one that is forgotten. */
+  /** The state's checksum at `slot`, or the newest confirmed checksum if that slot's is no longer kept. */
   #checkpoint(slot: Slot): Checkpoint {
     const position = this.#context.applier.positions.at(slot);
     return position === null ? this.#confirmed : { slot, checksum: position.checksum };
   }
 
-  /** Null if this member has forgotten its state at that slot. */
+  /** Whether this member's state had this checksum at `slot`. Null if it no longer knows. */
   #matches({ slot, checksum }: Checkpoint): boolean | null {
     const own = this.#context.applier.positions.at(slot);
     return own && own.checksum === checksum;

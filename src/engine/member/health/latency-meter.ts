@@ -3,7 +3,7 @@ import type { Context } from "../context.ts";
 
 type Needs = Pick<Context, "self" | "parts" | "clock" | "core" | "peers">;
 
-/** A peak is taken over this many samples, about one a second. So a slow spell is forgotten within seconds. */
+/** A peak is taken over this many samples, about one a second. So a slow period is forgotten within seconds. */
 const WINDOW = 8;
 /** The slowest sync of this period is one sample. */
 const SYNC_PERIOD_MS = 1_000;

@@ -18,7 +18,7 @@ type Needs = Pick<Context, "self" | "parts" | "core" | "applier" | "peers" | "aw
 const MIN_PATIENCE_MS = 5_000;
 /** A member no longer hears a linked peer after this many of the peer's reports are missing. */
 const MISSED_REPORTS = 6;
-/** A member takes no more entries while this many bytes wait for its disk (rule 26, bounded work). */
+/** A member accepts no more entries while this many bytes wait for its disk (rule 26, bounded work). */
 export const MAX_UNSYNCED_BYTES = bound("unsyncedBytes", 32 * 1024 * 1024, 1_000);
 
 type Transitions = Pick<MemberStatus, "enterDiskStall" | "leaveDiskStall">;
@@ -36,7 +36,7 @@ interface Peer {
 export class MemberHealth {
   readonly #context: Needs;
   readonly #status: Transitions;
-  /** It counts awake time, so that a pause of the process is not taken for lag. */
+  /** Measured in awake time, so that a pause of the process is not mistaken for lag. */
   readonly #lag = new Lag();
   /** The peers that this member has a link to. */
   readonly #peers = new Map<MemberId, Peer>();
@@ -68,7 +68,7 @@ export class MemberHealth {
     return serves ? null : "newLeader";
   }
 
-  /** Heartbeats do not wait for disks. So a leader can be in contact with a quorum and still commit nothing. */
+  /** Whether the leader can commit. Contact with a quorum is not enough, because heartbeats do not wait for disks. */
   #leaderCommits({ configuration, role, leader, chosenWaitMs }: CoreStatus): boolean {
     if (chosenWaitMs >= this.#patienceMs) return false;
     if (role !== "leader") return leader === null || this.#reportOf(leader)?.problem !== "cannotCommit";
@@ -122,7 +122,7 @@ export class MemberHealth {
 
   linkUp(peer: MemberId): void {
     this.#peers.set(peer, { report: null, missedReports: 0 });
-    // The peer may have missed a lot. Its first report will tell.
+    // Assume that the peer is behind until its first report arrives.
     this.#context.core.step({ type: "health", member: peer, works: true, behind: true });
     this.#report("ifChanged");
     if (this.#told !== null) this.#context.peers.send(peer, { type: "health", ...this.#told, hears: true });
@@ -173,9 +173,10 @@ export class MemberHealth {
 
   #report(when: "always" | "ifChanged"): void {
     const problem = this.problem();
-    // So a member whose state differs is not promoted, and is the last choice for a handover.
+    // A diverged member reports that it is behind, so that it is not promoted and is the last choice for a handover.
     const behind = this.#isBehind || problem === "diverged";
-    // All members wait for a new leader at once. If each told all others, they would delay that leader's first write.
+    // Do not report the change from ready to `newLeader`. All members make it at once, and their reports would delay
+    // the new leader's first write.
     const isKnown = this.#told?.problem === problem || (this.#told?.problem === null && problem === "newLeader");
     if (when === "ifChanged" && isKnown && this.#told?.behind === behind) return;
     this.#told = { problem, behind };

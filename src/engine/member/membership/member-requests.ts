@@ -202,7 +202,7 @@ const CANNOT_LEAD =
   "That member does not respond or does not work, so it cannot lead. Nothing was changed. Restart or reconnect it, or replace it if it is fenced.";
 const TIMED_OUT =
   "The change was not completed in time, but may still take effect. Retry: the same change is never made twice.";
-/** The change may be the one that removed this member. */
+/** The message of a removed member. The unanswered change may be the very one that removed it. */
 const CUT_OFF =
   "This member has left the cluster and cannot find out whether the change was made. Retry on another member: the same change is never made twice.";
 

@@ -43,7 +43,7 @@ export class VersionUpgrade {
 
   /** The newest version that all members understand, or the current version while any member is disconnected. */
   #understood(): number {
-    // A member whose state differs may need the earlier code.
+    // Do not upgrade while states may differ: a diverged member may have to roll back to the earlier release.
     if (this.#states?.allAgree === false) return this.#context.state.version;
     const understood = this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? 0);
     return Math.max(this.#context.state.version, Math.min(this.#context.newestVersion, ...understood));

@@ -6,7 +6,10 @@ import { type Problem, PROBLEMS } from "../status.ts";
 export interface HealthReport {
   /** The gravest problem; null if the member is ready. */
   readonly problem: Problem | null;
-  /** Whether it has yet to catch up. A graver problem can hide this one, and every learner has one. */
+  /**
+   * Whether the member has yet to catch up. Sent separately, because `problem` may name something graver, and always
+   * does for a learner.
+   */
   readonly behind: boolean;
   /** Whether the receiver's reports reach the sender. */
   readonly hears: boolean;

@@ -6,8 +6,8 @@ import type { MemberId, Slot } from "../../../paxos/ids.ts";
 import type { LogOutline, Vote } from "../apply/log-outline.ts";
 
 /**
- * One run of a member's process, which made the records above `from` durable, at least up to `through`. On an honest
- * disk no two boots write the same record (rule 13, lost disk, new member).
+ * One run of a member's process, which made the WAL records above `from` durable, at least up to `through`. Unless the
+ * data directory was rolled back, no two boots write the same record number (rule 13, lost disk, new member).
  */
 export interface Boot {
   readonly member: MemberId;
@@ -33,7 +33,7 @@ export function readCheckpoint(reader: ByteReader): Checkpoint {
 /** No correct report is this large. The bound limits the work of a comparison (rule 26, bounded work). */
 const MAX_REPORT_BYTES = 32 * 1024;
 
-/** A member's description of its log, for one peer. */
+/** A summary of a member's log, which a peer compares with its own to detect a fork. */
 export interface LogReport extends LogOutline {
   /** The sender's name. An alarm needs it even after the sender was removed. */
   readonly name: string;

@@ -5,9 +5,15 @@ import type { CommandRules } from "../../state-machine.ts";
 import type { PeerMessage } from "./peer-messages.ts";
 import { MAX_EPOCHS } from "../apply/log-outline.ts";
 
-/** Far above what any port accepts from a client, and low enough for the messages that carry the command on. */
+/**
+ * The largest command that a peer may forward: far above what any port accepts from a client, but small enough for the
+ * messages that replicate it.
+ */
 const MAX_COMMAND_BYTES = 16 * 1024 * 1024;
-/** No clock counts this far. The next leader would log such a time, and leave no room for deadlines. */
+/**
+ * The highest log time that a peer may announce. No real clock gets there. The next leader would log a higher value,
+ * which would leave no room for deadlines.
+ */
 const MAX_LOG_TIME_MS = 2 ** 52;
 
 type PaxosCheck = (message: Message) => string | null;
@@ -29,7 +35,7 @@ export function faultOfPeer(
   return null;
 }
 
-/** The leader would put these commands into the log, where they would stop every member at every start. */
+/** Checks forwarded commands before they reach the log, where a bad one would stop every member at every start. */
 function faultInForwarded(commands: readonly Uint8Array[], rules: Required<CommandRules>): string | null {
   for (const command of commands) {
     if (command.length > MAX_COMMAND_BYTES) return "it forwards a command that is too large";

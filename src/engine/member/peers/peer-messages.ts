@@ -61,7 +61,7 @@ export type PeerMessage =
   | { readonly type: "memberAnswer"; readonly id: number; readonly answer: MemberAnswer }
   /** The first message on every link, and then sent every second (rule 6, same slot, same state). */
   | ({ readonly type: "logReport" } & LogReport)
-  /** The members of a user's machine send it on each open link, every second. */
+  /** The sender's state hash. Sent every second on each open link, if the state machine has `runsUserCode`. */
   | ({ readonly type: "state" } & StateReport)
   /** Whether the sender's disk is full (rule 15, full disk). */
   | { readonly type: "disk"; readonly full: boolean }
@@ -74,7 +74,10 @@ export type PeerMessage =
   /** Measures the round trip. The pong repeats `id`, and tells how long its sender's syncs take. */
   | { readonly type: "ping"; readonly id: number }
   | { readonly type: "pong"; readonly id: number; readonly syncMicroseconds: number }
-  /** A leader's log time between two entries, and the time until which a member has worked (rule 25, leases). */
+  /**
+   * `time`: the leader announces log time without writing an entry. `timeConfirmed`: a member confirms that it was live
+   * until that time (rule 25, leases).
+   */
   | ({ readonly type: "time" | "timeConfirmed" } & Reading)
   /** How much memory the sender's state may use (rule 15a, full memory). */
   | { readonly type: "memory"; readonly quotaBytes: number };

@@ -8,14 +8,17 @@ import { type Checkpoint, readCheckpoint, writeCheckpoint } from "./log-report.t
  * - `sound`: no peer differs, or a majority has sided with this member since.
  * - `doubted`: a peer differs, and the other voters have yet to answer.
  * - `diverged`: too few voters are left that could side with it, or they take too long.
- * - `wrong`: it contradicts a state that a majority has confirmed. It is no witness any more.
+ * - `wrong`: it contradicts a state that a majority has confirmed. Peers ignore its hashes.
  */
 export const STANDINGS = ["sound", "doubted", "diverged", "wrong"] as const;
 export type Standing = (typeof STANDINGS)[number];
 
-/** The state of a user's machine at the sender's last applied slot. */
+/** The state hash of an application's state machine at the sender's last applied slot. */
 export interface StateReport extends Checkpoint {
-  /** The newest state that the sender shared with a majority of voters. Checksums run on, so it covers earlier slots. */
+  /**
+   * The newest state that the sender shared with a majority of voters. Checksums are cumulative, so it covers earlier
+   * slots.
+   */
   readonly confirmed: Checkpoint;
   readonly standing: Standing;
   /** Whether the receiver should report as soon as it has applied `slot`. */

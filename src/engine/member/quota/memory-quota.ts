@@ -16,7 +16,10 @@ export interface MemoryUse {
  * multiple of its quota, and no further.
  */
 export const MAX_OVERSHOOT = 1.4;
-/** Nothing grows beyond this multiple. It adds room for the buffer that a machine allocates at once. */
+/**
+ * The hard limit for growth, as a multiple of the quota: `MAX_OVERSHOOT`, plus room for a buffer that the state machine
+ * allocates in one piece.
+ */
 const CEILING = 1.5;
 
 /**

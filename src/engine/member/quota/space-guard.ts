@@ -24,7 +24,9 @@ export class SpaceGuard {
   readonly #context: Needs;
   readonly #snapshots: SnapshotTaker;
   readonly #space: DiskSpace;
-  /** It outlasts the pause between two offers, so that the second offer goes to another voter. */
+  /**
+   * The backoff is longer than the pause between two offers of leadership, so the second offer goes to another voter.
+   */
   readonly #backOff = new TransferBackOff(2 * WAITS.handOver.leastMs);
   #handedOverAtMs = -Infinity;
   #freedSpaceAtMs = -Infinity;

@@ -11,12 +11,13 @@ import type { Context } from "../context.ts";
 type Needs = Pick<Context, "parts" | "machine" | "clock" | "core" | "applier" | "peers" | "status" | "step" | "state">;
 
 /**
- * The log that is kept for peers may grow to this many snapshots plus this many of the shortest logs between snapshots.
- * If the link is faster than the writes, the log grows by less than one snapshot while a peer receives one.
+ * Limits the WAL that is kept for lagging peers: `KEPT_SNAPSHOTS` times the snapshot's size, plus `KEPT_LOGS` times the
+ * least log between two snapshots. That is enough if the link is faster than the writes, because the log then grows by
+ * less than one snapshot while a peer receives one.
  */
 const KEPT_SNAPSHOTS = 2;
 const KEPT_LOGS = 4;
-/** Room on top of that, because the log grows and shrinks by whole segments. */
+/** Extra room for the kept WAL, because it grows and shrinks by whole segments. */
 const SEGMENTS_BYTES = bound("spareLogBytes", 128 * 1024 * 1024);
 /** Each start leaves a small segment behind. A snapshot deletes them when there are more than this. */
 const MAX_SEGMENTS_AT_START = bound("segmentsAtStart", 32);
@@ -105,7 +106,7 @@ export class MemberSnapshots {
     from: MemberId,
     message: Extract<PeerMessage, { type: "snapshotRequest" | "snapshotChunk" | "snapshotUnavailable" }>,
   ): void {
-    // The fetch asks again after a message that is ignored.
+    // Ignoring a message is safe, because `SnapshotFetch` asks again.
     if (message.type === "snapshotUnavailable") this.#fetch?.unavailable(from);
     else if (message.type === "snapshotRequest" && !this.#context.status.isDiverged)
       void this.#server.answer(from, message);
@@ -144,7 +145,7 @@ export class MemberSnapshots {
     if (peers === Infinity && this.#readers.length === 0) return null;
     const { logBytes, snapshotBytes, full } = this.#context.parts.storage.stats();
     const room = KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value - logBytes;
-    // Other readers lose their log first, so that they never cost a peer its own.
+    // When room gets short, stop keeping the WAL for archivers first, so that lagging peers do not lose theirs.
     const readers = room >= SEGMENTS_BYTES.value / 2 ? this.#readers : [];
     const above = Math.min(
       peers,

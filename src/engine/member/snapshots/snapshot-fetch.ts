@@ -7,7 +7,7 @@ import { SnapshotCheck } from "../../state/snapshot-check.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { MAX_WINDOW_PARTS } from "./snapshot-server.ts";
 
-/** How long to wait for a part before asking what became of it. The question makes the peer send nothing twice. */
+/** How long to wait for a part before probing with an empty request, which makes the peer send no data twice. */
 const RETRY_MS = 1_000;
 /** How many retries may go unanswered before the fetch is abandoned. The peer may be restarting. */
 const MAX_RETRIES = bound("fetchRetries", 15, 2);
@@ -16,7 +16,7 @@ const PATIENT_RETRIES = bound("patientRetries", 5);
 /** The window is this share of the snapshot, so that it is small beside the state, but at least a few parts. */
 const WINDOW_SHARE = 1 / 16;
 const MIN_WINDOW_PARTS = 16;
-/** An accept waits behind the window. So a larger one must pass the link within this time, at the rate so far. */
+/** Limits the window to what the link has been delivering in this time, because accepts queue behind snapshot parts. */
 const WINDOW_MS = 500;
 
 export interface SnapshotFetchDeps {

@@ -102,7 +102,7 @@ export class SnapshotServer {
       const offset = transfer.next;
       transfer.next = Math.min(transfer.end, offset + PARTS_PER_READ.value * this.#deps.partBytes);
       const bytes = await reader.read(offset, transfer.next - offset).catch((error: unknown) => {
-        // A read fails if its transfer ends under it. That says nothing about the disk.
+        // Ignore the error if the transfer was closed during the read: it says nothing about the disk.
         if (this.#transfers.get(to) === transfer) throw error;
         return null;
       });

@@ -8,8 +8,8 @@ type Needs = Pick<Context, "parts" | "machine" | "clock" | "core" | "applier" | 
 /** The pause after a failed attempt. On a full disk each attempt costs as much as a success. */
 const RETRY_MS = 2_000;
 /**
- * This many records cost as much as `everyBytes`, however small they are. Each may be a batch of its own, which a
- * replay checks and decodes, and which takes two sectors with its mark.
+ * This many WAL records count like `everyBytes` of log toward the next snapshot, however small they are. Each may be a
+ * batch of its own, which a replay checks and decodes, and which takes two sectors with its mark.
  */
 const EVERY_RECORDS = 16_384;
 
@@ -38,7 +38,10 @@ export class SnapshotTaker {
     this.#requested = true;
   }
 
-  /** A user's machine gets a last snapshot, so that new code replays nothing. It never throws. */
+  /**
+   * Waits for the running snapshot. With `runsUserCode`, then takes a final one, so that a new release of the
+   * application has nothing to replay. Never throws.
+   */
   async stop(): Promise<void> {
     const { machine, applier, clock, status } = this.#context;
     await this.#running;
@@ -74,8 +77,9 @@ export class SnapshotTaker {
   }
 
   /**
-   * The disk holds two snapshots for a moment. A third of the rest is for the log until the next one, a third for the
-   * log while that is written, and a third for the growth of the state. No snapshot frees less than a segment.
+   * How large the WAL may grow before a snapshot is due. The disk briefly holds two snapshots. The remaining space is
+   * split in three: the WAL until the next snapshot, the WAL while that is written, and growth of the state. The
+   * minimum is one segment, because a snapshot cannot free less.
    */
   get #roomBytes(): number {
     const { disk, storage } = this.#context.parts;
@@ -90,7 +94,8 @@ export class SnapshotTaker {
     const { clock, applier, core, state, status, parts } = this.#context;
     const { slot, canSnapshot } = applier;
     if (status.has("forked") || status.isDiverged || !canSnapshot || slot <= core.status().snapshotSlot) return;
-    // A snapshot would make a wrong replay permanent. But a full disk may need one before the replay can end.
+    // Until the replayed state's hash is checked, a snapshot could make a wrong state permanent. Take one only if the
+    // disk is full, because the replay may then be unable to finish without it.
     if (status.has("hashUnchecked") && (status.has("fenced") || !parts.storage.stats().full)) return;
     this.#requested = false;
     this.#maxLogBytes = 2 * this.#roomBytes;

@@ -43,7 +43,7 @@ export class LogClock {
   #leadsSinceMs = 0;
   /** Log time minus awake time, for the leader of `#ballot`. */
   #offsetMs = 0;
-  /** A quorum worked until this reading of `#ballot`. */
+  /** The log time until which a quorum has confirmed that it was live under `#ballot`. */
   #confirmedMs = 0;
   #heard: Reading = { timeMs: 0, ballot: ZERO_BALLOT };
   #heardBallotBytes: Uint8Array = new Uint8Array();
@@ -63,7 +63,7 @@ export class LogClock {
     this.#time.advance(nowMs);
   }
 
-  // On every member.
+  // Methods for every member.
 
   /** The newest reading that a leader has announced outside the log. */
   get heard(): Reading {
@@ -76,13 +76,13 @@ export class LogClock {
     if ((order || timeMs - this.#heard.timeMs) > 0) this.#heard = { timeMs, ballot };
   }
 
-  /** The newest log time that this member knows. Members differ in it, so it must never change the state. */
+  /** The newest log time that this member knows. It differs between members, so it must never change the state. */
   knownMs(applied: LogTimeState): number {
     const isNews = this.#heard.timeMs > applied.logTimeMs && applied.compareTimeBallot(this.#heardBallotBytes) >= 0;
     return isNews ? this.#heard.timeMs : applied.logTimeMs;
   }
 
-  // On the leader of `ballot`. `applied` is the state that it has applied.
+  // Methods for the leader of `ballot`. `applied` is the state that it has applied.
 
   /** The current log time. */
   read(ballot: Ballot, applied: LogTimeState, nowMs: number): number {
@@ -111,9 +111,11 @@ export class LogClock {
   }
 
   /**
-   * Whether log time needs an entry of its own. It does halfway to the next deadline. It also does when half of this
-   * leader's time is not in the log, so that leases end although all members keep restarting. And it does at the limit,
-   * so that leases end whenever entries get chosen.
+   * Whether the leader must propose an entry only to advance log time. That is the case:
+   *
+   * - halfway to the next deadline
+   * - when half of this leader's time is not in the log, so that leases expire even if all members keep restarting
+   * - at the limit of `maxAheadMs`, so that leases expire as long as entries get chosen
    */
   isDue(ballot: Ballot, applied: LogTimeState, nowMs: number): boolean {
     const unloggedMs = this.#unloggedMs(ballot, applied, nowMs);
@@ -127,7 +129,7 @@ export class LogClock {
     return applied.compareTimeBallot(this.#ballotBytes) > 0;
   }
 
-  /** The lead of log time over the state. The time above the limit is lost only when `read` is called. */
+  /** How far this leader's log time is ahead of the state's, up to `#limitMs`. Only `read` discards the excess. */
   #unloggedMs(ballot: Ballot, applied: LogTimeState, nowMs: number): number {
     this.tick(nowMs);
     if (!ballotsEqual(ballot, this.#ballot)) {

@@ -15,7 +15,10 @@ type Needs = Pick<Context, "machine" | "peers">;
 const MESSAGE_BYTES = bound("answerMessageBytes", 256 * 1024);
 /** While a link has this many bytes queued, the peer's writes that have large answers are not proposed. */
 const CONGESTED_BYTES = bound("congestedBytes", 4 * 1024 * 1024, 500);
-/** Beyond this many queued bytes, answers with data are given up. The log needs the rest of the link's queue. */
+/**
+ * Beyond this many queued bytes, answers with data are replaced by `SYNOD_ERR_OUTCOME_UNKNOWN`. The log needs the rest
+ * of the link's queue.
+ */
 const OVERFLOW_BYTES = bound("overflowBytes", 16 * 1024 * 1024, 500);
 
 /** The answers to one batch that were not sent yet. */

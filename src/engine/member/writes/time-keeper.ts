@@ -38,7 +38,7 @@ export class TimeKeeper {
     const { logClock, core, state, clock, applier, peers, self } = this.#context;
     const nowMs = clock.nowMs();
     if (logClock.isDue(core.ballot, state, nowMs)) return this.#writes.proposeTime();
-    // While an entry is under way, only its commit shows that the cluster works.
+    // Announce nothing while an entry is in flight, because then only its commit shows that the cluster makes progress.
     if (nowMs - this.#announcedAtMs < RESOLUTION_MS || applier.slot < core.status().lastSlot) return;
     this.#announcedAtMs = nowMs;
     const reading = { timeMs: logClock.read(core.ballot, state, nowMs), ballot: core.ballot };
@@ -46,7 +46,7 @@ export class TimeKeeper {
     this.announced(self, reading);
   }
 
-  /** The peer may have restarted, and may be the next leader. */
+  /** Sends a peer the last announced log time, because the peer may have restarted and may become the next leader. */
   linkUp(peer: MemberId): void {
     const { heard } = this.#context.logClock;
     if (heard.timeMs > 0) this.#context.peers.send(peer, { type: "time", ...heard });
@@ -59,10 +59,11 @@ export class TimeKeeper {
   announced(from: MemberId, { timeMs, ballot }: Reading): void {
     const { logClock, core, peers, self, status } = this.#context;
     const order = compareBallots(ballot, core.ballot);
-    // If this member logged a reading of a higher ballot, the state would ignore its own readings.
+    // Ignore readings of a higher ballot. If this member later logged one, the state would ignore this member's own.
     if (order <= 0) logClock.hear({ timeMs, ballot });
     if (order !== 0 || from !== ballot.memberId || !status.votes) return;
-    // Messages pass although a disk is stalled or full. So a member confirms only the time until its disk began to wait.
+    // Confirm only the time until the pending sync began, because a member with a stalled or full disk still sends
+    // messages.
     const confirmation = { timeMs: Math.max(0, Math.floor(timeMs - core.status().diskWaitMs)), ballot };
     if (from === self) this.confirmed(self, confirmation);
     else peers.send(from, { type: "timeConfirmed", ...confirmation });

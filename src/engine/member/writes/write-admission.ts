@@ -95,7 +95,7 @@ export class WriteAdmission {
   #waiting: Write[] = [];
   /** Whether `#waiting` must be sorted, because writes were put back into it. */
   #disordered = false;
-  /** By the leader that gets the writes, null for this member, so that one that hangs does not hold up the next. */
+  /** One pacer for each leader (null for this member), so that writes stuck at a hung leader do not block the next. */
   readonly #pacers = new Map<MemberId | null, WritePacer>();
   #nextOrder = 1;
   #held = 0;
@@ -221,7 +221,10 @@ export class WriteAdmission {
     return this.#takeTurn(leader, Infinity);
   }
 
-  /** Refuses the writes of peers and of `submitAsLeader`. A peer finds the new leader itself, so none goes in circles. */
+  /**
+   * Refuses the writes of peers and of `submitAsLeader`. A peer finds the new leader itself, so no write is forwarded
+   * in circles.
+   */
   refuseLeaderOnly(): void {
     for (const write of this.#remove(({ source }) => source !== null))
       this.answer(write, new SynodError("SYNOD_ERR_NO_LEADER"));

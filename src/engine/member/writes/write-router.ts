@@ -98,7 +98,8 @@ export class WriteRouter {
     if (this.#context.mayPropose) return this.#propose();
     if (this.#context.core.isCampaigning) return false;
     this.#admission.refuseLeaderOnly();
-    // A member supports a candidate only until it hears a leader. So the candidate is the newer of the two.
+    // Prefer the candidate: it is more recent than the leader, because a member drops its candidate on hearing a
+    // leader.
     const next = [this.#context.linkedCandidate, this.#context.linkedLeader].find(
       (peer) => peer !== null && !this.#recentlyRefused(peer),
     );
@@ -142,7 +143,10 @@ export class WriteRouter {
     this.#context.core.step({ type: "propose", proposalId: this.#timeBatch, commands, grows: false });
   }
 
-  /** Every entry begins with these. Log time is in the log so that things expire at the same slot on all members. */
+  /**
+   * The commands that begin every entry: the wall clock, and log time if it is due. Log time is in the log so that
+   * things expire at the same slot on all members.
+   */
   #timeCommands(exact: boolean): Uint8Array[] {
     const { clock, logClock, core, state } = this.#context;
     const advances = logClock.readingsToLog(core.ballot, state, clock.nowMs(), exact).map((reading) => {
