@@ -51,8 +51,8 @@ export type Fault = (typeof FAULTS)[number];
  * Faults that last long enough to judge progress and health. `backlog`: a follower misses `BACKLOG_BYTES` of writes,
  * and then catches up.
  */
-export const SPELLS = ["none", "partition", "hungDisk", "noQuorum", "backlog"] as const;
-export type Spell = (typeof SPELLS)[number];
+export const LIVENESS_FAULTS = ["none", "partition", "hungDisk", "noQuorum", "backlog"] as const;
+export type LivenessFault = (typeof LIVENESS_FAULTS)[number];
 export const BACKLOG_BYTES = 32 * 1024 * 1024;
 
 /** Seeds have 32 bits. Higher numbers would repeat the runs of lower ones. */
@@ -95,7 +95,7 @@ export interface Plan {
   /** Whether clients stop writing around the time that the quorum heals. */
   readonly quiet: boolean;
   /** The lasting fault at the end of the run. */
-  readonly spell: Spell;
+  readonly livenessFault: LivenessFault;
   readonly network: NetworkFaults;
   /** The mean time that a sync takes beyond its time in the climate, until the faults heal. */
   readonly syncMs: number;
@@ -134,7 +134,7 @@ export interface PlanOverrides extends Partial<
     | "keys"
     | "longValueBytes"
     | "unhealedPartition"
-    | "spell"
+    | "livenessFault"
   >
 > {
   /** Operations per simulated second, all clients together, sessions included. Approximate, and bursts are extra. */
@@ -163,13 +163,13 @@ export const NO_NETWORK_FAULTS: NetworkFaults = {
 export function drawPlan(wholeSeed: number, { climate: wanted, ...overrides }: PlanOverrides = {}): Plan {
   const seed = familyOf(wholeSeed);
   const climate = drawClimate(seed, wanted);
-  const { longValueBytes = 300, spell = drawSpell(seed) } = overrides;
+  const { longValueBytes = 300, livenessFault = drawLivenessFault(seed) } = overrides;
   const stepMs = slowestStepMs(climate, longValueBytes);
-  const fast = { ...drawFastPlan(seed), climate, longValueBytes, stepMs, spell };
+  const fast = { ...drawFastPlan(seed), climate, longValueBytes, stepMs, livenessFault };
   const plan = stepMs === 0 ? fast : slowedDown(fast);
-  if (stepMs > 0 || spell === "backlog") return override(withRealSizes(plan), overrides);
-  // A spell expects that no request is refused as busy.
-  const isTiny = seed >= FIRST_TINY_SEED && seed % 3 === 1 && spell === "none";
+  if (stepMs > 0 || livenessFault === "backlog") return override(withRealSizes(plan), overrides);
+  // A liveness phase expects that no request is refused as busy.
+  const isTiny = seed >= FIRST_TINY_SEED && seed % 3 === 1 && livenessFault === "none";
   return override(isTiny ? withTinyBounds(plan, seed) : plan, overrides);
 }
 
@@ -187,14 +187,14 @@ export function drawBound(seed: number, name: string, usual: number, least: numb
   return Math.min(usual, random.pick([usual, usual, usual, least, least, least * random.integer(2, 4)]));
 }
 
-/** A spell takes as long as the rest of a run, and a backlog several times as long. So most runs have none. */
-function drawSpell(seed: number): Spell {
+/** A liveness phase takes as long as the rest of a run, and a backlog several times as long. So most runs have none. */
+function drawLivenessFault(seed: number): LivenessFault {
   const random = new SeededRandom(seed ^ 0x45282238);
   if (random.chance(0.8)) return "none";
   return random.chance(0.1) ? "backlog" : random.pick(["partition", "hungDisk", "noQuorum"]);
 }
 
-type FastPlan = Omit<Plan, "climate" | "longValueBytes" | "stepMs" | "spell">;
+type FastPlan = Omit<Plan, "climate" | "longValueBytes" | "stepMs" | "livenessFault">;
 
 function drawFastPlan(seed: number): FastPlan {
   const random = new SeededRandom(seed ^ 0x5bd1e995);
@@ -271,7 +271,7 @@ function slowedDown(plan: Plan): Plan {
 /** Tiny limits allow only a few writes for each round trip or sync. So runs that depend on speed get larger ones. */
 export function withRealSizes(plan: Plan): Plan {
   const { maxMessageBytes, maxUnchosenBytes } = DEFAULT_LIMITS;
-  const isLarge = plan.spell === "backlog" || plan.longValueBytes > plan.segmentBytes / 8;
+  const isLarge = plan.livenessFault === "backlog" || plan.longValueBytes > plan.segmentBytes / 8;
   return {
     ...plan,
     limits: { ...plan.limits, maxMessageBytes, maxUnchosenBytes },

@@ -17,7 +17,7 @@ import type { Computer } from "./computer.ts";
 import { drawBound, drawPlan, type Plan, type PlanOverrides } from "./plan.ts";
 import { NoProgress, NotLinearizable, NotSteady } from "./violations.ts";
 import type { SafetyChecker } from "./safety-checker.ts";
-import { runSpell } from "./spells/spell.ts";
+import { runLivenessPhase } from "./liveness/liveness-phase.ts";
 import { type DrainPromises, hashText, World } from "./world.ts";
 import type { StoreMember } from "../../store/member/store-member.ts";
 import { countCommands } from "./decided-commands.ts";
@@ -66,7 +66,7 @@ export interface SimulationReport {
 /**
  * Runs one cluster from one seed. During the fault phase faults are injected at random, and nothing unsafe may happen.
  * Then a quorum heals, and later everything, and each time the cluster must make progress within a bound. Each voter
- * then leads once, and nothing may be left waiting. Some runs end with a spell. Throws the violation that it finds.
+ * then leads once, and nothing may be left waiting. Some runs end with a liveness phase. Throws the violation that it finds.
  */
 export async function simulateStore(options: SimulationOptions): Promise<SimulationReport> {
   const { seed, overrides, log } = options;
@@ -175,7 +175,7 @@ class Simulation {
     checkJournal(this.#clients.journal, this.#checker, state, { drift, jumpMs });
     await this.#expectEachVoterEndsLease();
     await this.#cluster.expectEmptyQueues();
-    await runSpell({
+    await runLivenessPhase({
       world: this.#world,
       plan: this.#plan,
       bounds: this.#bounds,

@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { drawClimate } from "../climate.ts";
 import { SHAPES, type Shape } from "../partitions.ts";
-import { FAULTS, type Fault, LAST_SEED, type PlanOverrides, SPELLS } from "../plan.ts";
+import { FAULTS, type Fault, LAST_SEED, type PlanOverrides, LIVENESS_FAULTS } from "../plan.ts";
 
 export interface Flags {
   readonly seed?: number;
@@ -105,7 +105,7 @@ function addPlanOptions(command: Command): void {
         "sync=0/0/250 differs by computer, and rtt=0+at=10,rtt=300 changes after 10 s",
       parseClimate,
     )
-    .addOption(new Option("--spell <fault>", "lasting fault at the end of the run").choices(SPELLS))
+    .addOption(new Option("--liveness-fault <fault>", "lasting fault at the end of the run").choices(LIVENESS_FAULTS))
     .addOption(new Option("--unhealed <shape>", "partition that remains while a quorum heals").choices(SHAPES))
     .option("--without <faults>", `faults to leave out, from: ${["network", ...FAULTS].join(",")}`, parseFaults);
 }

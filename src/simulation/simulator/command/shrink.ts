@@ -80,8 +80,8 @@ const nothingLasts: Step = (seed, overrides) =>
 const fastClimate: Step = (seed, overrides) =>
   drawPlan(seed, overrides).stepMs === 0 ? [] : [{ ...overrides, climate: "fast" }];
 
-const noSpell: Step = (seed, overrides) =>
-  drawPlan(seed, overrides).spell === "none" ? [] : [{ ...overrides, spell: "none" }];
+const noLivenessPhase: Step = (seed, overrides) =>
+  drawPlan(seed, overrides).livenessFault === "none" ? [] : [{ ...overrides, livenessFault: "none" }];
 
 const nobodyJoins: Step = (seed, overrides) =>
   drawPlan(seed, overrides).spares === 0 ? [] : [{ ...overrides, spares: 0 }];
@@ -92,7 +92,7 @@ const without =
     drawPlan(seed, overrides)[what] === 0 ? [] : [{ ...overrides, [what]: 0 }];
 
 const STEPS: readonly Step[] = [
-  noSpell,
+  noLivenessPhase,
   fastClimate,
   withoutAll,
   shorter,

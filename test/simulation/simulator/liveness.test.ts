@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { HealthChecker, type Observation } from "../../../src/simulation/simulator/spells/health-checker.ts";
-import type { Probe } from "../../../src/simulation/simulator/spells/probes.ts";
-import { mustServe, ProgressChecker } from "../../../src/simulation/simulator/spells/progress-checker.ts";
+import { HealthChecker, type Observation } from "../../../src/simulation/simulator/liveness/health-checker.ts";
+import type { Probe } from "../../../src/simulation/simulator/liveness/probes.ts";
+import { mustServe, ProgressChecker } from "../../../src/simulation/simulator/liveness/progress-checker.ts";
 import type { StoreComputer } from "../../../src/simulation/simulator/store-program.ts";
 
 const computer = (number: number): StoreComputer => ({ number, damaged: false }) as StoreComputer;

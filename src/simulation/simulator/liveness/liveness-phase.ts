@@ -13,7 +13,7 @@ import { put } from "./probes.ts";
 import type { MemberAnswer } from "../../../engine/member/peers/member-request-codec.ts";
 import type { StoreComputer } from "../store-program.ts";
 
-export interface SpellParts extends ObserverParts {
+export interface LivenessParts extends ObserverParts {
   readonly plan: Plan;
   readonly faults: Faults;
   readonly network: Network;
@@ -25,39 +25,39 @@ const BACKLOG_VALUE_BYTES = 256 * 1024;
 const BACKLOG_WRITERS = 8;
 
 /**
- * Ends a run with a spell: one fault that lasts long enough to judge progress and health. The faults before it come and
+ * Ends a run with a liveness phase: one fault that lasts long enough to judge progress and health. The faults before it come and
  * go too quickly for that. The cluster must be healed and idle.
  */
-export async function runSpell(parts: SpellParts): Promise<void> {
+export async function runLivenessPhase(parts: LivenessParts): Promise<void> {
   const { plan, faults, bounds, log } = parts;
-  if (plan.spell === "none") return;
+  if (plan.livenessFault === "none") return;
   const observer = new Observer(parts);
   await observer.settle(bounds.recoveryMs);
-  log(`a spell begins: ${plan.spell}`);
-  if (plan.spell === "backlog") await buildBacklog(parts, observer);
+  log(`the liveness phase begins: ${plan.livenessFault}`);
+  if (plan.livenessFault === "backlog") await buildBacklog(parts, observer);
   else {
-    BEGIN[plan.spell](parts);
+    BEGIN[plan.livenessFault](parts);
     await observer.settle(bounds.recoveryMs);
     await observer.hold();
     await expectRemovalRefused(parts, observer);
   }
   faults.heal();
-  await observer.settle(plan.spell === "backlog" ? bounds.catchUpMs : bounds.recoveryMs);
+  await observer.settle(plan.livenessFault === "backlog" ? bounds.catchUpMs : bounds.recoveryMs);
   await observer.hold();
 }
 
 const BEGIN = {
-  partition({ voters, network, random, log }: SpellParts): void {
+  partition({ voters, network, random, log }: LivenessParts): void {
     const numbers = voters.map(({ number }) => number);
     const paths = cutPaths(random.pick(SHAPES), numbers, random.pick(numbers), random);
     log(`cut: ${paths.map((path) => path.join(">")).join(" ")}`);
     network.cut(paths);
   },
-  hungDisk({ voters, faults, random }: SpellParts): void {
+  hungDisk({ voters, faults, random }: LivenessParts): void {
     faults.hang(random.pick(voters));
   },
   /** Followers hang or die until no quorum is left. Those that hang still answer heartbeats. */
-  noQuorum({ voters, faults, random, log }: SpellParts): void {
+  noQuorum({ voters, faults, random, log }: LivenessParts): void {
     const followers = voters.filter(({ member }) => member?.leads !== true);
     followers.slice(0, Math.ceil(voters.length / 2)).forEach((computer, index) => {
       if (index === 0 || random.chance(0.5)) return faults.hang(computer);
@@ -68,7 +68,7 @@ const BEGIN = {
 };
 
 /** A follower is down while the others take many large values. No link loses anything, so no value is sent twice. */
-async function buildBacklog({ voters, bounds, checker, log }: SpellParts, observer: Observer): Promise<void> {
+async function buildBacklog({ voters, bounds, checker, log }: LivenessParts, observer: Observer): Promise<void> {
   const follower = voters.find(({ member }) => member?.leads === false);
   const leader = voters.find(({ member }) => member?.leads === true);
   if (leader === undefined || follower === undefined) return;
@@ -106,7 +106,7 @@ async function writeBacklog(leader: StoreComputer, observer: Observer, withinMs:
 }
 
 /** The removal of a working voter must be refused if the rest would need a hung disk for their quorum. */
-async function expectRemovalRefused({ voters, faults, bounds }: SpellParts, observer: Observer): Promise<void> {
+async function expectRemovalRefused({ voters, faults, bounds }: LivenessParts, observer: Observer): Promise<void> {
   const serving = observer.mustServe;
   const hung = voters.filter((computer) => faults.hungMs(computer) !== null);
   const leader = serving.find(({ member }) => member?.leads === true);
