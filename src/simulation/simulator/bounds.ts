@@ -1,5 +1,5 @@
 import { PROBE_MS } from "../../paxos/disk-stall.ts";
-import { slowestStepMs } from "./climate.ts";
+import { slowestStepMs } from "./latency-profile.ts";
 import { BACKLOG_BYTES, type Plan } from "./plan.ts";
 
 /** How long the cluster may take for what the checkers expect, in simulated milliseconds. */
@@ -29,9 +29,9 @@ export interface Bounds {
   readonly catchUpMs: number;
 }
 
-/** Each bound is a constant plus a number of steps. A step is one round trip and one sync in the run's climate. */
-export function boundsFor({ stepMs, climate }: Pick<Plan, "stepMs" | "climate">): Bounds {
-  const transferMs = slowestStepMs(climate, BACKLOG_BYTES) - slowestStepMs(climate, 0);
+/** Each bound is a constant plus a number of steps. A step is one round trip and one sync in the run's latency profile. */
+export function boundsFor({ stepMs, latencyProfile }: Pick<Plan, "stepMs" | "latencyProfile">): Bounds {
+  const transferMs = slowestStepMs(latencyProfile, BACKLOG_BYTES) - slowestStepMs(latencyProfile, 0);
   return {
     recoveryMs: 15_000 + 50 * stepMs,
     underWayMs: 1_000 + stepMs,

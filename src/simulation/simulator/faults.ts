@@ -2,7 +2,7 @@ import type { Configuration } from "../../paxos/configuration.ts";
 import { memberNumber } from "../scenario/names.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import type { Administrator } from "./administrator.ts";
-import { periodAt, syncMsOf } from "./climate.ts";
+import { periodAt, syncMsOf } from "./latency-profile.ts";
 import type { Computer } from "./computer.ts";
 import type { Network, NetworkFaults } from "./network.ts";
 import { hasQuorumConnected, type Shape, SHAPES, type Path, cutPaths, reaches } from "./partitions.ts";
@@ -94,8 +94,8 @@ export class Faults {
   syncMs(number: number): number {
     const computer = this.#computers[number - 1] as Computer;
     if (this.#hung.has(computer)) return Infinity;
-    const { climate, syncMs } = this.#parts.plan;
-    const lastingMs = syncMsOf(periodAt(climate, this.#world.nowMs), number);
+    const { latencyProfile, syncMs } = this.#parts.plan;
+    const lastingMs = syncMsOf(periodAt(latencyProfile, this.#world.nowMs), number);
     if (this.#healed) return lastingMs + HEALTHY_SYNC_MS;
     return lastingMs + syncMs * (0.5 + this.#random.next()) * (this.#slow.has(computer) ? SLOW : 1);
   }

@@ -1,7 +1,7 @@
 import type { Lane } from "../../engine/transport/send-queue.ts";
 import { linkVersion } from "../../engine/transport/handshake.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import { bytesPerMs, type Climate, FAST_CLIMATE, oneWayMs, periodAt } from "./climate.ts";
+import { bytesPerMs, type LatencyProfile, FAST_PROFILE, oneWayMs, periodAt } from "./latency-profile.ts";
 import type { Path } from "./partitions.ts";
 import type { World } from "./world.ts";
 
@@ -71,7 +71,7 @@ export class Network {
   readonly #lastUrgentArrivalMs: Float64Array;
   /** For each path, when the last byte that is queued now will have left. */
   readonly #busyUntilMs: Float64Array;
-  readonly #climate: Climate;
+  readonly #profile: LatencyProfile;
   messages = 0;
   /** How many messages each fault affected. */
   readonly counts: Record<"lateness" | "loss" | "repetition" | "reordering", number> = {
@@ -81,8 +81,8 @@ export class Network {
     reordering: 0,
   };
 
-  constructor(world: World, faults: () => NetworkFaults, endpoints: readonly Endpoint[], climate = FAST_CLIMATE) {
-    this.#climate = climate;
+  constructor(world: World, faults: () => NetworkFaults, endpoints: readonly Endpoint[], profile = FAST_PROFILE) {
+    this.#profile = profile;
     this.#world = world;
     this.#random = world.forkNoise();
     this.#faults = faults;
@@ -183,7 +183,7 @@ export class Network {
   queuedBytes(from: number, to: number): number {
     const { nowMs } = this.#world;
     const waitMs = (this.#busyUntilMs[this.#path(from, to)] as number) - nowMs;
-    const rate = bytesPerMs(periodAt(this.#climate, nowMs), from, to);
+    const rate = bytesPerMs(periodAt(this.#profile, nowMs), from, to);
     return waitMs > 0 && rate < Infinity ? Math.ceil(waitMs * rate) : 0;
   }
 
@@ -214,7 +214,7 @@ export class Network {
     const { latencyMs, jitterMs, reordering } = this.#faults();
     const { nowMs } = this.#world;
     const path = this.#path(from, to);
-    const period = periodAt(this.#climate, nowMs);
+    const period = periodAt(this.#profile, nowMs);
     const [rate, delayMs] = [bytesPerMs(period, from, to), oneWayMs(period, from, to)];
     const queuedMs = Math.max(nowMs, this.#busyUntilMs[path] as number) + bytes / rate;
     this.#busyUntilMs[path] = queuedMs;
@@ -230,7 +230,7 @@ export class Network {
 
   /** If the peer is still unreachable, the next attempt comes when it starts or when its path is restored. */
   #connectLater(a: number, b: number): void {
-    const openingMs = OPENING_ROUND_TRIPS * 2 * oneWayMs(periodAt(this.#climate, this.#world.nowMs), a, b);
+    const openingMs = OPENING_ROUND_TRIPS * 2 * oneWayMs(periodAt(this.#profile, this.#world.nowMs), a, b);
     this.#world.after(openingMs + RECONNECT_MS * (0.5 + this.#random.next()), () => this.#connect(a, b));
   }
 

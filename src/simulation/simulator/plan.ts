@@ -3,7 +3,7 @@ import { DEFAULT_LIMITS, type Limits } from "../../paxos/interface.ts";
 import { MAX_SCENARIO_MEMBERS } from "../scenario/names.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../store/limits.ts";
-import { type Climate, drawClimate, slowestStepMs } from "./climate.ts";
+import { type LatencyProfile, drawLatencyProfile, slowestStepMs } from "./latency-profile.ts";
 import type { NetworkFaults } from "./network.ts";
 import { SHAPES, type Shape } from "./partitions.ts";
 import { familyOf, hashText } from "./world.ts";
@@ -97,10 +97,10 @@ export interface Plan {
   /** The lasting fault at the end of the run. */
   readonly livenessFault: LivenessFault;
   readonly network: NetworkFaults;
-  /** The mean time that a sync takes beyond its time in the climate, until the faults heal. */
+  /** The mean time that a sync takes beyond its time in the latency profile, until the faults heal. */
   readonly syncMs: number;
-  readonly climate: Climate;
-  /** One round trip with a long value and one sync, at the slowest that the climate gets. */
+  readonly latencyProfile: LatencyProfile;
+  /** One round trip with a long value and one sync, at the slowest that the latency profile gets. */
   readonly stepMs: number;
   /** The rate of each computer's clock, relative to simulated time. */
   readonly clockRates: readonly number[];
@@ -139,8 +139,8 @@ export interface PlanOverrides extends Partial<
 > {
   /** Operations per simulated second, all clients together, sessions included. Approximate, and bursts are extra. */
   readonly perSecond?: number;
-  /** `fast`, `slow` for one that the seed draws, or periods such as `rtt=110,sync=250`. See `parseClimate`. */
-  readonly climate?: string;
+  /** `fast`, `slow` for one that the seed draws, or periods such as `rtt=110,sync=250`. See `parseLatencyProfile`. */
+  readonly latencyProfile?: string;
   /** Runs a whole lifetime instead of one cluster. Of the other overrides, only `size` applies. */
   readonly lifetimes?: boolean;
   /** Faults to leave out. */
@@ -160,12 +160,12 @@ export const NO_NETWORK_FAULTS: NetworkFaults = {
  * Draws the plan of a seed. Each kind of fault is absent in some runs, rare in some and frequent in others. So a bug
  * that needs only one kind is not masked by the rest.
  */
-export function drawPlan(wholeSeed: number, { climate: wanted, ...overrides }: PlanOverrides = {}): Plan {
+export function drawPlan(wholeSeed: number, { latencyProfile: wanted, ...overrides }: PlanOverrides = {}): Plan {
   const seed = familyOf(wholeSeed);
-  const climate = drawClimate(seed, wanted);
+  const latencyProfile = drawLatencyProfile(seed, wanted);
   const { longValueBytes = 300, livenessFault = drawLivenessFault(seed) } = overrides;
-  const stepMs = slowestStepMs(climate, longValueBytes);
-  const fast = { ...drawFastPlan(seed), climate, longValueBytes, stepMs, livenessFault };
+  const stepMs = slowestStepMs(latencyProfile, longValueBytes);
+  const fast = { ...drawFastPlan(seed), latencyProfile, longValueBytes, stepMs, livenessFault };
   const plan = stepMs === 0 ? fast : slowedDown(fast);
   if (stepMs > 0 || livenessFault === "backlog") return override(withRealSizes(plan), overrides);
   // A liveness phase expects that no request is refused as busy.
@@ -194,7 +194,7 @@ function drawLivenessFault(seed: number): LivenessFault {
   return random.chance(0.1) ? "backlog" : random.pick(["partition", "hungDisk", "noQuorum"]);
 }
 
-type FastPlan = Omit<Plan, "climate" | "longValueBytes" | "stepMs" | "livenessFault">;
+type FastPlan = Omit<Plan, "latencyProfile" | "longValueBytes" | "stepMs" | "livenessFault">;
 
 function drawFastPlan(seed: number): FastPlan {
   const random = new SeededRandom(seed ^ 0x5bd1e995);
@@ -256,7 +256,7 @@ function drawFastPlan(seed: number): FastPlan {
   };
 }
 
-/** In a slow climate faults are rarer and clients wait longer. Otherwise nothing would ever succeed. */
+/** In a slow latency profile faults are rarer and clients wait longer. Otherwise nothing would ever succeed. */
 function slowedDown(plan: Plan): Plan {
   const { stepMs, faults } = plan;
   const rates = FAULTS.map((fault) => [fault, faults[fault] / (1 + stepMs / 100)]);
@@ -387,7 +387,7 @@ function bounded({ faults, meanFaultMs }: Pick<Plan, "faults" | "meanFaultMs">, 
   return { ...faults, ...(Object.fromEntries(scaled) as Partial<Plan["faults"]>) };
 }
 
-function override(drawn: Plan, { without = [], perSecond, ...overrides }: Omit<PlanOverrides, "climate">): Plan {
+function override(drawn: Plan, { without = [], perSecond, ...overrides }: Omit<PlanOverrides, "latencyProfile">): Plan {
   const faults = { ...drawn.faults };
   for (const fault of without) if (fault !== "network") faults[fault] = 0;
   const { latencyMs, jitterMs } = drawn.network;

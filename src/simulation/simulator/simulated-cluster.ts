@@ -81,7 +81,7 @@ export class SimulatedCluster<M extends Member, W extends Workload<M>> {
       });
     });
     const { cluster } = bootstrap;
-    this.network = new Network(world, () => this.faults.network, this.computers, plan.climate);
+    this.network = new Network(world, () => this.faults.network, this.computers, plan.latencyProfile);
     this.workload = options.workload(() => this.active());
     this.administrator = new Administrator({
       world,

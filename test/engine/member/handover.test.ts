@@ -3,8 +3,8 @@ import { put } from "../../store/helpers.ts";
 import { outcomeOf, SlowCluster } from "./slow-cluster.ts";
 
 /** Stops the leader, and sends a write and a read to every member. Returns how long the slowest one took. */
-async function pauseMs(climate: string, size: number): Promise<number> {
-  const cluster = await SlowCluster.start(climate, { size });
+async function pauseMs(profile: string, size: number): Promise<number> {
+  const cluster = await SlowCluster.start(profile, { size });
   const { leader, members } = cluster;
   // After this write, no probe of a disk is due.
   await cluster.write(leader, put("key", "value"));

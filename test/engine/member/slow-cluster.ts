@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { MemoryPlan } from "../../../src/engine/member/memory-plan.ts";
-import { parseClimate, periodAt, syncMsOf } from "../../../src/simulation/simulator/climate.ts";
+import { parseLatencyProfile, periodAt, syncMsOf } from "../../../src/simulation/simulator/latency-profile.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
@@ -28,14 +28,14 @@ interface Options {
   readonly jobMs?: () => number;
 }
 
-/** Real members without faults, on simulated links and disks. For `climate`, see `parseClimate`. */
+/** Real members without faults, on simulated links and disks. For `profile`, see `parseLatencyProfile`. */
 export class SlowCluster {
   readonly world: World;
   readonly #computers: StoreComputer[];
 
   /** Resolves once a leader serves and all members have measured their links and disks. */
-  static async start(climate: string, options: Options = {}): Promise<SlowCluster> {
-    const cluster = new SlowCluster(climate, options);
+  static async start(profile: string, options: Options = {}): Promise<SlowCluster> {
+    const cluster = new SlowCluster(profile, options);
     await cluster.until(() => cluster.#computers.every(({ member }) => member?.health().ready));
     await cluster.write(cluster.leader, put("first", ""));
     await cluster.pass(5_000);
@@ -44,8 +44,8 @@ export class SlowCluster {
 
   private constructor(text: string, { seed = 1, size = 3, ...options }: Options) {
     const world = (this.world = new World(seed, drainPromises));
-    const climate = parseClimate(text);
-    const syncMs = (computer: number): number => 0.1 + syncMsOf(periodAt(climate, world.nowMs), computer);
+    const profile = parseLatencyProfile(text);
+    const syncMs = (computer: number): number => 0.1 + syncMsOf(periodAt(profile, world.nowMs), computer);
     this.#computers = createComputers(size, {
       world,
       network: () => network,
@@ -53,7 +53,7 @@ export class SlowCluster {
       segmentBytes: 256 * 1024,
       syncMs,
     });
-    const network: Network = new Network(world, () => QUIET, this.#computers, climate);
+    const network: Network = new Network(world, () => QUIET, this.#computers, profile);
     for (const computer of this.#computers) computer.start();
   }
 

@@ -4,15 +4,15 @@ import type { StoreMember } from "../../../src/store/member/store-member.ts";
 import { put } from "../../store/helpers.ts";
 import { SlowCluster } from "./slow-cluster.ts";
 
-const CLIMATES = ["0", "300", "300/0", "0/0/300"].flatMap((rtt) =>
+const LATENCY_PROFILES = ["0", "300", "300/0", "0/0/300"].flatMap((rtt) =>
   ["0", "1000", "1000/0", "0/1000", "0/250/1000/0", "1000/1000/0"].map((sync) => `rtt=${rtt},sync=${sync}`),
 );
 /** Each of the first three members hands over to each of the other two. */
 const SUCCESSORS = [0, 1, 2, 0, 2, 1, 0];
 
 describe.each([3, 5])("among %i voters, every handover takes one ballot and ends at its target", (size) => {
-  it.each(CLIMATES)("%s", async (climate) => {
-    const cluster = await SlowCluster.start(climate, { size });
+  it.each(LATENCY_PROFILES)("%s", async (profile) => {
+    const cluster = await SlowCluster.start(profile, { size });
     for (const index of SUCCESSORS) {
       const { leader } = cluster;
       const target = cluster.members[index] as StoreMember;
@@ -29,8 +29,8 @@ describe.each([3, 5])("among %i voters, every handover takes one ballot and ends
 
 it.each(["sync=0/1000/0", "sync=0/0/1000", "rtt=0/300/0", "rtt=0/0/300"])(
   "with %s, an idle leader that stops hands over to the fast follower",
-  async (climate) => {
-    const cluster = await SlowCluster.start(climate);
+  async (profile) => {
+    const cluster = await SlowCluster.start(profile);
     const [first] = cluster.members as [StoreMember];
     const { leader } = cluster;
     cluster.call(leader, () => leader.transferLeadership(first.self));

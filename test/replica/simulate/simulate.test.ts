@@ -29,7 +29,7 @@ test("two simulations at once, under fake timers, repeat a lone one", async () =
 
 test("other code never sees a replaced global or a tiny bound", async () => {
   const seed = 20_002;
-  expect(drawPlan(seed, { climate: "fast", livenessFault: "none" }).tinyBounds).toBe(true);
+  expect(drawPlan(seed, { latencyProfile: "fast", livenessFault: "none" }).tinyBounds).toBe(true);
   const bounds = Array.from({ length: 20 }, (_, index) => bound(`probe${index}`, 1_000));
   const globals = (): unknown[] => [
     Date,

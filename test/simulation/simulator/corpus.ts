@@ -17,7 +17,7 @@ export const CORPUS: readonly { readonly seed: number; readonly overrides: PlanO
   { seed: 12106, overrides: {} },
   { seed: 244749, overrides: {} },
   { seed: 268435457, overrides: {} },
-  { seed: 52, overrides: { climate: "slow" } },
+  { seed: 52, overrides: { latencyProfile: "slow" } },
   {
     seed: 500144,
     overrides: {

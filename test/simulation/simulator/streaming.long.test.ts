@@ -3,7 +3,7 @@ import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { planMemory } from "../../../src/engine/member/memory-plan.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
-import { parseClimate } from "../../../src/simulation/simulator/climate.ts";
+import { parseLatencyProfile } from "../../../src/simulation/simulator/latency-profile.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import type { ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
@@ -26,14 +26,14 @@ class Cluster {
   slowestWriteMs = 0;
   #writes = 0;
 
-  constructor(climate: string, options: Partial<Omit<ComputerOptions, "program">> = {}) {
+  constructor(latencyProfile: string, options: Partial<Omit<ComputerOptions, "program">> = {}) {
     this.computers = createComputers(3, {
       world: this.world,
       network: () => network,
       segmentBytes: 2 * MIB,
       ...options,
     });
-    const network: Network = new Network(this.world, () => QUIET, this.computers, parseClimate(climate));
+    const network: Network = new Network(this.world, () => QUIET, this.computers, parseLatencyProfile(latencyProfile));
     const send = network.send.bind(network);
     network.send = (from, to, bytes, ...rest) => {
       const sent = send(from, to, bytes, ...rest);
@@ -108,8 +108,8 @@ class Cluster {
 }
 
 describe("a slow link that loses nothing", () => {
-  it.each(["mbit=100,rtt=200", "mbit=9999/9999/20"])("carries each large value once: %s", async (climate) => {
-    const cluster = await new Cluster(climate).start();
+  it.each(["mbit=100,rtt=200", "mbit=9999/9999/20"])("carries each large value once: %s", async (latencyProfile) => {
+    const cluster = await new Cluster(latencyProfile).start();
     const { ballot } = cluster.leader.core.status();
     for (let client = 0; client < 8; client++) cluster.put(MIB);
     await cluster.pass(8_000);

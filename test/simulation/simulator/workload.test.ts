@@ -11,7 +11,7 @@ const IN_LIFETIMES = "setForkAlarm";
 
 it("a run with all kinds of clients chooses every command of the table", async () => {
   const clients = { clients: 2, sessions: 1, coordinators: 8, tenants: 2 };
-  const overrides = { ...clients, size: 3, faultPhaseMs: 5_000, climate: "fast" };
+  const overrides = { ...clients, size: 3, faultPhaseMs: 5_000, latencyProfile: "fast" };
   const { reached } = await simulateStore({ seed: 4, drainPromises, overrides });
   expect(Object.keys(COMMANDS).filter((type) => !reached.has(`command ${type}`))).toEqual([IN_UPGRADES, IN_LIFETIMES]);
 });

@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { drawClimate } from "../climate.ts";
+import { drawLatencyProfile } from "../latency-profile.ts";
 import { SHAPES, type Shape } from "../partitions.ts";
 import { FAULTS, type Fault, LAST_SEED, type PlanOverrides, LIVENESS_FAULTS } from "../plan.ts";
 
@@ -100,10 +100,10 @@ function addPlanOptions(command: Command): void {
     .option("--rate <count>", "operations per simulated second, all clients together (approximate)", parseCount)
     .option("--long-value <bytes>", "size of one in ten values (default: 300)", parseCount)
     .option(
-      "--climate <climate>",
+      "--latency-profile <profile>",
       "lasting speed of links and disks: fast, slow (the seed draws how slow), or for example rtt=110,mbit=20,sync=250; " +
         "sync=0/0/250 differs by computer, and rtt=0+at=10,rtt=300 changes after 10 s",
-      parseClimate,
+      parseLatencyProfile,
     )
     .addOption(new Option("--liveness-fault <fault>", "lasting fault at the end of the run").choices(LIVENESS_FAULTS))
     .addOption(new Option("--unhealed <shape>", "partition that remains while a quorum heals").choices(SHAPES))
@@ -170,9 +170,9 @@ function parseSize(text: string): number {
   return value;
 }
 
-function parseClimate(text: string): string {
+function parseLatencyProfile(text: string): string {
   try {
-    drawClimate(0, text);
+    drawLatencyProfile(0, text);
     return text;
   } catch (error) {
     throw new InvalidArgumentError((error as RangeError).message);

@@ -77,8 +77,8 @@ function countOf(plan: Plan, what: Countable): number {
 const nothingLasts: Step = (seed, overrides) =>
   drawPlan(seed, overrides).unhealedPartition === "whole" ? [] : [{ ...overrides, unhealedPartition: "whole" }];
 
-const fastClimate: Step = (seed, overrides) =>
-  drawPlan(seed, overrides).stepMs === 0 ? [] : [{ ...overrides, climate: "fast" }];
+const fastLatencyProfile: Step = (seed, overrides) =>
+  drawPlan(seed, overrides).stepMs === 0 ? [] : [{ ...overrides, latencyProfile: "fast" }];
 
 const noLivenessPhase: Step = (seed, overrides) =>
   drawPlan(seed, overrides).livenessFault === "none" ? [] : [{ ...overrides, livenessFault: "none" }];
@@ -93,7 +93,7 @@ const without =
 
 const STEPS: readonly Step[] = [
   noLivenessPhase,
-  fastClimate,
+  fastLatencyProfile,
   withoutAll,
   shorter,
   ...FAULTS.map(withoutOne),

@@ -27,7 +27,7 @@ export function mustServe({ voters, works, connects }: Truth): StoreComputer[] {
 
 /**
  * Progress: while a quorum is connected and its disks answer, every request at a member of it succeeds at the first
- * attempt, within a bound that follows from the climate.
+ * attempt, within a bound that follows from the latency profile.
  */
 export class ProgressChecker {
   readonly #requestMs: number;

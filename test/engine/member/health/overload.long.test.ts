@@ -25,8 +25,8 @@ async function flood(cluster: SlowCluster, command: Uint8Array): Promise<{ outco
 describe("all members stay ready", () => {
   it.each(["mbit=20", "rtt=300,mbit=20", "rtt=300,sync=1000,mbit=20"])(
     "with %s, while clients write twice as much as the links carry",
-    async (climate) => {
-      const cluster = await SlowCluster.start(climate);
+    async (profile) => {
+      const cluster = await SlowCluster.start(profile);
       expect(await flood(cluster, put("key", "v".repeat(170_000)))).toEqual({
         outcomes: expect.arrayContaining(["written", "SYNOD_ERR_BUSY"]),
         problems: [],

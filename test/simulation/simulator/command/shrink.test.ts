@@ -41,7 +41,7 @@ it("prints a command that parses back to the same overrides", () => {
     keys: 1,
     perSecond: 20,
     longValueBytes: 100_000,
-    climate: "rtt=0/110+at=5,sync=250",
+    latencyProfile: "rtt=0/110+at=5,sync=250",
     unhealedPartition: "hub",
     without: ["kill", "network"],
   };

@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import { parseClimate, periodAt, syncMsOf } from "../../../src/simulation/simulator/climate.ts";
+import { parseLatencyProfile, periodAt, syncMsOf } from "../../../src/simulation/simulator/latency-profile.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { type Endpoint, Network } from "../../../src/simulation/simulator/network.ts";
 import { drawPlan, NO_NETWORK_FAULTS } from "../../../src/simulation/simulator/plan.ts";
 import { SIBLING_STEP, World } from "../../../src/simulation/simulator/world.ts";
 
 /** Three linked computers, five seconds into the run. Faults would reorder every message. */
-async function linked(climate: string) {
+async function linked(profile: string) {
   const world = new World(1, drainPromises);
   const arrivals: { to: number; bytes: number; afterMs: number }[] = [];
   const endpoint = (to: number): Endpoint => ({
@@ -18,7 +18,7 @@ async function linked(climate: string) {
     linkDown: () => {},
   });
   const faults = { ...NO_NETWORK_FAULTS, latencyMs: 0, jitterMs: 0.1, reordering: 1 };
-  const network = new Network(world, () => faults, [1, 2, 3].map(endpoint), parseClimate(climate));
+  const network = new Network(world, () => faults, [1, 2, 3].map(endpoint), parseLatencyProfile(profile));
   network.heal();
   await world.run(5_000);
   return { world, network, arrivals };
@@ -54,17 +54,17 @@ it("an urgent message waits only for the bulk data that is inside the connection
   expect(arrivals.map(({ afterMs }) => afterMs)).toEqual([200, 450]);
 });
 
-it("a climate changes at the time that it names", () => {
-  const climate = parseClimate("sync=0/250+at=10,sync=1000");
-  const syncs = (atMs: number): number[] => [1, 2, 3].map((computer) => syncMsOf(periodAt(climate, atMs), computer));
+it("a latency profile changes at the time that it names", () => {
+  const profile = parseLatencyProfile("sync=0/250+at=10,sync=1000");
+  const syncs = (atMs: number): number[] => [1, 2, 3].map((computer) => syncMsOf(periodAt(profile, atMs), computer));
   expect([syncs(9_999), syncs(10_000)]).toEqual([
     [0, 250, 250],
     [1_000, 1_000, 1_000],
   ]);
 });
 
-it.each(["", "rtt", "rtt=-1", "rtt=1.2.3", "mbit=0", "wind=3", "rtt=1,"])("rejects the climate %j", (text) => {
-  expect(() => parseClimate(text)).toThrow("is not a setting such as rtt=110");
+it.each(["", "rtt", "rtt=-1", "rtt=1.2.3", "mbit=0", "wind=3", "rtt=1,"])("rejects the latency profile %j", (text) => {
+  expect(() => parseLatencyProfile(text)).toThrow("is not a setting such as rtt=110");
 });
 
 it("siblings of a seed share its plan", () => {

@@ -13,18 +13,18 @@ export interface Period {
 }
 
 /** The lasting speed of links and disks. Faults add their delays to it, but it never heals. Periods are in order. */
-export type Climate = readonly [Period, ...Period[]];
+export type LatencyProfile = readonly [Period, ...Period[]];
 
 const FAST: Period = { fromMs: 0, roundTripMs: [0], mbits: [Infinity], syncMs: [0] };
-export const FAST_CLIMATE: Climate = [FAST];
+export const FAST_PROFILE: LatencyProfile = [FAST];
 const BYTES_PER_MS_AT_ONE_MBIT = 125;
-/** The share of seeds with a fast climate. Those runs get the most done, so they find most bugs of safety. */
+/** The share of seeds with a fast latency profile. Those runs get the most done, so they find most bugs of safety. */
 const FAST_SHARE = 0.8;
-/** A drawn climate changes within this time from the start. */
+/** A drawn latency profile changes within this time from the start. */
 const CHANGES_WITHIN_MS = 20_000;
 
-export function periodAt(climate: Climate, nowMs: number): Period {
-  return climate.length === 1 ? climate[0] : (climate.findLast(({ fromMs }) => fromMs <= nowMs) ?? climate[0]);
+export function periodAt(profile: LatencyProfile, nowMs: number): Period {
+  return profile.length === 1 ? profile[0] : (profile.findLast(({ fromMs }) => fromMs <= nowMs) ?? profile[0]);
 }
 
 export function oneWayMs({ roundTripMs }: Period, from: number, to: number): number {
@@ -43,19 +43,19 @@ function entryOf(list: readonly number[], computer: number): number {
   return list[Math.min(computer, list.length) - 1] as number;
 }
 
-/** One round trip with `bytes` and one sync, at the slowest that the climate ever gets. 0 in the fast climate. */
-export function slowestStepMs(climate: Climate, bytes: number): number {
+/** One round trip with `bytes` and one sync, at the slowest that the latency profile ever gets. 0 in the fast latency profile. */
+export function slowestStepMs(profile: LatencyProfile, bytes: number): number {
   const stepMs = ({ roundTripMs, mbits, syncMs }: Period): number =>
     Math.max(...roundTripMs) + Math.max(...syncMs) + bytes / (Math.min(...mbits) * BYTES_PER_MS_AT_ONE_MBIT);
-  return Math.ceil(Math.max(...climate.map(stepMs)));
+  return Math.ceil(Math.max(...profile.map(stepMs)));
 }
 
-/** The climate of a seed, or the one that `wanted` describes: `fast`, `slow`, or periods as for `parseClimate`. */
-export function drawClimate(seed: number, wanted?: string): Climate {
+/** The latency profile of a seed, or the one that `wanted` describes: `fast`, `slow`, or periods as for `parseLatencyProfile`. */
+export function drawLatencyProfile(seed: number, wanted?: string): LatencyProfile {
   const random = new SeededRandom(seed ^ 0x2b7e1c00);
   const usual = random.chance(FAST_SHARE) ? "fast" : "slow";
-  if ((wanted ?? usual) === "fast") return FAST_CLIMATE;
-  if (wanted !== undefined && wanted !== "slow") return parseClimate(wanted);
+  if ((wanted ?? usual) === "fast") return FAST_PROFILE;
+  if (wanted !== undefined && wanted !== "slow") return parseLatencyProfile(wanted);
   const changesMs = Array.from({ length: random.pick([0, 0, 0, 1, 2]) }, () => random.below(CHANGES_WITHIN_MS));
   const later = changesMs.sort((a, b) => a - b).map((fromMs) => drawPeriod(random, fromMs));
   return [drawPeriod(random, 0), ...later];
@@ -80,7 +80,7 @@ function drawPeriod(random: SeededRandom, fromMs: number): Period {
  * Parses periods such as `rtt=110,mbit=20+at=10,sync=0/0/250`. `+` separates periods, and `/` separates computers. `at`
  * is in seconds, `rtt` and `sync` in milliseconds. An omitted setting is fast. Throws a `RangeError`.
  */
-export function parseClimate(text: string): Climate {
+export function parseLatencyProfile(text: string): LatencyProfile {
   const periods = text.split("+").map(parsePeriod);
   return [FAST, ...periods.sort((a, b) => a.fromMs - b.fromMs)];
 }
