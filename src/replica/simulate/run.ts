@@ -79,6 +79,8 @@ export async function run(
 /** A user makes few runs, so crashes, partitions and snapshots are likely in each. Commands may have any size. */
 function planOf(seed: number): Plan {
   const size = seed % 4 === 0 ? 5 : 3;
-  const plan = withRealSizes(drawPlan(seed, { size, faultPhaseMs: 10_000, latencyProfile: "fast", livenessFault: "none" }));
+  const plan = withRealSizes(
+    drawPlan(seed, { size, faultPhaseMs: 10_000, latencyProfile: "fast", livenessFault: "none" }),
+  );
   return { ...plan, snapshotBytes: 2_000, faults: { ...plan.faults, kill: 0.2, powerLoss: 0.2, partition: 0.2 } };
 }

@@ -43,14 +43,20 @@ function entryOf(list: readonly number[], computer: number): number {
   return list[Math.min(computer, list.length) - 1] as number;
 }
 
-/** One round trip with `bytes` and one sync, at the slowest that the latency profile ever gets. 0 in the fast latency profile. */
+/**
+ * One round trip with `bytes` and one sync, at the slowest that the latency profile ever gets. 0 in the fast latency
+ * profile.
+ */
 export function slowestStepMs(profile: LatencyProfile, bytes: number): number {
   const stepMs = ({ roundTripMs, mbits, syncMs }: Period): number =>
     Math.max(...roundTripMs) + Math.max(...syncMs) + bytes / (Math.min(...mbits) * BYTES_PER_MS_AT_ONE_MBIT);
   return Math.ceil(Math.max(...profile.map(stepMs)));
 }
 
-/** The latency profile of a seed, or the one that `wanted` describes: `fast`, `slow`, or periods as for `parseLatencyProfile`. */
+/**
+ * The latency profile of a seed, or the one that `wanted` describes: `fast`, `slow`, or periods as for
+ * `parseLatencyProfile`.
+ */
 export function drawLatencyProfile(seed: number, wanted?: string): LatencyProfile {
   const random = new SeededRandom(seed ^ 0x2b7e1c00);
   const usual = random.chance(FAST_SHARE) ? "fast" : "slow";

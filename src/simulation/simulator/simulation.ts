@@ -66,7 +66,8 @@ export interface SimulationReport {
 /**
  * Runs one cluster from one seed. During the fault phase faults are injected at random, and nothing unsafe may happen.
  * Then a quorum heals, and later everything, and each time the cluster must make progress within a bound. Each voter
- * then leads once, and nothing may be left waiting. Some runs end with a liveness phase. Throws the violation that it finds.
+ * then leads once, and nothing may be left waiting. Some runs end with a liveness phase. Throws the violation that it
+ * finds.
  */
 export async function simulateStore(options: SimulationOptions): Promise<SimulationReport> {
   const { seed, overrides, log } = options;

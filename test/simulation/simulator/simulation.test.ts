@@ -5,7 +5,14 @@ import { Faults } from "../../../src/simulation/simulator/faults.ts";
 import { simulateStore } from "../../../src/simulation/simulator/simulation.ts";
 import { SlowCluster } from "../../engine/member/slow-cluster.ts";
 
-const SHORT = { size: 3, spares: 0, faultPhaseMs: 0, perSecond: 5, latencyProfile: "fast", livenessFault: "none" } as const;
+const SHORT = {
+  size: 3,
+  spares: 0,
+  faultPhaseMs: 0,
+  perSecond: 5,
+  latencyProfile: "fast",
+  livenessFault: "none",
+} as const;
 
 afterEach(() => vi.restoreAllMocks());
 

@@ -2,7 +2,7 @@ import { IDLE_PROGRESS_SAVED_MS } from "../../../engine/member/sweeper.ts";
 import { zeroEndOfLog } from "../disk-damage.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
-import type { Site } from "./site.ts";
+import type { Fleet } from "./fleet.ts";
 
 /** What can happen to the directory of a member that is down. */
 const MISHAPS = {
@@ -17,23 +17,23 @@ type Mishap = keyof typeof MISHAPS;
  * A minority falls behind. Then one of the others, the victim, goes down and has a mishap. It may return to the
  * laggards while the remaining members, the witnesses, are away.
  */
-export async function absence(site: Site, cluster: Cluster, mishap: Mishap): Promise<void> {
-  const { random } = site.world;
+export async function absence(fleet: Fleet, cluster: Cluster, mishap: Mishap): Promise<void> {
+  const { random } = fleet.world;
   // Nobody can notice that the only member has gone back in time.
-  if (mishap === "rollback" && site.hosts.length === 1) return;
-  const { victim, laggards, witnesses } = drawRoles(site);
+  if (mishap === "rollback" && fleet.hosts.length === 1) return;
+  const { victim, laggards, witnesses } = drawRoles(fleet);
   const { configurationSlot } = victim.member.membersView();
   const copied = random.pick(["long ago", "before", "after", "after"]);
   if (copied === "before" || victim.copy === null) victim.copyDirectory();
-  await site.passSomeTime();
-  const laggardsReturn = await sendAway(site, laggards);
+  await fleet.passSomeTime();
+  const laggardsReturn = await sendAway(fleet, laggards);
   if (copied === "after") victim.copyDirectory();
-  await work(site, cluster);
-  await strike(site, cluster, victim, mishap);
-  const downMs = site.world.nowMs;
-  if (random.chance(0.5)) await site.passSomeTime();
+  await work(fleet, cluster);
+  await strike(fleet, cluster, victim, mishap);
+  const downMs = fleet.world.nowMs;
+  if (random.chance(0.5)) await fleet.passSomeTime();
   const away = random.chance(0.8) ? witnesses : [];
-  const witnessesReturn = await sendAway(site, away);
+  const witnessesReturn = await sendAway(fleet, away);
   if (mishap === "rollback" && victim.copy !== null) {
     const fromMs = victim.copy.atMs;
     const provenThrough = downMs - fromMs > IDLE_PROGRESS_SAVED_MS ? Infinity : await knownChosen(witnesses);
@@ -43,15 +43,15 @@ export async function absence(site: Site, cluster: Cluster, mishap: Mishap): Pro
   }
   victim.start();
   if (random.chance(0.8)) await laggardsReturn();
-  await work(site, cluster);
-  if (away.length > 0 && random.chance(0.2)) await giveUp(site, cluster, random.pick(away));
+  await work(fleet, cluster);
+  if (away.length > 0 && random.chance(0.2)) await giveUp(fleet, cluster, random.pick(away));
   await witnessesReturn();
-  await site.passSomeTime();
+  await fleet.passSomeTime();
   // Evidence, fences and alarms must outlast a restart.
-  for (const host of site.hosts) if (random.chance(0.2)) await host.end();
+  for (const host of fleet.hosts) if (random.chance(0.2)) await host.end();
 }
 
-function drawRoles({ world: { random }, hosts: witnesses }: Site): {
+function drawRoles({ world: { random }, hosts: witnesses }: Fleet): {
   victim: Host;
   laggards: Host[];
   witnesses: Host[];
@@ -63,17 +63,17 @@ function drawRoles({ world: { random }, hosts: witnesses }: Site): {
   return { victim, laggards, witnesses };
 }
 
-async function strike(site: Site, cluster: Cluster, victim: Host, mishap: Mishap): Promise<void> {
+async function strike(fleet: Fleet, cluster: Cluster, victim: Host, mishap: Mishap): Promise<void> {
   const { disk } = victim.computer;
   // Only a clean stop marks the very end of the log.
   await (mishap === "shortLog" ? victim.stop() : victim.end());
-  site.tell(`${victim.label} ${MISHAPS[mishap]}`);
+  fleet.tell(`${victim.label} ${MISHAPS[mishap]}`);
   if (mishap === "none") return;
   if (mishap === "damage") disk.damage();
-  if (mishap === "shortLog") zeroEndOfLog(disk.tamper(), site.world.random);
+  if (mishap === "shortLog") zeroEndOfLog(disk.tamper(), fleet.world.random);
   if (mishap === "rollback" && victim.copy !== null) disk.mount(victim.copy.files);
   victim.excuses.add(mishap === "rollback" ? "copied" : "corrupt");
-  site.lost.add(victim.name);
+  fleet.lost.add(victim.name);
   cluster.distrustDisks();
 }
 
@@ -84,37 +84,37 @@ async function knownChosen(witnesses: readonly Host[]): Promise<number> {
 }
 
 /** Removes a member that is away, if the cluster agrees. It returns later anyway. */
-async function giveUp(site: Site, { leader }: Cluster, host: Host): Promise<void> {
+async function giveUp(fleet: Fleet, { leader }: Cluster, host: Host): Promise<void> {
   if (leader === undefined) return;
-  site.tell(`a person asks ${leader.label} to remove ${host.label}`);
-  site.lost.add(host.name);
-  site.attempt(site.membership(leader).remove(host.self.id, {}));
-  await site.passSomeTime();
+  fleet.tell(`a person asks ${leader.label} to remove ${host.label}`);
+  fleet.lost.add(host.name);
+  fleet.attempt(fleet.membership(leader).remove(host.self.id, {}));
+  await fleet.passSomeTime();
 }
 
 /** The usual load, none, or enough that the log is cut. */
-async function work(site: Site, cluster: Cluster): Promise<void> {
-  const { random } = site.world;
+async function work(fleet: Fleet, cluster: Cluster): Promise<void> {
+  const { random } = fleet.world;
   if (random.chance(0.2)) cluster.clients.pauseFor(20_000);
-  await site.passSomeTime();
+  await fleet.passSomeTime();
   for (let left = random.pick([0, 0, 10, 150]); left > 0 && !cluster.clients.paused; left--) {
     void cluster.write(cluster.leader ?? random.pick(cluster.hosts));
-    await site.pass(10);
+    await fleet.pass(10);
   }
 }
 
 /** Returns a function that brings the hosts back, one after another. */
-async function sendAway(site: Site, hosts: readonly Host[]): Promise<() => Promise<void>> {
-  const { random } = site.world;
+async function sendAway(fleet: Fleet, hosts: readonly Host[]): Promise<() => Promise<void>> {
+  const { random } = fleet.world;
   const returns: (() => void)[] = [];
   for (const host of hosts) {
-    if (random.chance(0.3)) returns.push(site.isolate(host));
+    if (random.chance(0.3)) returns.push(fleet.isolate(host));
     else returns.push(await host.end().then(() => () => host.start()));
   }
   return async () => {
     for (const comeBack of returns) {
       comeBack();
-      if (random.chance(0.3)) await site.passSomeTime();
+      if (random.chance(0.3)) await fleet.passSomeTime();
     }
   };
 }

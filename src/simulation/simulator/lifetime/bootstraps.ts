@@ -12,7 +12,7 @@ import { type Cluster, holds } from "./cluster.ts";
 import { turmoil } from "./episodes.ts";
 import { Holders } from "./holders.ts";
 import type { Host } from "./host.ts";
-import type { Site } from "./site.ts";
+import type { Fleet } from "./fleet.ts";
 
 /** A command on a directory takes no simulated time. */
 const NO_TIMERS = { nowMs: () => 0, schedule: () => () => {} };
@@ -21,13 +21,13 @@ const COMMAND_MS = 1_000;
 
 /** The ways in which a person gives up a cluster and begins the next one. */
 export class Bootstraps {
-  readonly #site: Site;
+  readonly #fleet: Fleet;
   readonly #holders: Holders;
   readonly #backups: Uint8Array[][] = [];
 
-  constructor(site: Site) {
-    this.#site = site;
-    this.#holders = new Holders(site);
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
+    this.#holders = new Holders(fleet);
   }
 
   async backUp({ member, record, name }: Host): Promise<void> {
@@ -39,9 +39,9 @@ export class Bootstraps {
 
   /** The old members live on for a while, perhaps even with a quorum. */
   async bootstrapAgain(): Promise<void> {
-    const site = this.#site;
-    const { random } = site.world;
-    await site.pass(COMMAND_MS);
+    const fleet = this.#fleet;
+    const { random } = fleet.world;
+    await fleet.pass(COMMAND_MS);
     const first = await random.pick([
       () => this.#recover(),
       () => this.#recover(),
@@ -49,71 +49,71 @@ export class Bootstraps {
       () => null,
     ])();
     first?.start();
-    await site.passSomeTime();
-    for (const host of site.hosts)
-      if (first === null || host.onDisk?.cluster !== first.onDisk?.cluster) site.loseDisk(host, "is emptied by hand");
-    if (first === null) site.current = null;
-    else site.lost.clear();
+    await fleet.passSomeTime();
+    for (const host of fleet.hosts)
+      if (first === null || host.onDisk?.cluster !== first.onDisk?.cluster) fleet.loseDisk(host, "is emptied by hand");
+    if (first === null) fleet.current = null;
+    else fleet.lost.clear();
     // No peer remembers a lone initial member now, so only its command can tell it to wait.
-    const initialMember = site.hosts[0] as Host;
-    if (initialMember.flags.peers.length < site.hosts.length)
+    const initialMember = fleet.hosts[0] as Host;
+    if (initialMember.flags.peers.length < fleet.hosts.length)
       initialMember.flags = { ...initialMember.flags, existing: first !== null };
-    if (random.chance(0.3)) await turmoil(site, 0);
+    if (random.chance(0.3)) await turmoil(fleet, 0);
   }
 
   async #recover(): Promise<Host | null> {
-    const site = this.#site;
-    const old = site.world.random.pickIfAny(site.current?.hosts ?? []);
+    const fleet = this.#fleet;
+    const old = fleet.world.random.pickIfAny(fleet.current?.hosts ?? []);
     if (old === undefined) return null;
     await old.end();
     const contents = await old.readDirectory();
     if (contents === null) return null;
-    if (contents.fence !== null) site.count("outcome salvage");
+    if (contents.fence !== null) fleet.count("outcome salvage");
     const files = old.computer.disk.clone();
-    const host = site.loseDisk(old, "gives its directory to a recovery");
+    const host = fleet.loseDisk(old, "gives its directory to a recovery");
     await recoverDirectory({ ...this.#options(host, files), confirm: async () => true });
     return this.#adopt(host, files, contents.state);
   }
 
   /** Any backup will do, even one that was restored before. */
   async #restore(): Promise<Host | null> {
-    const site = this.#site;
-    const parts = site.world.random.pickIfAny(this.#backups);
+    const fleet = this.#fleet;
+    const parts = fleet.world.random.pickIfAny(this.#backups);
     if (parts === undefined) return null;
     const backup = readBackup(parts);
     const known = [backup.facts, ...backup.facts.origin.ancestors].map(({ cluster }) => cluster);
     // Members of a cluster that the backup does not know would rightly stop the new one.
-    for (const host of site.hosts) if (!known.includes(host.onDisk?.cluster ?? "")) host.kill();
-    const host = site.loseDisk(site.hosts[0] as Host, "is emptied for a restore");
+    for (const host of fleet.hosts) if (!known.includes(host.onDisk?.cluster ?? "")) host.kill();
+    const host = fleet.loseDisk(fleet.hosts[0] as Host, "is emptied for a restore");
     const files = new SimulatedDisk();
     await restoreBackup({ ...this.#options(host, files), backup });
     return this.#adopt(host, files, readBackup(parts).state);
   }
 
   #options({ self: { id, name, address }, flags }: Host, files: SimulatedDisk) {
-    const site = this.#site;
+    const fleet = this.#fleet;
     return {
       fileSystem: files.fileSystem(),
       directory: DIRECTORY,
       name,
       address,
-      ...(flags.onlyBootstraps !== true && site.world.random.chance(0.5) && { peers: flags.peers }),
-      nowMs: site.wallMs,
-      drawClusterId: () => site.drawClusterId(),
+      ...(flags.onlyBootstraps !== true && fleet.world.random.chance(0.5) && { peers: flags.peers }),
+      nowMs: fleet.wallMs,
+      drawClusterId: () => fleet.drawClusterId(),
       storage: { segmentBytes: 16_384, timers: NO_TIMERS, drawMemberId: () => id },
     };
   }
 
   /** The new cluster owes its clients the writes and the leases of `state`. */
   async #adopt(host: Host, files: SimulatedDisk, state: StoreState): Promise<Host> {
-    const site = this.#site;
+    const fleet = this.#fleet;
     const bootstrap = (await loadBootstrap(files.fileSystem(), DIRECTORY)) as BootstrapRecord;
-    const writes = new Set([...site.clusters.values()].flatMap((cluster) => cluster.writes));
+    const writes = new Set([...fleet.clusters.values()].flatMap((cluster) => cluster.writes));
     host.computer.disk.mount(files);
     host.note = await loadNote(files.fileSystem(), DIRECTORY, { bootstrap });
     host.onDisk = bootstrap;
-    site.written(host, bootstrap);
-    const cluster = site.current as Cluster;
+    fleet.written(host, bootstrap);
+    const cluster = fleet.current as Cluster;
     cluster.writes = [...writes].filter((write) => holds(state, write));
     this.#holders.inherit(cluster, state);
     return host;

@@ -9,23 +9,23 @@ import type { Membership } from "../../../engine/cluster/membership.ts";
 const TIMEOUT_MS = 5_000;
 
 /** Stands in for HTTP. A request or its answer can be late or lost, and a late request still takes effect. */
-function call<T>(site: Surroundings, from: Host, address: string, serve: (host: Host) => T | Promise<T>): Promise<T> {
-  const host = site.hostAt(address);
+function call<T>(fleet: Surroundings, from: Host, address: string, serve: (host: Host) => T | Promise<T>): Promise<T> {
+  const host = fleet.hostAt(address);
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   const fail = from.later(() => reject(new SynodError("SYNOD_ERR_UNREACHABLE", `Cannot reach ${address}.`)));
-  fail(host?.running !== true || site.fails() ? site.delayMs() : TIMEOUT_MS);
+  fail(host?.running !== true || fleet.fails() ? fleet.delayMs() : TIMEOUT_MS);
   if (host === undefined || !from.reaches(host)) return promise;
-  const answer = host.sleep(site.delayMs()).then(() => serve(host));
+  const answer = host.sleep(fleet.delayMs()).then(() => serve(host));
   const deliver = from.later(() => resolve(answer));
-  void Promise.allSettled([answer]).then(() => deliver(site.delayMs()));
+  void Promise.allSettled([answer]).then(() => deliver(fleet.delayMs()));
   return promise;
 }
 
-export function simulatedCalls(site: Surroundings, from: Host, to: string): PeerCalls {
+export function simulatedCalls(fleet: Surroundings, from: Host, to: string): PeerCalls {
   const ask = <T>(serve: (membership: Membership) => Promise<T>): Promise<T> =>
-    call(site, from, to, (host) => serve(membershipOf(site, host)));
+    call(fleet, from, to, (host) => serve(membershipOf(fleet, host)));
   return {
-    status: () => call(site, from, to, (host) => host.status()),
+    status: () => call(fleet, from, to, (host) => host.status()),
     members: () => ask((via) => via.members()),
     add: (newcomer, plan) => ask((via) => via.add(newcomer, plan)),
     promote: (id, plan) => ask((via) => via.promote(id, plan)),
@@ -34,7 +34,7 @@ export function simulatedCalls(site: Surroundings, from: Host, to: string): Peer
 }
 
 /** The real service, except that `add` takes its steps without HTTP. */
-export function membershipOf(site: Surroundings, via: Host): Membership {
+export function membershipOf(fleet: Surroundings, via: Host): Membership {
   const service = new MembershipService({
     machine: "store",
     member: () => via.member,
@@ -44,7 +44,7 @@ export function membershipOf(site: Surroundings, via: Host): Membership {
     pause: (ms) => via.sleep(ms),
   });
   service.add = async ({ address, id }, { plannedFrom = 0 }) => {
-    const member = site.hostAt(address)?.self;
+    const member = fleet.hostAt(address)?.self;
     if (member === undefined || member.id !== id) throw new SynodError("SYNOD_ERR_WRONG_MEMBER_ID");
     const request = {
       type: "change",
@@ -55,7 +55,7 @@ export function membershipOf(site: Surroundings, via: Host): Membership {
     const { configuration, configurationSlot } = await new Promise<MembersView>((resolve, reject) =>
       via.member.requestMembers(request, (answer) => (answer instanceof SynodError ? reject(answer) : resolve(answer))),
     );
-    await call(site, via, address, (host) => host.accept({ ...via.record, configuration, configurationSlot }));
+    await call(fleet, via, address, (host) => host.accept({ ...via.record, configuration, configurationSlot }));
     return { ...(await service.members()), added: id };
   };
   return service;

@@ -44,28 +44,28 @@ export class Cluster {
   writes: Write[] = [];
   /** Null again once the cluster is whole. */
   forgotten: Gap | null = null;
-  readonly #site: Surroundings;
+  readonly #fleet: Surroundings;
   /** The checker of Paxos needs disks that keep their promises. */
   #paxos: SafetyChecker | null;
   #linearizable = true;
   #sent = 0;
 
-  constructor(site: Surroundings, { cluster, configuration, origin }: BootstrapRecord) {
-    this.#site = site;
+  constructor(fleet: Surroundings, { cluster, configuration, origin }: BootstrapRecord) {
+    this.#fleet = fleet;
     this.id = cluster;
     this.name = `cluster ${Number(cluster)}`;
     // Even an empty state begins with a snapshot at slot 1.
     const inheritedSlots = origin.how === "bootstrapped" ? 0 : Math.max(1, origin.ancestors[0]?.slot ?? 0);
-    this.#paxos = new SafetyChecker(configuration, DEFAULT_LIMITS, site.log, { inheritedSlots });
+    this.#paxos = new SafetyChecker(configuration, DEFAULT_LIMITS, fleet.log, { inheritedSlots });
     const computers = () =>
-      this.hosts.length > 0 ? this.hosts.map(({ computer }) => computer) : site.spares.slice(-1);
-    this.clients = new Clients({ world: site.world, computers, plan: LOAD, prefix: `${this.name}/` });
+      this.hosts.length > 0 ? this.hosts.map(({ computer }) => computer) : fleet.spares.slice(-1);
+    this.clients = new Clients({ world: fleet.world, computers, plan: LOAD, prefix: `${this.name}/` });
     this.clients.start();
     this.#visitLater();
   }
 
   get hosts(): Host[] {
-    return this.#site.hosts.filter(({ onDisk }) => onDisk?.cluster === this.id);
+    return this.#fleet.hosts.filter(({ onDisk }) => onDisk?.cluster === this.id);
   }
 
   get leader(): Host | undefined {
@@ -74,7 +74,7 @@ export class Cluster {
 
   /** Whether all hosts are the ready voters of this cluster, and nobody else is a member. */
   get whole(): boolean {
-    const { hosts } = this.#site;
+    const { hosts } = this.#fleet;
     const view = this.leader?.member.membersView();
     if (view?.done !== true || allMembers(view.configuration).length !== hosts.length) return false;
     return hosts.every(
@@ -94,12 +94,12 @@ export class Cluster {
     sent: () => {},
     leaderRests: () => {},
     logMayRunAhead: () => {},
-    countEffect: (what) => this.#site.count(`effect ${what}`),
-    warning: (computer, message, error) => this.#site.log(`${computer} warns: ${message} (${String(error)})`),
+    countEffect: (what) => this.#fleet.count(`effect ${what}`),
+    warning: (computer, message, error) => this.#fleet.log(`${computer} warns: ${message} (${String(error)})`),
     event: (computer, boot, event) => {
       if (this.#paxos !== null) return this.#paxos.event(computer, boot, event);
       const line = describeEvent(computer, event);
-      if (line !== null) this.#site.log(`${computer} ${line}`);
+      if (line !== null) this.#fleet.log(`${computer} ${line}`);
     },
   };
 
@@ -118,7 +118,7 @@ export class Cluster {
   }
 
   #visitLater(): void {
-    const { world } = this.#site;
+    const { world } = this.#fleet;
     world.after(world.random.exponential(MEAN_PAUSE_MS), () => {
       const { hosts } = this;
       if (hosts.length === 0) return this.clients.stop();
@@ -129,7 +129,7 @@ export class Cluster {
   }
 
   async write(host: Host): Promise<void> {
-    const { world } = this.#site;
+    const { world } = this.#fleet;
     const [key, sentMs] = [`${this.name}/write ${++this.#sent}`, world.nowMs];
     const bytes = keyFromText(key);
     const result = await host.write({ type: "put", key: bytes, value: bytes, prevRevision: null, retry: NO_RETRY });
@@ -138,7 +138,7 @@ export class Cluster {
   }
 
   #inspect(host: Host): void {
-    const { world } = this.#site;
+    const { world } = this.#fleet;
     if (this.forgotten === null && host.alarmed)
       world.fail(new FalseAlarm(`${host.label} reports a fork, but every quorum has kept its log`));
     // The newest writes vanish first. All others are checked whenever the cluster has settled.

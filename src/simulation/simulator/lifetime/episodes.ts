@@ -1,7 +1,7 @@
 import { flipBit } from "../disk-damage.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
-import type { Site } from "./site.ts";
+import type { Fleet } from "./fleet.ts";
 
 const TURMOIL_MS = 30_000;
 const MAX_LOST_DISKS = 6;
@@ -9,54 +9,54 @@ const MAX_LOST_DISKS = 6;
 const SCRUBBED_MS = 20_000;
 
 /** Power cuts, lost disks, cut links, and calls and saves that are slow or fail. */
-export async function turmoil(site: Site, lossRate = site.world.random.pick([0.1, 0.3, 0.8])): Promise<void> {
-  const { world, network } = site;
+export async function turmoil(fleet: Fleet, lossRate = fleet.world.random.pick([0.1, 0.3, 0.8])): Promise<void> {
+  const { world, network } = fleet;
   const { random } = world;
   const startSoon = (host: Host): void => world.after(random.pick([10, 3_000]) * random.next(), () => host.start());
   const untilMs = world.nowMs + TURMOIL_MS;
   let lostDisks = 0;
   const strike = (): void => {
     if (world.nowMs >= untilMs) return;
-    const host = random.chance(0.5) ? (site.hosts[0] as Host) : random.pick(site.hosts);
-    if (random.chance(lossRate) && lostDisks++ < MAX_LOST_DISKS) return startSoon(site.loseDisk(host));
-    const other = random.pick(site.hosts);
+    const host = random.chance(0.5) ? (fleet.hosts[0] as Host) : random.pick(fleet.hosts);
+    if (random.chance(lossRate) && lostDisks++ < MAX_LOST_DISKS) return startSoon(fleet.loseDisk(host));
+    const other = random.pick(fleet.hosts);
     if (other !== host && random.chance(0.3)) {
-      site.tell(`${host.label} no longer reaches ${other.label}`);
+      fleet.tell(`${host.label} no longer reaches ${other.label}`);
       return network.cut([[host.computer.number, other.computer.number]]);
     }
     host.crash();
     startSoon(host);
   };
-  site.faulty = true;
+  fleet.faulty = true;
   // The dangerous moments are short, and follow the save of a record.
-  site.onWritten = () => random.chance(0.5) && world.after(random.exponential(300), strike);
+  fleet.onWritten = () => random.chance(0.5) && world.after(random.exponential(300), strike);
   for (let count = random.below(6); count > 0; count--) world.after(random.next() * TURMOIL_MS, strike);
-  site.hosts.forEach(startSoon);
-  await site.pass(TURMOIL_MS);
+  fleet.hosts.forEach(startSoon);
+  await fleet.pass(TURMOIL_MS);
 }
 
 /** The first member starts on an empty disk with its first command, which may list only itself. */
-export async function initialMemberReturns(site: Site): Promise<void> {
-  const initialMember = site.loseDisk(site.hosts[0] as Host);
+export async function initialMemberReturns(fleet: Fleet): Promise<void> {
+  const initialMember = fleet.loseDisk(fleet.hosts[0] as Host);
   initialMember.flags = { ...initialMember.flags, existing: false };
-  const reconnect = site.world.random.chance(0.7) ? site.isolate(initialMember) : null;
-  await site.passSomeTime();
+  const reconnect = fleet.world.random.chance(0.7) ? fleet.isolate(initialMember) : null;
+  await fleet.passSomeTime();
   initialMember.start();
-  await site.pass(10_000 * site.world.random.next());
+  await fleet.pass(10_000 * fleet.world.random.next());
   reconnect?.();
-  await site.passSomeTime();
+  await fleet.passSomeTime();
 }
 
 /** A bit flips under a running member. Then a peer needs its files, or it restarts once it has had time to scrub. */
-export async function rot(site: Site, cluster: Cluster): Promise<void> {
-  const { random } = site.world;
-  const victim = random.pick([cluster.leader as Host, random.pick(site.hosts)]);
+export async function rot(fleet: Fleet, cluster: Cluster): Promise<void> {
+  const { random } = fleet.world;
+  const victim = random.pick([cluster.leader as Host, random.pick(fleet.hosts)]);
   const files = random.pick([/^data\/snapshots\/.*snap$/, /^data\/log\//, /^data\/\w+\.json$/]);
-  site.tell(
+  fleet.tell(
     `${victim.label} gets a flipped bit in ${flipBit(victim.computer.disk.tamper(), files, random) ?? "no file"}`,
   );
-  if (site.hosts.length > 2 && random.chance(0.6))
-    site.loseDisk(random.pick(site.hosts.filter((host) => host !== victim))).start();
-  await site.pass(SCRUBBED_MS);
+  if (fleet.hosts.length > 2 && random.chance(0.6))
+    fleet.loseDisk(random.pick(fleet.hosts.filter((host) => host !== victim))).start();
+  await fleet.pass(SCRUBBED_MS);
   await victim.end();
 }

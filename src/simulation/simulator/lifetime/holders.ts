@@ -7,7 +7,7 @@ import type { StoreState } from "../../../store/store-state.ts";
 import { BadInheritance } from "../violations.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";
-import type { Site } from "./site.ts";
+import type { Fleet } from "./fleet.ts";
 
 const MEAN_PAUSE_MS = 1_000;
 const TTLS_MS = [2_000, 10_000, 40_000];
@@ -25,25 +25,25 @@ interface Held {
 
 /** Clients that take locks, keep all that they got, and offer it to later clusters. */
 export class Holders {
-  readonly #site: Site;
+  readonly #fleet: Fleet;
   readonly #held: Held[] = [];
   /** For each cluster, the locks that it has inherited. Their TTL starts no sooner than its first member. */
   readonly #inherited = new Map<string, { readonly locks: readonly Held[]; readonly sinceMs: number }>();
   #leases = 0;
 
-  constructor(site: Site) {
-    this.#site = site;
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
     this.#visitLater();
   }
 
   /** `state` is the earlier state from which the cluster begins. */
   inherit({ id }: Cluster, state: StoreState): void {
     const locks = this.#held.filter((held) => holds(state, held));
-    this.#inherited.set(id, { locks, sinceMs: this.#site.world.nowMs });
+    this.#inherited.set(id, { locks, sinceMs: this.#fleet.world.nowMs });
   }
 
   #visitLater(): void {
-    const { world, hosts, current } = this.#site;
+    const { world, hosts, current } = this.#fleet;
     world.after(world.random.exponential(MEAN_PAUSE_MS), () => this.#visitLater());
     const host = world.random.pickIfAny(hosts.filter(({ computer }) => computer.member !== null));
     if (host === undefined || current?.clients.paused === true) return;
@@ -59,7 +59,7 @@ export class Holders {
   async #acquire(host: Host): Promise<void> {
     const { cluster } = host.record;
     const nonce = ++this.#leases;
-    const [lease, key, ttlMs] = [BigInt(nonce), `lock ${nonce}`, this.#site.world.random.pick(TTLS_MS)];
+    const [lease, key, ttlMs] = [BigInt(nonce), `lock ${nonce}`, this.#fleet.world.random.pick(TTLS_MS)];
     const opened = await host.write({ type: "openSession" });
     if (opened.type !== "sessionOpened") return;
     await host.write({ type: "grantLease", id: lease, ttlMs, nonce, retry: NO_RETRY });
@@ -75,11 +75,11 @@ export class Holders {
 
   /** Only its name protects an empty cluster. One that began from a state must refuse clients without a name too. */
   #offer(host: Host, { cluster, session, lease, key, revision }: Held): void {
-    const site = this.#site;
-    site.count(`offer ${host.record.origin.how}`);
+    const fleet = this.#fleet;
+    fleet.count(`offer ${host.record.origin.how}`);
     if (host.record.origin.how === "bootstrapped" && otherCluster(cluster, host.record.cluster) !== null) return;
     const fail = (what: string): void =>
-      site.world.fail(new BadInheritance(`${host.label} honours ${what} of cluster ${Number(cluster)}`));
+      fleet.world.fail(new BadInheritance(`${host.label} honours ${what} of cluster ${Number(cluster)}`));
     const send = (what: string, command: Command): void =>
       void host.write(command).then((result) => isRefusal(result) || fail(what));
     const retry = { kind: "session", session, sequence: 1, acknowledged: 0 } as const;
@@ -92,13 +92,13 @@ export class Holders {
   }
 
   #checkLeases(cluster: string, state: StoreState): void {
-    const site = this.#site;
+    const fleet = this.#fleet;
     const { locks = [], sinceMs = 0 } = this.#inherited.get(cluster) ?? {};
-    const ageMs = Math.ceil(site.world.nowMs - sinceMs);
+    const ageMs = Math.ceil(fleet.world.nowMs - sinceMs);
     for (const lock of locks.filter(({ ttlMs }) => ageMs < ttlMs)) {
-      site.count("outcome inherited-lease");
+      fleet.count("outcome inherited-lease");
       if (!holds(state, lock))
-        site.world.fail(new BadInheritance(`an inherited lease of ${lock.ttlMs} ms has ended within ${ageMs} ms`));
+        fleet.world.fail(new BadInheritance(`an inherited lease of ${lock.ttlMs} ms has ended within ${ageMs} ms`));
     }
   }
 }

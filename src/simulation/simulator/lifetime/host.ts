@@ -26,7 +26,7 @@ import type { StoreComputer } from "../store-program.ts";
 
 export type Flags = Peer & Pick<JoinerParts, "peers" | "existing" | "hasKey" | "onlyBootstraps">;
 
-/** The site, as its hosts and clusters see it. */
+/** The fleet, as its hosts and clusters see it. */
 export interface Surroundings {
   readonly world: World;
   readonly network: Network;
@@ -66,12 +66,12 @@ export class Host implements ComputerOwner {
   #record: BootstrapRecord | null = null;
   #start: MemberStart | null = null;
   #firstCallers: readonly StoreMember[] = [];
-  readonly #site: Surroundings;
+  readonly #fleet: Surroundings;
 
-  constructor(computer: StoreComputer, flags: Flags, site: Surroundings) {
+  constructor(computer: StoreComputer, flags: Flags, fleet: Surroundings) {
     this.computer = computer;
     this.flags = flags;
-    this.#site = site;
+    this.#fleet = fleet;
     computer.owner = this;
   }
 
@@ -118,19 +118,19 @@ export class Host implements ComputerOwner {
 
   start(): void {
     if (this.running || this.computer.retired) return;
-    const site = this.#site;
-    site.tell(`${this.label} starts`);
+    const fleet = this.#fleet;
+    fleet.tell(`${this.label} starts`);
     this.#record = this.onDisk;
     this.#firstCallers = this.#callers.map(({ member }) => member);
     this.#start = this.#createStart();
     void this.#start.begin();
-    this.later(() => this.#answerDials())(DEFAULT_LIMITS.backoffMaxMs * site.world.random.next());
-    site.world.expectPromises();
+    this.later(() => this.#answerDials())(DEFAULT_LIMITS.backoffMaxMs * fleet.world.random.next());
+    fleet.world.expectPromises();
     void this.#start.run();
   }
 
   #createStart(): MemberStart {
-    const site = this.#site;
+    const fleet = this.#fleet;
     return new MemberStart({
       ...this.flags,
       identity: this.self,
@@ -143,17 +143,17 @@ export class Host implements ComputerOwner {
       forget: async () => void (this.note = null),
       beginIfBootstrapped: async () => this.#begin(),
       member: () => this.computer.member,
-      membership: site.membership(this),
+      membership: fleet.membership(this),
       own: () => this.status(),
       isFenced: () => this.fence !== null,
       reportFence: (fence) => this.fenced(fence),
-      call: (address) => site.calls(this, address),
-      drawClusterId: () => site.drawClusterId(),
-      nowMs: () => site.world.nowMs,
-      wallMs: () => site.wallMs,
+      call: (address) => fleet.calls(this, address),
+      drawClusterId: () => fleet.drawClusterId(),
+      nowMs: () => fleet.world.nowMs,
+      wallMs: () => fleet.wallMs,
       pause: (ms) => this.sleep(ms),
-      onWait: (reason) => site.log(`${this.label} waits. ${reason}`),
-      onProgress: (_level, message) => site.log(`${this.label} ${message}`),
+      onWait: (reason) => fleet.log(`${this.label} waits. ${reason}`),
+      onProgress: (_level, message) => fleet.log(`${this.label} ${message}`),
     });
   }
 
@@ -166,22 +166,22 @@ export class Host implements ComputerOwner {
 
   /** A crash or an error can come before or after the record reaches the disk. */
   async accept(record: BootstrapRecord): Promise<void> {
-    const site = this.#site;
+    const fleet = this.#fleet;
     checkNamed(record, this.self);
     if (record === this.#record) return this.#begin();
-    await this.sleep(site.delayMs());
+    await this.sleep(fleet.delayMs());
     if (this.#record !== null) return;
     if (this.onDisk !== null && this.onDisk.cluster !== record.cluster)
-      site.world.fail(new Violation(`${this.label} saved the records of two clusters`));
+      fleet.world.fail(new Violation(`${this.label} saved the records of two clusters`));
     this.onDisk = record;
-    site.written(this, record);
-    await this.sleep(site.delayMs());
-    if (site.fails()) throw new SynodError("SYNOD_ERR_DISK");
+    fleet.written(this, record);
+    await this.sleep(fleet.delayMs());
+    if (fleet.fails()) throw new SynodError("SYNOD_ERR_DISK");
     this.#begin();
   }
 
   reaches({ computer }: Host): boolean {
-    return this.#site.network.connects(this.computer.number, computer.number);
+    return this.#fleet.network.connects(this.computer.number, computer.number);
   }
 
   /** The earlier member that `caller` looks for at this address. */
@@ -190,7 +190,7 @@ export class Host implements ComputerOwner {
   }
 
   get #callers(): Host[] {
-    return this.#site.hosts.filter(
+    return this.#fleet.hosts.filter(
       (host) => host !== this && this.#dialledBy(host) !== undefined && host.reaches(this),
     );
   }
@@ -206,33 +206,33 @@ export class Host implements ComputerOwner {
     for (const caller of this.#callers) {
       const { id: dialled, address: to } = this.#dialledBy(caller) as MemberInfo;
       const { cluster } = caller.record;
-      const usurps = member !== null && cluster !== this.record.cluster && cluster === this.#site.current?.id;
+      const usurps = member !== null && cluster !== this.record.cluster && cluster === this.#fleet.current?.id;
       if (usurps) this.excuses.add("usurper");
       const call = { cluster, name: caller.name, dialled, from: caller.flags.address, to };
       if (member === null) this.#start?.called(call);
       else this.visit(() => this.#start?.called(call));
       if (usurps && this.fence === null)
-        this.#site.world.fail(new ClusterReplaced(`${this.label} still serves, although ${caller.label} has called`));
+        this.#fleet.world.fail(new ClusterReplaced(`${this.label} still serves, although ${caller.label} has called`));
     }
     this.later(() => this.#answerDials())(DEFAULT_LIMITS.backoffMaxMs);
   }
 
   /** The process lives on without its member and its links. */
   fenced(fence: Fence): void {
-    const site = this.#site;
+    const fleet = this.#fleet;
     this.fence = fence;
     this.#wasStopped ||= fence.kind === "usurper";
-    site.tell(`${this.label} is fenced as ${fence.kind}: ${fence.reason}`);
-    site.count(`fence ${fence.kind}`);
+    fleet.tell(`${this.label} is fenced as ${fence.kind}: ${fence.reason}`);
+    fleet.count(`fence ${fence.kind}`);
     if (!this.excuses.has(fence.kind))
-      site.world.fail(
+      fleet.world.fail(
         new FalseAlarm(`nothing justifies that ${this.label} is fenced as ${fence.kind}: ${fence.reason}`),
       );
     void saveFence(this.computer.disk.fileSystem(), DIRECTORY, fence).then(() => this.computer.kill());
   }
 
   kill(how = "is killed"): void {
-    this.#site.tell(`${this.label} ${how}`);
+    this.#fleet.tell(`${this.label} ${how}`);
     this.#start = null;
     this.fence = null;
     this.computer.kill();
@@ -245,12 +245,12 @@ export class Host implements ComputerOwner {
 
   /** Ends the process in one of three ways. */
   async end(): Promise<void> {
-    await this[this.#site.world.random.pick(["stop", "kill", "crash"] as const)]();
+    await this[this.#fleet.world.random.pick(["stop", "kill", "crash"] as const)]();
   }
 
   /** A clean stop. Time passes meanwhile. */
   async stop(): Promise<void> {
-    const { world } = this.#site;
+    const { world } = this.#fleet;
     const { computer } = this;
     const { boot } = computer;
     void computer.close().then(() => computer.kill());
@@ -270,7 +270,7 @@ export class Host implements ComputerOwner {
     return new Promise((resolve) =>
       this.visit((member) =>
         member.writes.submit(encodeCommand(command), (outcome) => {
-          this.#site.world.expectPromises();
+          this.#fleet.world.expectPromises();
           if (!(outcome instanceof SynodError)) resolve(outcome);
         }),
       ),
@@ -287,7 +287,7 @@ export class Host implements ComputerOwner {
     if (member === null) return;
     this.copy = {
       files: disk.clone(),
-      atMs: this.#site.world.nowMs,
+      atMs: this.#fleet.world.nowMs,
       configurationSlot: member.membersView().configurationSlot,
     };
   }
@@ -305,7 +305,7 @@ export class Host implements ComputerOwner {
 
   /** Returns a function that schedules `task`, but only for the process that runs now. */
   later(task: () => void): (ms: number) => void {
-    const { world } = this.#site;
+    const { world } = this.#fleet;
     const start = this.#start;
     return (ms) =>
       world.after(ms, () => {

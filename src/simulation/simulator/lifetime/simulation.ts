@@ -6,8 +6,8 @@ import { Bootstraps } from "./bootstraps.ts";
 import { type Cluster, TIMEOUT_MS } from "./cluster.ts";
 import { initialMemberReturns, rot, turmoil } from "./episodes.ts";
 import { forbidBootstrap, intrude } from "./intruders.ts";
-import { settle } from "./keeper.ts";
-import { Site } from "./site.ts";
+import { settle } from "./operator.ts";
+import { Fleet } from "./fleet.ts";
 
 const MAX_EPISODES = 5;
 /** An episode, its repairs and a new bootstrap use fewer member ids than this. */
@@ -17,17 +17,17 @@ interface Episode {
   readonly name: string;
   readonly weight: number;
   /** Begins with a whole cluster. */
-  play(site: Site, cluster: Cluster, bootstraps: Bootstraps): Promise<void>;
+  play(fleet: Fleet, cluster: Cluster, bootstraps: Bootstraps): Promise<void>;
 }
 
 const EPISODES: readonly Episode[] = [
-  { name: "turmoil", weight: 1, play: (site) => turmoil(site) },
+  { name: "turmoil", weight: 1, play: (fleet) => turmoil(fleet) },
   { name: "initialMemberReturns", weight: 2, play: initialMemberReturns },
   { name: "rot", weight: 2, play: rot },
-  { name: "absence", weight: 1, play: (site, cluster) => absence(site, cluster, "none") },
-  { name: "rollback", weight: 4, play: (site, cluster) => absence(site, cluster, "rollback") },
-  { name: "shortLog", weight: 1, play: (site, cluster) => absence(site, cluster, "shortLog") },
-  { name: "damage", weight: 1, play: (site, cluster) => absence(site, cluster, "damage") },
+  { name: "absence", weight: 1, play: (fleet, cluster) => absence(fleet, cluster, "none") },
+  { name: "rollback", weight: 4, play: (fleet, cluster) => absence(fleet, cluster, "rollback") },
+  { name: "shortLog", weight: 1, play: (fleet, cluster) => absence(fleet, cluster, "shortLog") },
+  { name: "damage", weight: 1, play: (fleet, cluster) => absence(fleet, cluster, "damage") },
   { name: "newBootstrap", weight: 2, play: (_site, _cluster, bootstraps) => bootstraps.bootstrapAgain() },
 ];
 
@@ -43,14 +43,14 @@ export async function simulateLifetime({
 }: SimulationOptions): Promise<SimulationReport> {
   const world = new World(seed, drainPromises);
   let fingerprint = 0;
-  const site = new Site(world, (line) => {
+  const fleet = new Fleet(world, (line) => {
     const timed = `${world.nowMs.toFixed(3)} ${line}`;
     fingerprint = hashText(timed, fingerprint);
     log?.(timed);
   });
   const size = overrides?.size ?? world.random.pick([1, 2, 3, 3, 3, 3, 5, 5]);
-  const faults = await live(site, size);
-  const clusters = [...site.clusters.values()];
+  const faults = await live(fleet, size);
+  const clusters = [...fleet.clusters.values()];
   for (const { clients } of clusters) clients.stop();
   await world.run(world.nowMs + 2 * TIMEOUT_MS, () => clusters.every(({ clients }) => clients.open === 0));
   for (const cluster of clusters) cluster.checkHistory();
@@ -59,59 +59,59 @@ export async function simulateLifetime({
     size,
     simulatedMs: world.nowMs,
     events: world.events,
-    messages: site.network.messages,
+    messages: fleet.network.messages,
     operations: clusters.reduce((sum, { clients }) => sum + clients.operations.length, 0),
     acknowledged: clusters.reduce((sum, { clients }) => sum + clients.acknowledged, 0),
     faults,
-    reached: site.reached,
-    stateVersion: Math.min(...site.hosts.flatMap(({ computer }) => computer.member?.state.version ?? [])),
+    reached: fleet.reached,
+    stateVersion: Math.min(...fleet.hosts.flatMap(({ computer }) => computer.member?.state.version ?? [])),
     fingerprint,
   };
 }
 
 /** Returns how often each episode occurred. */
-async function live(site: Site, size: number): Promise<Record<string, number>> {
-  const { random } = site.world;
+async function live(fleet: Fleet, size: number): Promise<Record<string, number>> {
+  const { random } = fleet.world;
   const counts = Object.fromEntries(EPISODES.map(({ name }) => [name, 0]));
-  const bootstraps = new Bootstraps(site);
+  const bootstraps = new Bootstraps(fleet);
   const mend = async (): Promise<void> => {
-    while (!(await settle(site))) await bootstraps.bootstrapAgain();
+    while (!(await settle(fleet))) await bootstraps.bootstrapAgain();
   };
   const grows = random.chance(0.4);
   const peers = [..."abcdefghi"].slice(0, size).map((name) => ({ name, address: `${name}:1` }));
-  if (grows) bootstrapAlone(site, peers);
-  else await bootstrapTogether(site, peers);
+  if (grows) bootstrapAlone(fleet, peers);
+  else await bootstrapTogether(fleet, peers);
   await mend();
-  for (let left = random.integer(1, MAX_EPISODES); left > 0 && site.spares.length > IDS_PER_EPISODE; left--) {
-    const cluster = site.current as Cluster;
+  for (let left = random.integer(1, MAX_EPISODES); left > 0 && fleet.spares.length > IDS_PER_EPISODE; left--) {
+    const cluster = fleet.current as Cluster;
     const { name, play } = random.pick(
       EPISODES.flatMap((episode) => Array.from({ length: episode.weight }, () => episode)),
     );
-    await bootstraps.backUp(random.pick(site.hosts));
-    site.tell(`EPISODE ${name}`);
+    await bootstraps.backUp(random.pick(fleet.hosts));
+    fleet.tell(`EPISODE ${name}`);
     counts[name] = (counts[name] ?? 0) + 1;
-    await play(site, cluster, bootstraps);
+    await play(fleet, cluster, bootstraps);
     await mend();
   }
   if (size < 3) return counts;
-  if (grows) await initialMemberReturns(site).then(mend);
-  else await intrude(site);
+  if (grows) await initialMemberReturns(fleet).then(mend);
+  else await intrude(fleet);
   return counts;
 }
 
-async function bootstrapTogether(site: Site, peers: readonly Peer[]): Promise<void> {
-  site.tell(`${peers.length} members list each other`);
-  for (const peer of peers) site.install({ ...peer, peers, existing: false, hasKey: true });
-  if (site.world.random.chance(0.3)) await forbidBootstrap(site);
-  await turmoil(site);
+async function bootstrapTogether(fleet: Fleet, peers: readonly Peer[]): Promise<void> {
+  fleet.tell(`${peers.length} members list each other`);
+  for (const peer of peers) fleet.install({ ...peer, peers, existing: false, hasKey: true });
+  if (fleet.world.random.chance(0.3)) await forbidBootstrap(fleet);
+  await turmoil(fleet);
 }
 
 /** As with kubeadm, the first member lists only itself, and the others are added. */
-function bootstrapAlone(site: Site, peers: readonly Peer[]): void {
-  const asEtcd = site.world.random.chance(0.5);
-  site.tell(`a lone initial member grows to ${peers.length} members, as synod ${asEtcd ? "etcd" : "node"}`);
+function bootstrapAlone(fleet: Fleet, peers: readonly Peer[]): void {
+  const asEtcd = fleet.world.random.chance(0.5);
+  fleet.tell(`a lone initial member grows to ${peers.length} members, as synod ${asEtcd ? "etcd" : "node"}`);
   for (const [index, peer] of peers.entries())
-    site.install({
+    fleet.install({
       ...peer,
       peers: index > 0 ? peers : [peer],
       existing: index > 0,

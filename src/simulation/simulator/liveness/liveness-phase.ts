@@ -25,8 +25,8 @@ const BACKLOG_VALUE_BYTES = 256 * 1024;
 const BACKLOG_WRITERS = 8;
 
 /**
- * Ends a run with a liveness phase: one fault that lasts long enough to judge progress and health. The faults before it come and
- * go too quickly for that. The cluster must be healed and idle.
+ * Ends a run with a liveness phase: one fault that lasts long enough to judge progress and health. The faults before it
+ * come and go too quickly for that. The cluster must be healed and idle.
  */
 export async function runLivenessPhase(parts: LivenessParts): Promise<void> {
   const { plan, faults, bounds, log } = parts;

@@ -3,36 +3,36 @@ import { checkReset } from "../../../engine/membership/reset.ts";
 import { LastCopyDeleted, NoProgress, WriteVanished } from "../violations.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";
-import type { Site } from "./site.ts";
+import type { Fleet } from "./fleet.ts";
 import { nextJoinStep, takeJoinStep } from "../../../engine/membership/learner-promotion.ts";
 
 const ROUND_MS = 1_000;
 const RECOVERY_MS = 60_000;
-/** How long the keeper waits for a cluster that may have lost its majority. */
+/** How long the operator waits for a cluster that may have lost its majority. */
 const PATIENCE_MS = 20_000;
 
 /**
  * Ends all faults, and then does what an operator and a person would do, until all hosts vote in one cluster. Returns
  * false if that cluster has lost its majority.
  */
-export async function settle(site: Site): Promise<boolean> {
-  site.faulty = false;
-  site.network.heal();
+export async function settle(fleet: Fleet): Promise<boolean> {
+  fleet.faulty = false;
+  fleet.network.heal();
   for (let waitedMs = 0; waitedMs < RECOVERY_MS; waitedMs += ROUND_MS) {
-    for (const host of site.hosts) await repair(site, host);
-    await site.pass(ROUND_MS);
-    const cluster = site.current;
+    for (const host of fleet.hosts) await repair(fleet, host);
+    await fleet.pass(ROUND_MS);
+    const cluster = fleet.current;
     if (cluster === null) continue;
     if (cluster.whole) {
-      await checkWrites(site, cluster);
-      if (!cluster.hosts.some(({ alarmed }) => alarmed)) return closeEpisode(site, cluster);
-      clearAlarm(site, cluster);
+      await checkWrites(fleet, cluster);
+      if (!cluster.hosts.some(({ alarmed }) => alarmed)) return closeEpisode(fleet, cluster);
+      clearAlarm(fleet, cluster);
     } else if (cluster.leader?.alarmed === true && cluster.hosts.every(hasTakenSides)) {
-      await checkWrites(site, cluster);
+      await checkWrites(fleet, cluster);
       for (const host of cluster.hosts)
-        if (host.fence !== null) site.loseDisk(host, "is exported, and emptied by hand");
+        if (host.fence !== null) fleet.loseDisk(host, "is exported, and emptied by hand");
     }
-    if (waitedMs >= PATIENCE_MS && mayBeStuck(site)) return false;
+    if (waitedMs >= PATIENCE_MS && mayBeStuck(fleet)) return false;
   }
   throw new NoProgress(`the members did not all vote within ${RECOVERY_MS} ms after everything had healed`);
 }
@@ -42,7 +42,7 @@ function hasTakenSides({ fence, computer }: Host): boolean {
 }
 
 /** Whether data is left, but perhaps no majority. Then the members may wait for good. */
-function mayBeStuck({ lost, hosts, current }: Site): boolean {
+function mayBeStuck({ lost, hosts, current }: Fleet): boolean {
   // Once the copy is fenced, both sides of a fork can be without a quorum.
   const isForked = hosts.some(({ alarmed, fence }) => alarmed || fence?.kind === "forked");
   const isCopyOut = hosts.some(({ fence, excuses }) => fence !== null && excuses.has("copied"));
@@ -50,17 +50,17 @@ function mayBeStuck({ lost, hosts, current }: Site): boolean {
   return 2 * lost.size >= hosts.length && hosts.some(({ onDisk, flags }) => onDisk !== null || flags.existing);
 }
 
-function closeEpisode(site: Site, cluster: Cluster): true {
-  site.tell(`${cluster.name} is whole, with ${cluster.writes.length} acknowledged writes`);
-  site.lost.clear();
+function closeEpisode(fleet: Fleet, cluster: Cluster): true {
+  fleet.tell(`${cluster.name} is whole, with ${cluster.writes.length} acknowledged writes`);
+  fleet.lost.clear();
   cluster.forgotten = null;
   return true;
 }
 
 /** Every member must have every acknowledged write. Or else there is an alarm, and a directory that has the write. */
-async function checkWrites(site: Site, cluster: Cluster): Promise<void> {
+async function checkWrites(fleet: Fleet, cluster: Cluster): Promise<void> {
   const due = [...cluster.writes];
-  await site.pass(ROUND_MS);
+  await fleet.pass(ROUND_MS);
   const serving = cluster.hosts.filter(({ computer }) => computer.member?.problem === null);
   const lost = due.filter((write) => serving.some(({ member }) => !holds(member.state, write)));
   if (lost.length === 0) return;
@@ -74,28 +74,28 @@ async function checkWrites(site: Site, cluster: Cluster): Promise<void> {
     if (!directories.some((directory) => directory !== null && holds(directory.state, write)))
       throw new LastCopyDeleted(`no directory has "${write.key}"`);
   }
-  site.tell(`${cluster.name} lacks ${lost.length} acknowledged writes`);
+  fleet.tell(`${cluster.name} lacks ${lost.length} acknowledged writes`);
   cluster.writes = cluster.writes.filter((write) => !lost.includes(write));
 }
 
-function clearAlarm(site: Site, { leader }: Cluster): void {
-  site.count("outcome fork");
-  site.tell("a person clears the alarm");
+function clearAlarm(fleet: Fleet, { leader }: Cluster): void {
+  fleet.count("outcome fork");
+  fleet.tell("a person clears the alarm");
   for (const fork of leader?.member.forks ?? []) void leader?.write({ type: "setForkAlarm", fork, raised: false });
 }
 
-async function repair(site: Site, host: Host): Promise<void> {
-  const leader = site.current?.leader;
+async function repair(fleet: Fleet, host: Host): Promise<void> {
+  const leader = fleet.current?.leader;
   // Without a leader, a fenced directory may be the best that a recovery can get.
-  if (leader !== undefined && (await allowsReset(host, leader))) return site.loseDisk(host, "is reset").start();
+  if (leader !== undefined && (await allowsReset(host, leader))) return fleet.loseDisk(host, "is reset").start();
   if (new RegExp(`Restart it|restart ${host.name}\\.`).test(host.status().waiting ?? "")) host.kill();
   host.start();
   if (host.copy === null) host.copyDirectory();
-  if (leader === undefined || site.hosts.some(({ note }) => note !== null && note.peers.length > 1)) return;
-  site.attempt(admit(site, leader, host));
+  if (leader === undefined || fleet.hosts.some(({ note }) => note !== null && note.peers.length > 1)) return;
+  fleet.attempt(admit(fleet, leader, host));
 }
 
-/** Like the controller, the keeper vouches for the quorum. It deletes every directory that a member then gives up. */
+/** Like the controller, the operator vouches for the quorum. It deletes every directory that a member then gives up. */
 function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader: Host): Promise<boolean> {
   const { configuration, configurationSlot, done } = leader.member.membersView();
   const list = { configuration: configurationSlot, pending: done !== true, members: allMembers(configuration) };
@@ -116,7 +116,7 @@ function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader
 }
 
 /** One step of `synod member add` or `replace`, for a host that cannot get in by itself. */
-async function admit(site: Site, leader: Host, host: Host): Promise<void> {
+async function admit(fleet: Fleet, leader: Host, host: Host): Promise<void> {
   const { configuration, configurationSlot } = leader.member.membersView();
   const voter = configuration.voters.find(({ name }) => name === host.name);
   if (voter?.id === host.self.id || (voter !== undefined && host.flags.onlyBootstraps !== true)) return;
@@ -128,5 +128,5 @@ async function admit(site: Site, leader: Host, host: Host): Promise<void> {
     host.flags = { ...host.flags, existing: true };
     return;
   }
-  return takeJoinStep(site.membership(leader), step, { plannedFrom: configurationSlot });
+  return takeJoinStep(fleet.membership(leader), step, { plannedFrom: configurationSlot });
 }

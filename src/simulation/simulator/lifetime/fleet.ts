@@ -19,7 +19,7 @@ const LINKS = { latencyMs: 0.5, jitterMs: 2, loss: 0, repetition: 0, reordering:
 const FIRST_WALL_MS = 1_800_000_000_000;
 
 /** The computers of one lifetime, and the clusters that come and go on them. */
-export class Site implements Surroundings {
+export class Fleet implements Surroundings {
   readonly world: World;
   readonly log: (line: string) => void;
   readonly network: Network;
