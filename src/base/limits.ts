@@ -49,7 +49,7 @@ const STATE = {
   userBytes: bytes(256 * KIB, "One etcd user or role", "The change is refused."),
   usersBytes: bytes(4 * MIB, "All etcd users and roles", "The change is refused."),
   alarms: count(64, "Raised alarms of etcd's API", "The request is refused."),
-  rosterBytes: bytes(256 * KIB, "The URLs of all members on the etcd port", "The change is refused."),
+  memberAttributesBytes: bytes(256 * KIB, "The URLs of all members on the etcd port", "The change is refused."),
   logInTokens: count(10_000, "Tokens of etcd users", "The user with most loses one."),
 };
 

@@ -1,7 +1,7 @@
 import Long from "long";
 import type { Health } from "../api/types.ts";
 import type { Alarm } from "../store/alarms.ts";
-import type { Roster } from "./members/roster.ts";
+import type { MemberAttributes } from "./members/attributes.ts";
 import type { MemberRules } from "./members/checks.ts";
 import { catchUp } from "./read-barrier.ts";
 import { type AuthState, NO_USERS } from "./users/identity.ts";
@@ -38,7 +38,7 @@ export interface EtcdHost {
   memory(): { readonly usedBytes: number; readonly quotaBytes: number };
   /** The URLs at which this member serves etcd's API. */
   clientUrls(): readonly string[];
-  readonly roster: Roster;
+  readonly attributes: MemberAttributes;
   /** Null unless this member runs under `synod etcd`. */
   readonly memberRules: MemberRules | null;
   /** Whether this member still lacks the id or the vote of its reservation. Clients must never see another id. */
@@ -106,7 +106,7 @@ export class EtcdMember {
     this.leaderMonitor.close();
   }
 
-  /** It is kept once it is known, because the roster forgets a removed member. */
+  /** It is kept once it is known, because the table of member attributes forgets a removed member. */
   get id(): Long {
     const id = this.#id ?? this.idOf(this.host.service.identity().id);
     if (this.#id === null && !this.host.joining() && !this.host.replaying()) this.#id = id;
@@ -115,7 +115,7 @@ export class EtcdMember {
 
   /** The id that etcd's clients see for a member. */
   idOf(memberId: string): Long {
-    return shortId(this.host.roster.etcdIdOf(memberId));
+    return shortId(this.host.attributes.etcdIdOf(memberId));
   }
 
   get auth(): AuthState {

@@ -3,7 +3,7 @@ import { LeasedKeys } from "./leases/leased-keys.ts";
 import { LeaseTable } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { IdempotencyTable } from "./retries/idempotency-table.ts";
-import { RosterTable } from "./roster-table.ts";
+import { AttributesTable } from "./attributes-table.ts";
 import type { StateTable } from "../engine/state/state-table.ts";
 import { KeyStore } from "./mvcc/key-store.ts";
 import { TokenTable } from "./etcd-users/token-table.ts";
@@ -23,7 +23,7 @@ export function createTables(limits: StateLimits, revision: number) {
     users: new UserTable(),
     tokens: new TokenTable(),
     alarms: new AlarmTable(),
-    roster: new RosterTable(),
+    attributes: new AttributesTable(),
     archive: new ArchiveTable(),
   } satisfies Record<string, StateTable>;
 }

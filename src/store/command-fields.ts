@@ -7,7 +7,7 @@ import { alarmChangeOf } from "./alarms.ts";
 import { keyToText } from "./key.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
-import { rosterOf } from "./roster-table.ts";
+import { attributesOf } from "./attributes-table.ts";
 import { markOf } from "./archive-table.ts";
 
 /** The size of a lease's id. */
@@ -30,7 +30,7 @@ export const UNCONDITIONAL = -1;
  *     revokeLease        type u8, retry u8, retry fields, id i64
  *     compact            type u8, retry u8, retry fields, revision u53
  *     setAlarm           type u8, kind u8, member i64, raised u8
- *     swapRoster         type u8, body as in roster-table.ts
+ *     swapAttributes         type u8, body as in attributes-table.ts
  *     markArchive        type u8, body as in archive-table.ts
  *     changeUsers        type u8, body as in etcd-users/user-change.ts
  *
@@ -98,8 +98,8 @@ export class CommandFields {
         return end(bytes, this.bodyStart + 8);
       case COMMANDS.markArchive.code:
         return void markOf(bytes);
-      case COMMANDS.swapRoster.code:
-        return void rosterOf(bytes);
+      case COMMANDS.swapAttributes.code:
+        return void attributesOf(bytes);
       case COMMANDS.changeUsers.code:
         this.bodyStart = 1;
         return;

@@ -130,15 +130,15 @@ export const COMMANDS = {
   },
   setForkAlarm: { ...ENGINE_COMMANDS.setForkAlarm, since: 1, result: "forkAlarmSet", metric: "alarm" },
   // Code 14 is `CALLER_CODE`, and 15 is `OWNER_CODE`.
-  swapRoster: {
+  swapAttributes: {
     code: 16,
     since: 1,
-    result: "rosterOffered",
-    // The roster is bounded, and a member with a full disk must stay replaceable (rule 15, full disk).
+    result: "attributesOffered",
+    // The table of member attributes is bounded, and a member with a full disk must stay replaceable (rule 15, full disk).
     growsState: false,
     repeatable: "always",
     sender: "etcdPort",
-    metric: "roster",
+    metric: "attributes",
   },
   markArchive: {
     code: 21,

@@ -14,7 +14,7 @@ import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { keyFromText, keyToText } from "./key.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
-import { type RosterContents, rosterOf, writeRoster } from "./roster-table.ts";
+import { type VersionedAttributes, attributesOf, writeAttributes } from "./attributes-table.ts";
 import { checkTransaction, checkTtl } from "./transactions/check.ts";
 import { readTransaction, writeTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
@@ -70,8 +70,8 @@ export type Command =
   | { readonly type: "compact"; readonly revision: number; readonly retry: RetryToken }
   /** Replaces the archiver's mark, if this is its next version. */
   | { readonly type: "markArchive"; readonly mark: ArchiveMark }
-  /** Replaces the roster, if this is its next version. */
-  | { readonly type: "swapRoster"; readonly roster: RosterContents }
+  /** Replaces the table of member attributes, if this is its next version. */
+  | { readonly type: "swapAttributes"; readonly attributes: VersionedAttributes }
   | { readonly type: "changeUsers"; readonly change: UserChange }
   | EngineCommand;
 
@@ -97,7 +97,7 @@ export function encodeCommand(command: Command): Uint8Array {
     command.type === "renewLeases" ||
     command.type === "changeUsers" ||
     command.type === "markArchive" ||
-    command.type === "swapRoster"
+    command.type === "swapAttributes"
   )
     return encodeOfAnySize(command);
   const bytes =
@@ -163,8 +163,8 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
       return writeRetry(writer.u8(COMMANDS.compact.code), command.retry).u53(command.revision);
     case "markArchive":
       return writeMark(writer.u8(COMMANDS.markArchive.code), command.mark);
-    case "swapRoster":
-      return writeRoster(writer.u8(COMMANDS.swapRoster.code), command.roster);
+    case "swapAttributes":
+      return writeAttributes(writer.u8(COMMANDS.swapAttributes.code), command.attributes);
     case "changeUsers":
       return writeUserChange(writer.u8(COMMANDS.changeUsers.code), command.change);
     default:
@@ -231,8 +231,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
       return { type: "compact", revision: fields.revision, retry: retryOf(fields, bytes) };
     case COMMANDS.markArchive.code:
       return { type: "markArchive", mark: markOf(bytes) };
-    case COMMANDS.swapRoster.code:
-      return { type: "swapRoster", roster: rosterOf(bytes) };
+    case COMMANDS.swapAttributes.code:
+      return { type: "swapAttributes", attributes: attributesOf(bytes) };
     case COMMANDS.changeUsers.code:
       return { type: "changeUsers", change: userChangeOf(bytes) };
   }

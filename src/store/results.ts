@@ -40,8 +40,8 @@ export type StoreResult =
   /** `revision`: the oldest revision that can still be read. */
   | { readonly type: "compacted"; readonly revision: number }
   | { readonly type: "alarmSet"; readonly changed: boolean }
-  /** The sender reads the roster to see whether its swap took effect. */
-  | { readonly type: "rosterOffered" }
+  /** The sender reads the member attributes to see whether its swap took effect. */
+  | { readonly type: "attributesOffered" }
   | { readonly type: "archiveMarked" }
   | { readonly type: "usersChanged" }
   /** etcd's users and roles do not allow the command. Only commands from the etcd port get this result. */
@@ -64,7 +64,7 @@ const LEASES_RENEWED = 13;
 const USERS_CHANGED = 14;
 const DENIED = 15;
 const ALARM_SET = 30;
-const ROSTER_OFFERED = 16;
+const ATTRIBUTES_OFFERED = 16;
 const ARCHIVE_MARKED = 31;
 
 export const STORE_RESULTS: ResultRules<StoreResult> = {
@@ -126,8 +126,8 @@ function mixResult(state: number, result: StoreResult): number {
       return mix(mix(state, ALARM_SET), result.changed ? 1 : 0);
     case "compacted":
       return mixInteger(mix(state, COMPACTED), result.revision);
-    case "rosterOffered":
-      return mix(state, ROSTER_OFFERED);
+    case "attributesOffered":
+      return mix(state, ATTRIBUTES_OFFERED);
     case "archiveMarked":
       return mix(state, ARCHIVE_MARKED);
     case "usersChanged":
@@ -172,8 +172,8 @@ function writeStoreResult(writer: ByteWriter, result: StoreResult): ByteWriter {
       return writer.u8(ALARM_SET).u8(result.changed ? 1 : 0);
     case "compacted":
       return writer.u8(COMPACTED).u53(result.revision);
-    case "rosterOffered":
-      return writer.u8(ROSTER_OFFERED);
+    case "attributesOffered":
+      return writer.u8(ATTRIBUTES_OFFERED);
     case "archiveMarked":
       return writer.u8(ARCHIVE_MARKED);
     case "usersChanged":
@@ -221,8 +221,8 @@ function readStoreResult(reader: ByteReader, type: number): StoreResult {
       return { type: "compacted", revision: reader.u53() };
     case ARCHIVE_MARKED:
       return { type: "archiveMarked" };
-    case ROSTER_OFFERED:
-      return { type: "rosterOffered" };
+    case ATTRIBUTES_OFFERED:
+      return { type: "attributesOffered" };
     case USERS_CHANGED:
       return { type: "usersChanged" };
     case DENIED:

@@ -27,7 +27,7 @@ import { NOBODY, type Owner, OWNER_CODE, ownerEnd, ownerOf } from "./owners/owne
 import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { refused, refusedAtLimit, remembered, type Result, STORE_RESULTS, type StoreResult } from "./results.ts";
-import { type RosterContents, rosterOf } from "./roster-table.ts";
+import { type VersionedAttributes, attributesOf } from "./attributes-table.ts";
 import {
   countEntries,
   measureTables,
@@ -125,8 +125,8 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#tables.leases.nextEndMs();
   }
 
-  get roster(): RosterContents {
-    return this.#tables.roster;
+  get attributes(): VersionedAttributes {
+    return this.#tables.attributes;
   }
 
   get archive(): Readonly<Pick<ArchiveTable, "marks" | "version" | "usersSlot" | "isComplete">> {
@@ -228,8 +228,8 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   /** A state with the same position and no keys. It keeps the users, so that the etcd port stays protected. */
   override emptied(): StoreState {
-    const { roster, users, tokens } = this.#tables;
-    const tables = { ...createTables(this.limits, this.revision), roster, users, tokens };
+    const { attributes, users, tokens } = this.#tables;
+    const tables = { ...createTables(this.limits, this.revision), attributes, users, tokens };
     return new StoreState(this.limits, tables).resumeAt(this.position);
   }
 
@@ -294,10 +294,10 @@ export class StoreState extends ReplicatedState<StoreResult> {
         return this.#tables.alarms.apply(command);
       case COMMANDS.compact.code:
         return this.#earlier(command) ?? this.#record(this.#compact(fields.revision));
-      case COMMANDS.swapRoster.code:
-        this.#tables.roster.swap(rosterOf(command));
-        this.mixIntoChecksum(this.roster.version);
-        return { type: "rosterOffered" };
+      case COMMANDS.swapAttributes.code:
+        this.#tables.attributes.swap(attributesOf(command));
+        this.mixIntoChecksum(this.attributes.version);
+        return { type: "attributesOffered" };
       case COMMANDS.markArchive.code:
         this.#tables.archive.swap(markOf(command));
         return { type: "archiveMarked" };
@@ -481,7 +481,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
   override beginNewCluster(nowMs: number): void {
     this.#tables.leases.inherit(this.logTimeMs, nowMs);
     this.#tables.alarms.clear();
-    this.#tables.roster.clear();
+    this.#tables.attributes.clear();
     this.#tables.archive.marks = [];
     this.#tables.tokens.clear();
     this.#store.restartAt(continueAfter(this.#store.revision, nowMs));

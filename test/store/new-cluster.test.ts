@@ -25,7 +25,7 @@ function oldCluster(): Machine {
     { type: "openSession" },
     { type: "setForkAlarm", fork: { id: "1".repeat(32), name: "a" }, raised: true },
     { type: "setAlarm", alarm: { kind: "NOSPACE", member: 1n }, raised: true },
-    { type: "swapRoster", roster: { version: 1, entries: [entry] } },
+    { type: "swapAttributes", attributes: { version: 1, entries: [entry] } },
     { type: "markArchive", mark: { ...NO_MARK, name: "archive", version: 1 } },
   ] satisfies Command[])
     machine.apply(encodeCommand(command));
@@ -63,7 +63,7 @@ const PARTS: Record<Part, ["keeps" | "forgets" | "sets", (state: StoreState) => 
   forks: ["forgets", (state) => state.forks],
   tokens: ["forgets", (state) => state.tokens.get("token")],
   alarms: ["forgets", (state) => state.alarms],
-  roster: ["forgets", (state) => state.roster.entries],
+  attributes: ["forgets", (state) => state.attributes.entries],
   archive: ["forgets", (state) => state.archive.marks],
 };
 

@@ -2,12 +2,12 @@ import type { Fetch } from "../../engine/calls/http-call.ts";
 import { MemberClient, QUESTION_MS } from "../../engine/calls/member-client.ts";
 import { isMemberId } from "../../paxos/ids.ts";
 import { parsePeers, type Peer } from "../../engine/bootstrap/peer-list.ts";
-import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
+import { addressOf, type Listed, type MemberAttributes, withEntry } from "./attributes.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
 import { type Newcomer, nextJoinStep, takeJoinStep } from "../../engine/membership/learner-promotion.ts";
 
 export interface AdmissionParts {
-  readonly roster: Roster;
+  readonly attributes: MemberAttributes;
   readonly membership: Membership;
   readonly fetch: Fetch;
   readonly signal: AbortSignal;
@@ -28,22 +28,22 @@ export async function admit(parts: AdmissionParts, listed: Listed): Promise<void
   // A member that has published its URLs has applied the log.
   const caughtUp = info !== null && clientUrls.length > 0;
   const newcomer = caughtUp ? { ...info, bootstrapped: true } : await findNewcomer(parts, listed);
-  if (!newcomer.bootstrapped) await claimReservation(parts.roster, listed, newcomer);
+  if (!newcomer.bootstrapped) await claimReservation(parts.attributes, listed, newcomer);
   const step = nextJoinStep(newcomer, info === null ? [] : [{ ...info, role: "learner", caughtUp }]);
   await takeJoinStep(parts.membership, step, {});
 }
 
 /** A reservation serves only one member id. Throws if the newcomer may not have it. */
-async function claimReservation(roster: Roster, listed: Listed, newcomer: Newcomer): Promise<void> {
-  await roster.edit((entries) => {
+async function claimReservation(attributes: MemberAttributes, listed: Listed, newcomer: Newcomer): Promise<void> {
+  await attributes.edit((entries) => {
     const entry = entries.find(({ etcdId }) => etcdId === listed.etcdId);
     if (entry?.peerUrls.some((url) => addressOf(url) === newcomer.address) !== true)
       throw new Error("Its reservation has changed.");
     if (entry.memberId === newcomer.id) return entries;
     if (entry.memberId !== null) throw new Error("It has lost its data. Remove it, and add it again.");
-    if (roster.list().some(({ memberId }) => memberId === newcomer.id))
+    if (attributes.list().some(({ memberId }) => memberId === newcomer.id))
       throw new Error(`The process at ${newcomer.address} is a member already.`);
-    if (roster.wasRemoved(newcomer.id))
+    if (attributes.wasRemoved(newcomer.id))
       throw new Error(
         `The process at ${newcomer.address} was removed from this cluster. Restart it with an empty directory.`,
       );
@@ -72,7 +72,7 @@ async function findNewcomer(parts: AdmissionParts, { peerUrls, memberId }: Liste
 
 /** A host can have several names, so an unknown address is asked who listens there. */
 async function includesMember(parts: AdmissionParts, peers: readonly Peer[]): Promise<boolean> {
-  const members = parts.roster.list().filter(({ info }) => info !== null);
+  const members = parts.attributes.list().filter(({ info }) => info !== null);
   const known = members.flatMap(({ peerUrls }) => peerUrls.map(addressOf));
   if (peers.some(({ address }) => known.includes(address))) return true;
   const found = await Promise.allSettled(peers.map(({ address }) => clientOf(parts, address).identity()));

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { memberId } from "../../paxos/ids.ts";
 import { Code } from "../../net/grpc/call.ts";
-import { isLearner, type Listed, withEntry } from "./roster.ts";
+import { isLearner, type Listed, withEntry } from "./attributes.ts";
 import type { CallContext } from "../call-context.ts";
 import { EtcdError, etcdError, hasCode } from "../errors.ts";
 import { checkQuorum, checkRoom, checkUnused, type MemberRules, readPeerUrls } from "./checks.ts";
@@ -17,16 +17,16 @@ const PENDING_POLL_MS = 50;
 
 /** Reserves addresses for a new member, and returns its etcd id. */
 export async function reserve(context: CallContext, urls: readonly string[], asLearner: boolean): Promise<string> {
-  const { roster, service } = context.member.host;
+  const { attributes, service } = context.member.host;
   const rules = rulesOf(context);
   const { peerUrls, addresses } = readPeerUrls(urls);
   const etcdId = randomBytes(8).toString("hex");
   const isUp = ({ memberId: wanted }: Listed): boolean =>
     service.status().peers.every(({ id, link }) => id !== wanted || link === "up");
-  await roster.edit((entries) => {
+  await attributes.edit((entries) => {
     if (entries.some((entry) => entry.etcdId === etcdId)) return entries;
     context.signal.throwIfAborted();
-    const list = roster.list();
+    const list = attributes.list();
     if (rules.strictReconfigCheck !== false) checkQuorum(list, asLearner, isUp);
     checkUnused(addresses, list);
     checkRoom(list, asLearner, rules);
@@ -39,12 +39,12 @@ export async function update(context: CallContext, etcdId: string, urls: readonl
   const { host } = context.member;
   rulesOf(context);
   const { peerUrls, addresses } = readPeerUrls(urls);
-  await host.roster.edit((entries) => {
+  await host.attributes.edit((entries) => {
     const target = find(context, etcdId);
-    const others = host.roster.list().filter((each) => each.etcdId !== etcdId);
+    const others = host.attributes.list().filter((each) => each.etcdId !== etcdId);
     checkUnused(addresses, others);
     const updated = withEntry(entries, { ...target, peerUrls });
-    // Once the roster has the URLs, the configuration must follow, even if the caller has left.
+    // Once the table of member attributes has the URLs, the configuration must follow, even if the caller has left.
     if (!isDeepStrictEqual(updated, entries)) context.signal.throwIfAborted();
     return updated;
   });
@@ -65,9 +65,9 @@ export async function remove(context: CallContext, etcdId: string): Promise<void
   const { host } = context.member;
   if (find(context, etcdId).info === null) {
     rulesOf(context);
-    await host.roster.edit((entries) => entries.filter((each) => each.etcdId !== etcdId || each.memberId !== null));
+    await host.attributes.edit((entries) => entries.filter((each) => each.etcdId !== etcdId || each.memberId !== null));
   }
-  const target = host.roster.list().find((each) => each.etcdId === etcdId);
+  const target = host.attributes.list().find((each) => each.etcdId === etcdId);
   if (target === undefined || target.memberId === null) return;
   const id = memberId(target.memberId);
   // The leader may be about to add this id. Only an id that the configuration has removed can never come back.
@@ -80,15 +80,15 @@ export async function remove(context: CallContext, etcdId: string): Promise<void
 }
 
 export async function moveLeader(context: CallContext, etcdId: string): Promise<void> {
-  const { service, roster } = context.member.host;
+  const { service, attributes } = context.member.host;
   if (service.leaderNews().leaderId !== service.identity().id) throw etcdError("not leader");
-  const target = roster.list().find((each) => each.etcdId === etcdId && each.votes)?.info?.id;
+  const target = attributes.list().find((each) => each.etcdId === etcdId && each.votes)?.info?.id;
   if (target === undefined) throw etcdError("bad leader transferee");
   await change(context, (membership) => membership.transferLeadership(target));
 }
 
 export function find({ member }: CallContext, etcdId: string): Listed {
-  const found = member.host.roster.list().find((each) => each.etcdId === etcdId);
+  const found = member.host.attributes.list().find((each) => each.etcdId === etcdId);
   if (found === undefined) throw etcdError("member not found");
   return found;
 }

@@ -2,7 +2,7 @@ import { atLimit } from "../../base/limit-reached.ts";
 import { MAX_MEMBERS, LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
-import { addressOf, isLearner, type Listed } from "./roster.ts";
+import { addressOf, isLearner, type Listed } from "./attributes.ts";
 import { etcdError } from "../errors.ts";
 
 /** The options of `synod etcd` that govern changes of members. Their defaults are etcd's. */

@@ -1,6 +1,6 @@
 import type Long from "long";
 import { awaitsAdmission } from "./admission.ts";
-import { isLearner, type Listed } from "./roster.ts";
+import { isLearner, type Listed } from "./attributes.ts";
 import type { CallContext } from "../call-context.ts";
 import type { EtcdMember } from "../etcd-member.ts";
 import { type Method, unary } from "../method.ts";
@@ -50,7 +50,7 @@ async function remove({ ID }: { readonly ID: Long }, context: CallContext): Prom
   await changes.remove(context, hex(ID));
   // The client's next list must show the change. A member that has removed itself cannot catch up.
   if (!ID.equals(member.id)) await member.catchUpIfPossible();
-  const others = member.host.roster.list().filter(({ etcdId }) => etcdId !== hex(ID));
+  const others = member.host.attributes.list().filter(({ etcdId }) => etcdId !== hex(ID));
   return respond(member, others);
 }
 
@@ -69,7 +69,7 @@ function hex(id: Long): string {
   return id.toUnsigned().toString(16).padStart(16, "0");
 }
 
-function respond(member: EtcdMember, members = member.host.roster.list()): object {
+function respond(member: EtcdMember, members = member.host.attributes.list()): object {
   const { host } = member;
   // A client that finds no URL at all loses its connection, so this member does not wait until its own are published.
   const current = members.map((each) =>

@@ -29,7 +29,7 @@ export interface EtcdOptions extends RequestOptions, GatewayOptions, EtcdTlsOpti
 }
 
 export interface EtcdParts
-  extends PluginHost<StoreService>, Pick<EtcdHost, "roster" | "memberRules" | "joining" | "logins"> {}
+  extends PluginHost<StoreService>, Pick<EtcdHost, "attributes" | "memberRules" | "joining" | "logins"> {}
 
 /** Connects the etcd port to the member of this process. Only members that serve the port load this module. */
 export class EtcdEndpoint {
@@ -128,7 +128,7 @@ export class EtcdEndpoint {
       quotaBytes: this.#options.etcdQuotaBytes,
       memory: () => service.member?.memory.counted ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
       clientUrls: () => this.urls,
-      roster: this.#parts.roster,
+      attributes: this.#parts.attributes,
       memberRules: this.#parts.memberRules,
       joining: () => this.#parts.joining(),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),

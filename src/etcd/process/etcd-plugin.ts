@@ -1,6 +1,6 @@
 import type { ApiOptions } from "../../server/http/server.ts";
-import { Roster } from "../members/roster.ts";
-import { RosterKeeper } from "./roster-keeper.ts";
+import { MemberAttributes } from "../members/attributes.ts";
+import { AttributesReconciler } from "./attributes-reconciler.ts";
 import { followPeerPort, peerPortOptions } from "./peer-port.ts";
 import type { EtcdEndpoint } from "./etcd-endpoint.ts";
 import { keepEtcdOut, refuseEtcdData, refuseDirectoryAboveData } from "./etcd-data.ts";
@@ -23,8 +23,8 @@ export interface EtcdPlugin extends Plugin<StoreService> {
 }
 
 /**
- * `startNode` always adds this plugin, because any leader must keep the roster. Only a member that serves the etcd port
- * loads the code of that port. Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
+ * `startNode` always adds this plugin, because any leader must keep the member attributes. Only a member that serves
+ * the etcd port loads the code of that port. Throws `SYNOD_ERR_BAD_REQUEST` or `SYNOD_ERR_ETCD_DATA`.
  */
 export async function etcdPlugin(options: Options): Promise<EtcdPlugin> {
   const { asEtcd = false, unixPeers = false, name, data, forceNewCluster, clusterToken, ignoredPeers } = options;
@@ -58,8 +58,8 @@ class AttachedEtcd implements AttachedPlugin {
   readonly #options: Options;
   readonly #settings: EtcdSettings;
   readonly #host: PluginHost<StoreService>;
-  readonly #roster: Roster;
-  readonly #keeper: RosterKeeper;
+  readonly #attributes: MemberAttributes;
+  readonly #reconciler: AttributesReconciler;
   #endpoint: EtcdEndpoint | null = null;
 
   constructor(options: Options, settings: EtcdSettings, host: PluginHost<StoreService>, onRemoved: () => void) {
@@ -68,9 +68,16 @@ class AttachedEtcd implements AttachedPlugin {
     this.#settings = settings;
     this.#host = host;
     this.portOptions = asEtcd ? peerPortOptions(settings.peerTls, host.names, host.gate) : {};
-    this.#roster = new Roster(host.service, peerUrls);
+    this.#attributes = new MemberAttributes(host.service, peerUrls);
     const clientUrls = (): string[] => this.#endpoint?.urls ?? [];
-    this.#keeper = new RosterKeeper({ ...host, roster: this.#roster, asEtcd, peerUrls, clientUrls, onRemoved });
+    this.#reconciler = new AttributesReconciler({
+      ...host,
+      attributes: this.#attributes,
+      asEtcd,
+      peerUrls,
+      clientUrls,
+      onRemoved,
+    });
   }
 
   get status(): AttachedPlugin["status"] {
@@ -92,21 +99,21 @@ class AttachedEtcd implements AttachedPlugin {
     this.#endpoint = new EtcdEndpoint(this.#options, {
       ...host,
       logins: this.#settings.logins,
-      roster: this.#roster,
+      attributes: this.#attributes,
       memberRules: asEtcd ? this.#options : null,
-      joining: () => asEtcd && host.expectsCluster() && this.#keeper.isJoining,
+      joining: () => asEtcd && host.expectsCluster() && this.#reconciler.isJoining,
     });
     await this.#endpoint.listen(data);
   }
 
   started(): void {
     const { service, log, signal } = this.#host;
-    this.#keeper.start();
+    this.#reconciler.start();
     if (this.#options.asEtcd !== true) return;
     const checksClients = (): boolean =>
       this.#options.etcdTrustedCaFile !== undefined || service.member?.state.users.enabled === true;
     signal.addEventListener("abort", followPeerPort(this.#settings.peerTls, checksClients, log));
-    void this.#keeper.published.then(() => announceReady(service, this.#endpoint, log, signal));
+    void this.#reconciler.published.then(() => announceReady(service, this.#endpoint, log, signal));
   }
 
   drain(): void {

@@ -7,7 +7,7 @@ import { throttle } from "../../net/scheduler/throttle.ts";
 import type { Retention } from "../../store/member/auto-compaction.ts";
 import { StoreMember } from "../../store/member/store-member.ts";
 import { type Result, separateResults } from "../../store/results.ts";
-import type { RosterContents } from "../../store/roster-table.ts";
+import type { VersionedAttributes } from "../../store/attributes-table.ts";
 import type { StoreState } from "../../store/store-state.ts";
 import { answerInTurns } from "./answer-in-turns.ts";
 import { takeBackup } from "./take-backup.ts";
@@ -99,8 +99,8 @@ export class StoreService extends MemberService<StoreMember> {
     return this.member.watch(request, reader);
   }
 
-  get roster(): RosterContents {
-    return this.member?.state.roster ?? { version: 0, entries: [] };
+  get attributes(): VersionedAttributes {
+    return this.member?.state.attributes ?? { version: 0, entries: [] };
   }
 
   protected override get revision(): number {

@@ -55,7 +55,7 @@ function mayRun(permissions: UserPermissions, command: Command, leased: LeasedKe
     case "setAlarm":
     case "setForkAlarm":
     case "markArchive":
-    case "swapRoster":
+    case "swapAttributes":
     case "openSession":
     case "closeSession":
     case "advanceTime":

@@ -152,13 +152,13 @@ it("restores etcd's users, but not their tokens", async () => {
 it("keeps reservations in a snapshot, but not in a restored cluster", async () => {
   const machine = new Machine();
   const urls = { peerUrls: ["http://new:1"], clientUrls: [] };
-  const roster = { version: 1, entries: [{ etcdId: "e".repeat(16), memberId: null, autoPromote: true, ...urls }] };
-  machine.apply(encodeCommand({ type: "swapRoster", roster }));
-  expect(backupOf(machine).state.roster).toMatchObject(roster);
+  const attributes = { version: 1, entries: [{ etcdId: "e".repeat(16), memberId: null, autoPromote: true, ...urls }] };
+  machine.apply(encodeCommand({ type: "swapAttributes", attributes }));
+  expect(backupOf(machine).state.attributes).toMatchObject(attributes);
   const files = new FlippedFiles(new Map());
   await restore(files.fileSystem(), machine);
   const storage = await open(files.fileSystem());
-  expect((await restoreState(storage, STORE)).roster.entries).toEqual([]);
+  expect((await restoreState(storage, STORE)).attributes.entries).toEqual([]);
   await storage.close();
 });
 

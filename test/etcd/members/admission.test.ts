@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { admit } from "../../../src/etcd/members/admission.ts";
-import { type Listed, Roster } from "../../../src/etcd/members/roster.ts";
+import { type Listed, MemberAttributes } from "../../../src/etcd/members/attributes.ts";
 import { boundedFetch } from "../../../src/engine/calls/bounded-fetch.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import type { Membership } from "../../../src/engine/cluster/membership.ts";
@@ -11,22 +11,22 @@ const EMPTY = { id: FIRST, name: "new", cluster: null, fence: null, bootstrap: {
 /** A reservation in a real state. Each `meet` is a leader that has seen it unused, and gets this status. */
 async function reservation() {
   const state = new StoreState();
-  const roster = new Roster({
+  const attributes = new MemberAttributes({
     configuration: { voters: [], learners: [], removed: [] },
-    roster: state.roster,
+    attributes: state.attributes,
     read: (query, _, done) => done(state.answer(query)),
     write: (command, done) => queueMicrotask(() => done(state.apply(1, command))),
   });
   const urls = { peerUrls: ["http://new:1"], clientUrls: [] };
-  await roster.edit(() => [{ etcdId: "e".repeat(16), memberId: null, autoPromote: true, ...urls }]);
-  const unused = roster.list()[0] as Listed;
+  await attributes.edit(() => [{ etcdId: "e".repeat(16), memberId: null, autoPromote: true, ...urls }]);
+  const unused = attributes.list()[0] as Listed;
   const added: string[] = [];
   const membership = { add: async ({ id }: { id: string }) => added.push(id) } as unknown as Membership;
   const meet = (status: object) => {
     const fetch = boundedFetch(async () => Response.json(status));
-    return admit({ roster, membership, fetch, signal: new AbortController().signal }, unused);
+    return admit({ attributes, membership, fetch, signal: new AbortController().signal }, unused);
   };
-  return { roster, added, meet };
+  return { attributes, added, meet };
 }
 
 it("gives a reservation to one id, even if two leaders race", async () => {
@@ -39,8 +39,8 @@ it("gives a reservation to one id, even if two leaders race", async () => {
 });
 
 it("admits nobody once the reservation is removed", async () => {
-  const { roster, added, meet } = await reservation();
-  await roster.edit(() => []);
+  const { attributes, added, meet } = await reservation();
+  await attributes.edit(() => []);
   await expect(meet(EMPTY)).rejects.toThrow("has changed");
   expect(added).toEqual([]);
 });
@@ -52,7 +52,7 @@ it.each([
   ["has a malformed id", { id: "x" }],
   ["sends a huge answer", { version: "x".repeat(300_000) }],
 ])("keeps the reservation if the process %s", async (_, status) => {
-  const { roster, meet } = await reservation();
+  const { attributes, meet } = await reservation();
   await expect(meet({ ...EMPTY, ...status })).rejects.toThrow("new:1");
-  expect(roster.list()).toMatchObject([{ memberId: null }]);
+  expect(attributes.list()).toMatchObject([{ memberId: null }]);
 });

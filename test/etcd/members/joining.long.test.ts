@@ -5,7 +5,10 @@ import { expect, it, onTestFinished } from "vitest";
 import { directory, freeUrl, PATIENCE, start } from "../peer-port/members.ts";
 import { add, change, initialMember, joining, list, type Member, says, started } from "./in-process.ts";
 
-/** The leader's calls. It writes the id into the roster after the first, and adds the learner after the second. */
+/**
+ * The leader's calls. It writes the id into the member attributes after the first, and adds the learner after the
+ * second.
+ */
 const CALLS = ["GET /v1/status", "GET /v1/bootstrap", "POST /v1/bootstrap"];
 
 /** A newcomer behind a proxy. Until `heal`, `fault` answers one call in its place. */

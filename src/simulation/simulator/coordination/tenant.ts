@@ -53,7 +53,7 @@ export class Tenant {
     this.#count += 1;
     const draw = random.next();
     if (draw < 0.3) return this.#send(this.#drawPut({ kind: "key", key: String(this.#count) }), RETRIES);
-    if (draw > 0.95) return this.#send(this.#drawRoster(), 0);
+    if (draw > 0.95) return this.#send(this.#drawAttributes(), 0);
     if (draw > 0.9) return this.#send(this.#drawMark(), 0);
     const command = draw < 0.5 ? this.#drawPut(NO_RETRY) : this.#drawAdministration();
     this.#send(withCaller({ user: random.pick(USERS), revision: this.#unique }, command), 0);
@@ -79,10 +79,10 @@ export class Tenant {
   }
 
   /** Only the next version takes effect, so most of these lose their race. */
-  #drawRoster(): Uint8Array {
+  #drawAttributes(): Uint8Array {
     const etcdId = String(this.#unique).padStart(16, "0");
     const entries = [{ etcdId, memberId: null, autoPromote: false, peerUrls: [], clientUrls: [] }];
-    return encodeCommand({ type: "swapRoster", roster: { version: 1 + this.#deps.random.below(3), entries } });
+    return encodeCommand({ type: "swapAttributes", attributes: { version: 1 + this.#deps.random.below(3), entries } });
   }
 
   #drawMark(): Uint8Array {

@@ -77,9 +77,10 @@ const CASES: Record<CommandType, Case> = {
     command: () => ({ type: "markArchive", mark: { ...NO_MARK, name: "a", version: 1 } }),
     meanwhile: (machine) => machine.apply(encodeCommand({ type: "markArchive", mark: { ...NO_MARK, version: 2 } })),
   },
-  swapRoster: {
-    command: () => ({ type: "swapRoster", roster: { version: 1, entries: [] } }),
-    meanwhile: (machine) => machine.apply(encodeCommand({ type: "swapRoster", roster: { version: 2, entries: [] } })),
+  swapAttributes: {
+    command: () => ({ type: "swapAttributes", attributes: { version: 1, entries: [] } }),
+    meanwhile: (machine) =>
+      machine.apply(encodeCommand({ type: "swapAttributes", attributes: { version: 2, entries: [] } })),
   },
   changeUsers: {
     command: () => ({ type: "changeUsers", change: { kind: "addRole", role: "r" } }),
@@ -106,7 +107,7 @@ function observable({ state }: Machine): unknown {
     compactRevision,
     logTimeMs,
     users: users.revision,
-    roster: state.roster.version,
+    attributes: state.attributes.version,
     marks: state.archive.marks,
     counts,
   };

@@ -5,31 +5,31 @@ import { MAX_MEMBERS } from "../../base/limits.ts";
 import { isDialable } from "../../net/host-port.ts";
 import { allMembers, type Configuration, isVoter, type MemberInfo } from "../../paxos/configuration.ts";
 import { encodeCommand } from "../../store/commands.ts";
-import type { RosterContents, RosterEntry } from "../../store/roster-table.ts";
+import type { VersionedAttributes, AttributesEntry } from "../../store/attributes-table.ts";
 import { catchUp } from "../read-barrier.ts";
 
 /** A swap fails only because another one succeeded. This is enough for all members to start at once. */
 const MAX_SWAPS = 4 * MAX_MEMBERS;
 
-/** A member or a reservation, as the roster and the configuration describe it together. */
-export interface Listed extends RosterEntry {
+/** A member or a reservation, as the member attributes and the configuration describe it together. */
+export interface Listed extends AttributesEntry {
   /** Null until it is in the configuration. */
   readonly info: MemberInfo | null;
   readonly votes: boolean;
 }
 
-export interface RosterSource extends Pick<Service, "read" | "write"> {
+export interface AttributesSource extends Pick<Service, "read" | "write"> {
   readonly configuration: Configuration;
-  readonly roster: RosterContents;
+  readonly attributes: VersionedAttributes;
 }
 
-/** Reads and changes the replicated roster through one member. */
-export class Roster {
-  readonly #source: RosterSource;
+/** Reads and changes the replicated member attributes through one member. */
+export class MemberAttributes {
+  readonly #source: AttributesSource;
   readonly #scheme: string;
 
   /** All members use the scheme of this member's `peerUrls`. */
-  constructor(source: RosterSource, peerUrls: readonly string[] = []) {
+  constructor(source: AttributesSource, peerUrls: readonly string[] = []) {
     this.#source = source;
     this.#scheme = peerUrls[0]?.split(":")[0] ?? "http";
   }
@@ -50,19 +50,19 @@ export class Roster {
     return this.#source.configuration.removed.some((id) => id === memberId);
   }
 
-  /** Whether the roster still has an entry of a removed member. Every `edit` drops those. */
+  /** Whether the table of member attributes still has an entry of a removed member. Every `edit` drops those. */
   get hasLeftovers(): boolean {
-    return this.#liveEntries().length < this.#source.roster.entries.length;
+    return this.#liveEntries().length < this.#source.attributes.entries.length;
   }
 
   /**
    * Changes the entries, and resolves once this member has applied the change. `change` runs on the latest entries
    * until it changes nothing, so it must be idempotent. It may throw to refuse.
    */
-  async edit(change: (entries: readonly RosterEntry[]) => readonly RosterEntry[]): Promise<void> {
+  async edit(change: (entries: readonly AttributesEntry[]) => readonly AttributesEntry[]): Promise<void> {
     for (let swaps = 0; swaps < MAX_SWAPS; swaps++) {
       await catchUp(this.#source);
-      const { version, entries: before } = this.#source.roster;
+      const { version, entries: before } = this.#source.attributes;
       const entries = change(this.#liveEntries());
       if (isDeepStrictEqual(entries, before)) return;
       await this.#swap({ version: version + 1, entries });
@@ -85,17 +85,17 @@ export class Roster {
     };
   }
 
-  #entryOf(memberId: string): RosterEntry | undefined {
-    return this.#source.roster.entries.find((entry) => entry.memberId === memberId);
+  #entryOf(memberId: string): AttributesEntry | undefined {
+    return this.#source.attributes.entries.find((entry) => entry.memberId === memberId);
   }
 
-  #liveEntries(): RosterEntry[] {
-    return this.#source.roster.entries.filter(({ memberId }) => !this.wasRemoved(memberId));
+  #liveEntries(): AttributesEntry[] {
+    return this.#source.attributes.entries.filter(({ memberId }) => !this.wasRemoved(memberId));
   }
 
-  #swap(roster: RosterContents): Promise<void> {
+  #swap(attributes: VersionedAttributes): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#source.write(encodeCommand({ type: "swapRoster", roster }), (outcome) => {
+      this.#source.write(encodeCommand({ type: "swapAttributes", attributes }), (outcome) => {
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome.type === "refused") reject(new SynodError(outcome.code, "The members' URLs are too long."));
         else resolve();
@@ -105,7 +105,7 @@ export class Roster {
 }
 
 /** Replaces the entry that has the same etcd id, or else appends this one. */
-export function withEntry(entries: readonly RosterEntry[], given: RosterEntry): RosterEntry[] {
+export function withEntry(entries: readonly AttributesEntry[], given: AttributesEntry): AttributesEntry[] {
   const { etcdId, memberId, autoPromote, peerUrls, clientUrls } = given;
   const entry = { etcdId, memberId, autoPromote, peerUrls, clientUrls };
   const index = entries.findIndex((each) => each.etcdId === etcdId);

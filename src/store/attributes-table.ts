@@ -5,7 +5,7 @@ import { LIMITS } from "../base/limits.ts";
 import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 
 /** The facts about a member that only etcd's clients need. No quorum depends on it. */
-export interface RosterEntry {
+export interface AttributesEntry {
   /** The id that etcd's clients see, as 16 hex digits. */
   readonly etcdId: string;
   /** Null while the entry is a reservation. It is set only once (rule 13, lost disk, new member). */
@@ -16,26 +16,26 @@ export interface RosterEntry {
   readonly clientUrls: readonly string[];
 }
 
-export interface RosterContents {
+export interface VersionedAttributes {
   /** Grows by one with each change. */
   readonly version: number;
-  readonly entries: readonly RosterEntry[];
+  readonly entries: readonly AttributesEntry[];
 }
 
 const RECORD_KIND = 11;
 
-/** The roster is small and rarely changes, so a compare-and-swap of the whole is its only operation. */
-export class RosterTable implements StateTable, RosterContents {
+/** The table of member attributes is small and rarely changes, so a compare-and-swap of the whole is its only operation. */
+export class AttributesTable implements StateTable, VersionedAttributes {
   readonly recordKind = RECORD_KIND;
   version = 0;
-  entries: readonly RosterEntry[] = [];
+  entries: readonly AttributesEntry[] = [];
 
   get size(): number {
     return this.entries.length;
   }
 
   /** Does nothing unless `version` is the next one. */
-  swap({ version, entries }: RosterContents): void {
+  swap({ version, entries }: VersionedAttributes): void {
     if (version !== this.version + 1) return;
     this.version = version;
     this.entries = entries;
@@ -66,22 +66,22 @@ export class RosterTable implements StateTable, RosterContents {
   }
 }
 
-export function writeRoster(writer: ByteWriter, { version, entries }: RosterContents): ByteWriter {
+export function writeAttributes(writer: ByteWriter, { version, entries }: VersionedAttributes): ByteWriter {
   return entries.reduce(writeEntry, writer.u53(version));
 }
 
-/** Decodes the roster in a `swapRoster` command. Throws `DecodeError`. */
-export function rosterOf(command: Uint8Array): RosterContents {
-  if (command.length > LIMITS.rosterBytes.value)
-    throw atLimit("rosterBytes", new DecodeError("the roster is too large"));
+/** Decodes the member attributes in a `swapAttributes` command. Throws `DecodeError`. */
+export function attributesOf(command: Uint8Array): VersionedAttributes {
+  if (command.length > LIMITS.memberAttributesBytes.value)
+    throw atLimit("memberAttributesBytes", new DecodeError("the member attributes are too large"));
   const reader = new ByteReader(command.subarray(1));
   const version = reader.u53();
-  const entries: RosterEntry[] = [];
+  const entries: AttributesEntry[] = [];
   while (reader.remaining > 0) entries.push(readEntry(reader));
   return { version, entries };
 }
 
-function writeEntry(writer: ByteWriter, entry: RosterEntry): ByteWriter {
+function writeEntry(writer: ByteWriter, entry: AttributesEntry): ByteWriter {
   writer.text(entry.etcdId).text(entry.memberId ?? "");
   writer.u8(entry.autoPromote ? 1 : 0);
   for (const urls of [entry.peerUrls, entry.clientUrls]) {
@@ -91,10 +91,10 @@ function writeEntry(writer: ByteWriter, entry: RosterEntry): ByteWriter {
   return writer;
 }
 
-function readEntry(reader: ByteReader): RosterEntry {
+function readEntry(reader: ByteReader): AttributesEntry {
   const [etcdId, memberId] = [reader.text(), reader.text() || null];
   if (!/^[0-9a-f]{16}$/.test(etcdId) || (memberId !== null && !/^[0-9a-f]{32}$/.test(memberId)))
-    throw new DecodeError("an id in the roster is malformed");
+    throw new DecodeError("an id in the member attributes is malformed");
   const readUrls = (): string[] => Array.from({ length: reader.count(4) }, () => reader.text());
   return { etcdId, memberId, autoPromote: reader.boolean(), peerUrls: readUrls(), clientUrls: readUrls() };
 }

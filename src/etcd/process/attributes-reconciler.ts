@@ -3,7 +3,7 @@ import type { Logger } from "pino";
 import type { Fetch } from "../../engine/calls/http-call.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { admit, awaitsAdmission } from "../members/admission.ts";
-import { addressOf, type Listed, type Roster, withEntry } from "../members/roster.ts";
+import { addressOf, type Listed, type MemberAttributes, withEntry } from "../members/attributes.ts";
 import { waitReporter } from "../../server/process/wait-reporter.ts";
 import type { StoreService } from "../../server/service/store-service.ts";
 
@@ -11,9 +11,9 @@ import type { StoreService } from "../../server/service/store-service.ts";
 const CHECK_MS = 1_000;
 const ETCD_CHECK_MS = 200;
 
-export interface RosterKeeperParts {
+export interface AttributesReconcilerParts {
   readonly service: StoreService;
-  readonly roster: Roster;
+  readonly attributes: MemberAttributes;
   readonly fetch: Fetch;
   readonly log: Logger;
   readonly signal: AbortSignal;
@@ -26,11 +26,11 @@ export interface RosterKeeperParts {
 }
 
 /**
- * Keeps this member's URLs in the roster. On the leader, it also admits the processes at reserved addresses. Under
- * `synod etcd`, it tells when the member has started and when it may exit.
+ * Keeps this member's URLs in the member attributes. On the leader, it also admits the processes at reserved addresses.
+ * Under `synod etcd`, it tells when the member has started and when it may exit.
  */
-export class RosterKeeper {
-  readonly #parts: RosterKeeperParts;
+export class AttributesReconciler {
+  readonly #parts: AttributesReconcilerParts;
   readonly #published = Promise.withResolvers<void>();
   /** Resolves once the member is listed with its URLs, and votes or could be promoted. */
   readonly published = this.#published.promise;
@@ -38,7 +38,7 @@ export class RosterKeeper {
   readonly #reporters = new Map<string, (reason: string) => void>();
   #isPublished = false;
 
-  constructor(parts: RosterKeeperParts) {
+  constructor(parts: AttributesReconcilerParts) {
     this.#parts = parts;
   }
 
@@ -75,7 +75,7 @@ export class RosterKeeper {
   }
 
   *#dueTasks(): Iterable<[goal: string, task: () => Promise<void>]> {
-    const { service, roster, signal, asEtcd } = this.#parts;
+    const { service, attributes, signal, asEtcd } = this.#parts;
     if (signal.aborted || service.member === null) return;
     if (service.member.status.has("removed")) {
       if (asEtcd) yield ["exit", () => this.#confirmRemoval()];
@@ -85,8 +85,8 @@ export class RosterKeeper {
     if (leaderId === null || service.replaying) return;
     if (!this.#hasOwnUrls() || (asEtcd && !this.#isPublished)) yield ["publish its URLs", () => this.#publish()];
     if (leaderId !== service.identity().id) return;
-    if (roster.hasLeftovers) yield ["forget removed members", () => roster.edit((entries) => entries)];
-    for (const listed of roster.list().filter(awaitsAdmission))
+    if (attributes.hasLeftovers) yield ["forget removed members", () => attributes.edit((entries) => entries)];
+    for (const listed of attributes.list().filter(awaitsAdmission))
       yield [
         `admit the member ${listed.etcdId}`,
         () => admit({ ...this.#parts, membership: service.membership }, listed),
@@ -94,8 +94,8 @@ export class RosterKeeper {
   }
 
   #own(): Listed | undefined {
-    const { service, roster } = this.#parts;
-    return roster.list().find(({ info }) => info?.id === service.identity().id);
+    const { service, attributes } = this.#parts;
+    return attributes.list().find(({ info }) => info?.id === service.identity().id);
   }
 
   #hasOwnUrls(): boolean {
@@ -103,8 +103,8 @@ export class RosterKeeper {
   }
 
   async #publish(): Promise<void> {
-    const { roster, peerUrls: initial } = this.#parts;
-    await roster.edit((entries) => {
+    const { attributes, peerUrls: initial } = this.#parts;
+    await attributes.edit((entries) => {
       const own = this.#own();
       if (own === undefined) return entries;
       const peerUrls = initial.some((url) => addressOf(url) === own.info?.address) ? initial : own.peerUrls;
