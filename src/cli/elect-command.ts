@@ -3,7 +3,7 @@ import type { Coordination } from "../client/coordination/coordination.ts";
 import { processName } from "../client/coordination/with-lock.ts";
 import type { Leader } from "../client/coordination/observe-leader.ts";
 import type { Lock } from "../client/coordination/lock.ts";
-import type { Work } from "../client/coordination/term.ts";
+import type { Work } from "../client/coordination/locked-task.ts";
 import { EitherSignal, untilAborted } from "../base/time/abort-signals.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { type Contest, COMMAND_EXIT_HELP, refuseOwnLock, runContest, ttlOption } from "./holding-commands.ts";

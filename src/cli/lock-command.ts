@@ -3,7 +3,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { withLock } from "../client/coordination/with-lock.ts";
 import { LastTick, RECORD_MS } from "../client/coordination/last-tick.ts";
 import type { Lock } from "../client/coordination/lock.ts";
-import type { HeldScope } from "../client/coordination/term.ts";
+import type { HeldScope } from "../client/coordination/locked-task.ts";
 import { type EndpointFlags, withEndpoint } from "./shared-options.ts";
 import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest, ttlOption } from "./holding-commands.ts";
 import { type Outcome, runWhileHeld } from "./child-command/run-while-held.ts";

@@ -12,7 +12,7 @@ import type { Leader } from "./coordination/observe-leader.ts";
 import type { Lock } from "./coordination/lock.ts";
 import { PartitionWorker } from "./coordination/partitions.ts";
 import { type LocksHandle, withLocks } from "./coordination/several-locks.ts";
-import type { HeldScope, Work } from "./coordination/term.ts";
+import type { HeldScope, Work } from "./coordination/locked-task.ts";
 import { type Job, oncePerTick } from "./coordination/once-per-tick.ts";
 import * as check from "./option-checks.ts";
 import type {

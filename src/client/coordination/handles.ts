@@ -10,7 +10,7 @@ import type { KeptLease } from "./lease-keep-alive.ts";
 import type { HoldState } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
 import type { RegisteredKey } from "./registration.ts";
-import type { HeldScope } from "./term.ts";
+import type { HeldScope } from "./locked-task.ts";
 
 // Callers get locks, leases and registrations as plain objects, which print readably and can be destructured.
 
@@ -46,11 +46,11 @@ export interface LockHandle {
 }
 
 /** Add fields with `Object.assign`. A spread would freeze `state`. */
-export function lockHandle<V>(lock: Lock, { ended, term, tracer }: HeldScope<V>): LockHandle {
+export function lockHandle<V>(lock: Lock, { ended, task, tracer }: HeldScope<V>): LockHandle {
   return {
     signal: ended,
     get state() {
-      return term.state;
+      return task.state;
     },
     token: lock.token,
     guard: { key: lock.key, token: lock.token },

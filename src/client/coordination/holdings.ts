@@ -7,7 +7,7 @@ export const SLOW_DRAIN_MS = 10_000;
 /** The longest time between two reminders. */
 const REMIND_MS = 60_000;
 
-/** The parts of a `Term` that the rest of a client uses. */
+/** The parts of a `LockedTask` that the rest of a client uses. */
 export interface Holder {
   readonly name: string;
   readonly isLeading: boolean;
@@ -48,7 +48,7 @@ export class Holdings {
   }
 
   isLeading(name: string): boolean {
-    for (const term of this.#running) if (term.name === name && term.isLeading) return true;
+    for (const task of this.#running) if (task.name === name && task.isLeading) return true;
     return false;
   }
 
@@ -67,14 +67,14 @@ export class Holdings {
     await Promise.all(this.#unreleased);
   }
 
-  started(term: Holder): void {
+  started(task: Holder): void {
     // An inner lock can arrive just after its outer function has returned.
     this.#drained.signal.throwIfAborted();
-    this.#running.add(term);
+    this.#running.add(task);
   }
 
-  returned(term: Holder): void {
-    this.#running.delete(term);
+  returned(task: Holder): void {
+    this.#running.delete(task);
     if (this.closing.aborted) this.#advance();
   }
 

@@ -7,7 +7,7 @@ import { jsonFormat } from "../values/format.ts";
 import { processName } from "./with-lock.ts";
 import { SLOW_DRAIN_MS } from "./holdings.ts";
 import type { Lock } from "./lock.ts";
-import type { HeldScope } from "./term.ts";
+import type { HeldScope } from "./locked-task.ts";
 import type { Scope } from "../scope.ts";
 
 /** One run of a job. All times are in milliseconds since 1970. */
@@ -83,8 +83,8 @@ export class LastTick {
 
   /** Null if the job has never run. Warns if the record is more than a period ahead of this machine's clock. */
   async read(): Promise<TickRecord | null> {
-    const { raw, term } = this.#scope;
-    const [item] = (await raw.read(getQuery(keyFromText(this.#key)), { signal: term.stop.signal })).items;
+    const { raw, task } = this.#scope;
+    const [item] = (await raw.read(getQuery(keyFromText(this.#key)), { signal: task.stop.signal })).items;
     if (item === undefined) return null;
     const last = RECORD.decode(item.value, this.#key);
     this.#begun = last.begun;
@@ -107,7 +107,7 @@ export class LastTick {
 
   /** Records the start of a run, runs it, and records its outcome. If `job` throws, that outcome stays unknown. */
   async run({ at, attempt }: Attempt, job: () => Promise<TickRecord["outcome"]>): Promise<void> {
-    const { raw, guards, ended, term } = this.#scope;
+    const { raw, guards, ended, task } = this.#scope;
     const begun = (this.#begun = withTick(this.#begun, at, this.#periodMs));
     const save = (outcome: TickRecord["outcome"]): Promise<unknown> => {
       this.#latest = { at, attempt, outcome, savedAt: Date.now(), by: processName(), begun };
@@ -116,7 +116,7 @@ export class LastTick {
         raw.put(this.#key, value, { lease: NO_LEASE, guards }),
       );
     };
-    term.stop.signal.throwIfAborted();
+    task.stop.signal.throwIfAborted();
     await save("unknown");
     await this.#lock.confirm();
     ended.throwIfAborted();
@@ -128,11 +128,11 @@ export class LastTick {
    * It needs no lock, because another process could get that first and repeat the job.
    */
   async saveLate(signal: AbortSignal): Promise<void> {
-    const { raw, term, coordination } = this.#scope;
+    const { raw, task, coordination } = this.#scope;
     const end = this.#latest as TickRecord;
     const subject = `The end of the job ${JSON.stringify(this.#lock.name)}`;
     const stopReminding = coordination.holdings.remind(SLOW_DRAIN_MS, () =>
-      term.warn("SYNOD_ERR_UNREACHABLE", `${subject} is not recorded yet. This process waits for that.`),
+      task.warn("SYNOD_ERR_UNREACHABLE", `${subject} is not recorded yet. This process waits for that.`),
     );
     await untilSuccess({ clock: raw.calls.clock, signal }, () => this.#replaceStart(end, signal)).finally(
       stopReminding,

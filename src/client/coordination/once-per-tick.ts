@@ -5,7 +5,7 @@ import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../../base/time/abort-signals.ts";
 import { type Attempt, isLater, LastTick, RECORD_MS, warnSkipped, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";
-import { hasCause, type HeldScope } from "./term.ts";
+import { hasCause, type HeldScope } from "./locked-task.ts";
 import { whileLeading } from "./while-leading.ts";
 
 export type Job<V> = (lock: Lock, scope: HeldScope<V>, tick: Attempt) => unknown;
@@ -100,7 +100,7 @@ class Tick<V> {
     const { at, everyMs, catchUp } = this.#schedule;
     const record = new LastTick(lock, scope, everyMs);
     const run = (attempt: Attempt): Promise<void> => this.#run(record, lock, scope, attempt);
-    if (this.lateRecord !== null) await orAborted(this.lateRecord, scope.term.stop.signal);
+    if (this.lateRecord !== null) await orAborted(this.lateRecord, scope.task.stop.signal);
     const last = await record.read();
     if (last?.outcome === "unknown" && last.at !== this.ranAt) {
       const problem = `was interrupted ${MAX_ATTEMPTS} times, so nobody runs it again`;
@@ -138,19 +138,19 @@ class Tick<V> {
       if (!hasEnded) throw error;
       this.lateRecord = record.saveLate(this.#left.signal).catch((cause: unknown) => {
         const message = `The end of the job ${JSON.stringify(lock.name)} could not be recorded, so it may run again.`;
-        scope.term.warn("SYNOD_ERR_UNREACHABLE", message, { cause });
+        scope.task.warn("SYNOD_ERR_UNREACHABLE", message, { cause });
       });
       scope.coordination.holdings.delayDrain(this.lateRecord);
     });
   }
 
   /** Whether the tick must be tried again after this error of its job. */
-  async #isInterruption(error: unknown, { ended, term }: HeldScope<V>): Promise<boolean> {
-    await term.checkAfterRefusal(error);
+  async #isInterruption(error: unknown, { ended, task }: HeldScope<V>): Promise<boolean> {
+    await task.checkAfterRefusal(error);
     // The outer client refuses new locks during `close`. That must not cost a deploy its tick.
-    if (ended.aborted || hasCause(error, (each) => term.isReasonToStop(each))) return true;
+    if (ended.aborted || hasCause(error, (each) => task.isReasonToStop(each))) return true;
     const isRetryable = hasCause(error, (each) => each instanceof SynodError && each.retryable);
-    if (isRetryable) term.interruption ??= "trouble";
+    if (isRetryable) task.interruption ??= "trouble";
     return isRetryable;
   }
 }

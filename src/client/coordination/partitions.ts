@@ -9,7 +9,7 @@ import { Group } from "./group.ts";
 import { processName } from "./with-lock.ts";
 import type { KeptLease } from "./lease-keep-alive.ts";
 import { partName } from "./recipe-names.ts";
-import type { Work } from "./term.ts";
+import type { Work } from "./locked-task.ts";
 import { whileLeading } from "./while-leading.ts";
 
 /** The pause before a function that has ended early runs again. A run that outlasts the longest pause resets it. */

@@ -5,7 +5,7 @@ import type { LockOptions } from "../options.ts";
 import { endOfWork, type Scope } from "../scope.ts";
 import { type LockHandle, lockHandle } from "./handles.ts";
 import { withLock } from "./with-lock.ts";
-import type { Work } from "./term.ts";
+import type { Work } from "./locked-task.ts";
 
 /** Several locks that this process holds. If one is lost, the signal is aborted and the state is `lost`. */
 export interface LocksHandle<Name extends string = string> extends Pick<LockHandle, "signal" | "state" | "confirm"> {

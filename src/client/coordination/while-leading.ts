@@ -2,8 +2,8 @@ import { pause } from "../../base/time/clock.ts";
 import type { WithLeaseId } from "../option-checks.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
-import { type TermOptions, type Work } from "./term.ts";
-import { newTerm } from "./with-lock.ts";
+import { type LockedTaskOptions, type Work } from "./locked-task.ts";
+import { newLockedTask } from "./with-lock.ts";
 
 /** The pause before a deposed leader campaigns again. */
 const AGAIN_MS = 100;
@@ -16,20 +16,20 @@ export async function whileLeading<V, T>(
   scope: Scope<V>,
   name: string,
   work: Work<V, T>,
-  options: WithLeaseId<TermOptions>,
+  options: WithLeaseId<LockedTaskOptions>,
 ): Promise<T | undefined> {
   const stop = new EitherSignal(scope.ended, options.signal);
   try {
     while (!stop.signal.aborted) {
-      const term = newTerm(scope, name, { ...options, signal: stop.signal });
+      const task = newLockedTask(scope, name, { ...options, signal: stop.signal });
       try {
-        return await term.run(work);
+        return await task.run(work);
       } catch (cause) {
-        if (term.interruption === null) throw cause;
-        if (term.interruption === "trouble") {
-          const message = `The function of ${JSON.stringify(term.name)} has failed, and may run again.`;
+        if (task.interruption === null) throw cause;
+        if (task.interruption === "trouble") {
+          const message = `The function of ${JSON.stringify(task.name)} has failed, and may run again.`;
           const detail = cause instanceof Error ? ` ${cause.message}` : "";
-          term.warn("SYNOD_ERR_UNREACHABLE", message + detail, { cause });
+          task.warn("SYNOD_ERR_UNREACHABLE", message + detail, { cause });
         }
       }
       await pause(scope.raw.calls.clock, AGAIN_MS, stop.signal);

@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { badRequest } from "../../base/input/checks.ts";
 import type { WithLeaseId } from "../option-checks.ts";
 import { endOfWork, type Scope } from "../scope.ts";
-import { Term, type TermOptions, type Work } from "./term.ts";
+import { LockedTask, type LockedTaskOptions, type Work } from "./locked-task.ts";
 import { lockNameOf } from "./lock-keys.ts";
 
 let host: string | undefined;
@@ -17,17 +17,17 @@ export async function withLock<V, T>(
   scope: Scope<V>,
   name: string,
   work: Work<V, T>,
-  options: WithLeaseId<TermOptions>,
+  options: WithLeaseId<LockedTaskOptions>,
 ): Promise<T> {
-  return await newTerm(scope, name, options).run(work);
+  return await newLockedTask(scope, name, options).run(work);
 }
 
-export function newTerm<V>(scope: Scope<V>, name: string, options: WithLeaseId<TermOptions>): Term<V> {
+export function newLockedTask<V>(scope: Scope<V>, name: string, options: WithLeaseId<LockedTaskOptions>): LockedTask<V> {
   const { lease, value = processName(), ...rest } = options;
   const fullName = scope.namespace.prefix + name;
   if (scope.guards.some(({ key }) => lockNameOf(key) === fullName))
     throw badRequest(`This client is fenced by the lock ${JSON.stringify(name)}, so it would wait for itself.`);
   endOfWork(scope).throwIfAborted();
   const shared = lease === undefined ? {} : { lease: scope.coordination.keptLease(lease) };
-  return new Term(scope, fullName, { ...rest, ...shared, value });
+  return new LockedTask(scope, fullName, { ...rest, ...shared, value });
 }

@@ -110,9 +110,9 @@ describe("whileLeading", () => {
     ["leaves a watch", ({ client }) => client.watch("a")[Symbol.asyncIterator]().next()],
   ])("campaigns again after a loss, when its function %s", async (_, afterLoss) => {
     const { client, warnings } = await start();
-    let terms = 0;
+    let runs = 0;
     const lead = (lock: HeldLock): unknown =>
-      ++terms === 3 ? "done" : depose(client, lock).then(() => afterLoss(lock));
+      ++runs === 3 ? "done" : depose(client, lock).then(() => afterLoss(lock));
     expect(await client.whileLeading("billing", lead, LONG)).toBe("done");
     expect(warnings).toMatchObject([LOST, LOST]);
   });

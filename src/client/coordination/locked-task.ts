@@ -11,11 +11,11 @@ import { readQueue } from "./queue.ts";
 import { inHeldLockSpan } from "../tracing.ts";
 
 /** The scope of a function under a lock. It is fenced by that lock, and ends when the function must stop. */
-export type HeldScope<V> = Scope<V> & { readonly term: Term };
+export type HeldScope<V> = Scope<V> & { readonly task: LockedTask };
 
 export type Work<V, T> = (lock: Lock, scope: HeldScope<V>) => T | Promise<T>;
 
-export interface TermOptions extends AcquireOptions {
+export interface LockedTaskOptions extends AcquireOptions {
   /** A drain does not abort the function's signal. Ticks need that, because an aborted job must be repeated. */
   readonly mayFinish?: boolean;
 }
@@ -41,7 +41,7 @@ export function hasCause(error: unknown, test: (each: Partial<SynodError>) => bo
 }
 
 /** The life cycle of one function under a lock: it waits for the lock, runs once, and releases the lock. */
-export class Term<V = unknown> extends LifeCycle implements Holder {
+export class LockedTask<V = unknown> extends LifeCycle implements Holder {
   /** The cause of a failure. It is null for an error of the function itself. */
   interruption: "stop" | "loss" | "trouble" | null = null;
   readonly #scope: Scope<V>;
@@ -53,7 +53,7 @@ export class Term<V = unknown> extends LifeCycle implements Holder {
   #startMs = 0;
   #stopReminding = (): void => {};
 
-  constructor(scope: Scope<V>, name: string, { mayFinish = false, ...options }: TermOptions) {
+  constructor(scope: Scope<V>, name: string, { mayFinish = false, ...options }: LockedTaskOptions) {
     super(scope.coordination.holdings, name, [scope.ended, options.signal, options.lease?.closing]);
     const end = endOfWork(scope);
     this.#canceled = end === scope.ended ? this.stop : new EitherSignal(end, options.signal, options.lease?.closing);
@@ -71,7 +71,7 @@ export class Term<V = unknown> extends LifeCycle implements Holder {
     return this.state === "holding" && this.#lock?.held === true;
   }
 
-  /** Whether the connection or the cluster was in trouble lately, while this term had its lock. */
+  /** Whether the connection or the cluster was in trouble lately, while this task had its lock. */
   get hadTrouble(): boolean {
     const { clock, troubleMs } = this.#scope.raw.calls;
     return troubleMs > Math.max(this.#startMs, clock.nowMs() - RECENT_MS);
@@ -179,7 +179,7 @@ export class Term<V = unknown> extends LifeCycle implements Holder {
       this.#canceled.signal.throwIfAborted();
       const { signal: ended } = this.#mayFinish ? over : this.stop;
       const inside = { guards: [...scope.guards, lock.guard], holders: [...scope.holders, this] };
-      const fenced = { ...scope, ...inside, ended, over: over.signal, term: this };
+      const fenced = { ...scope, ...inside, ended, over: over.signal, task: this };
       const result = await this.#call(() => work(lock, fenced));
       await this.checkAfterRefusal();
       // Work that blocked the event loop has not heard of a loss yet.
