@@ -208,7 +208,7 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   async close(options: CloseOptions = {}): Promise<void> {
     refuseSurplus(arguments, 1);
     const { timeoutMs } = check.close(options, "options");
-    if (timeoutMs !== undefined) this.#scope.coordination.holdings.limitDrain(timeoutMs);
+    if (timeoutMs !== undefined) this.#scope.coordination.lifeCycles.limitDrain(timeoutMs);
     await (this.#closed ??= inSpan(this.#scope, "close", undefined, () => closeScope(this.#scope)));
   }
 

@@ -1,6 +1,6 @@
 import type { LockGuard } from "../api/conditional-write.ts";
 import { Coordination } from "./coordination/coordination.ts";
-import type { Holder } from "./coordination/holdings.ts";
+import type { Holder } from "./coordination/life-cycle-tracker.ts";
 import type { RawClient } from "./raw-client.ts";
 import type { Tracer } from "./tracing.ts";
 import { Turns } from "./turns.ts";
@@ -28,7 +28,7 @@ export interface Scope<Value> {
 /** The scope of a whole client. */
 export function rootScope(raw: RawClient, tracer?: Tracer): Scope<string> {
   const coordination = new Coordination(raw, raw.calls.clock, raw.calls.events.warn);
-  const { closing: ended, closed: over } = coordination.holdings;
+  const { closing: ended, closed: over } = coordination.lifeCycles;
   const [turns, namespace] = [new Turns(), new Namespace("")];
   return { raw, coordination, turns, tracer, namespace, format: TEXT, guards: [], holders: [], ended, over };
 }

@@ -553,7 +553,7 @@ export class Client<Value = string> {
   isLeading(name: string): boolean {
     refuseSurplus(arguments, 1);
     const { coordination, namespace } = this.#scope;
-    return coordination.holdings.isLeading(namespace.prefix + nonEmptyText(name, "name"));
+    return coordination.lifeCycles.isLeading(namespace.prefix + nonEmptyText(name, "name"));
   }
 
   /**

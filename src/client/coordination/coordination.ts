@@ -6,7 +6,7 @@ import type { CallOptions, LeaseOptions } from "../options.ts";
 import { Turns } from "../turns.ts";
 import { acquire, type AcquireOptions } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
-import { Holdings } from "./holdings.ts";
+import { LifeCycleTracker } from "./life-cycle-tracker.ts";
 import { KeptLease, type LeaseContext } from "./lease-keep-alive.ts";
 import { findLeader, type Leader, watchLeader } from "./observe-leader.ts";
 import { Lock } from "./lock.ts";
@@ -23,15 +23,15 @@ const CONCURRENT_JOINS = 128;
 
 /** Locks, registrations and the leases behind them, for one client. */
 export class Coordination {
-  readonly holdings: Holdings;
+  readonly lifeCycles: LifeCycleTracker;
   /** For each job, the open calls of `oncePerTick`. They listen for the times of later ones. */
   readonly ticks = new Map<string, Set<(at: number) => void>>();
   readonly #context: LeaseContext;
 
   /** `onRetry` hears of each error that is waited out. */
   constructor(client: CoordinationClient, clock: Clock, onRetry: (error: SynodError) => void = () => {}) {
-    this.holdings = new Holdings(clock, onRetry);
-    const { closed } = this.holdings;
+    this.lifeCycles = new LifeCycleTracker(clock, onRetry);
+    const { closed } = this.lifeCycles;
     this.#context = {
       client,
       clock,
@@ -57,13 +57,13 @@ export class Coordination {
   /** Ends all leases, but not before all functions have returned: a lock must outlast the work that it protects. */
   async close(): Promise<void> {
     const { clock, closed } = this.#context;
-    await this.holdings.drain();
+    await this.lifeCycles.drain();
     if (!closed.aborted) await atMost(clock, RELEASE_MS, this.#release());
-    this.holdings.close();
+    this.lifeCycles.close();
   }
 
   async #release(): Promise<void> {
-    await this.holdings.released();
+    await this.lifeCycles.released();
     await Promise.all(this.leases.map((lease) => lease.close()));
   }
 
@@ -85,7 +85,7 @@ export class Coordination {
 
   /** Resolves once the key is written. Waits out any outage. */
   async register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<RegisteredKey> {
-    const registration = new RegisteredKey(this.#context, this.holdings, { key, value }, options);
+    const registration = new RegisteredKey(this.#context, this.lifeCycles, { key, value }, options);
     await registration.written;
     return registration;
   }

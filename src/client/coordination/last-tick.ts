@@ -5,7 +5,7 @@ import { ownKey } from "../own-keys.ts";
 import { untilSuccess } from "../until-success.ts";
 import { jsonFormat } from "../values/format.ts";
 import { processName } from "./with-lock.ts";
-import { SLOW_DRAIN_MS } from "./holdings.ts";
+import { SLOW_DRAIN_MS } from "./life-cycle-tracker.ts";
 import type { Lock } from "./lock.ts";
 import type { HeldScope } from "./locked-task.ts";
 import type { Scope } from "../scope.ts";
@@ -131,7 +131,7 @@ export class LastTick {
     const { raw, task, coordination } = this.#scope;
     const end = this.#latest as TickRecord;
     const subject = `The end of the job ${JSON.stringify(this.#lock.name)}`;
-    const stopReminding = coordination.holdings.remind(SLOW_DRAIN_MS, () =>
+    const stopReminding = coordination.lifeCycles.remind(SLOW_DRAIN_MS, () =>
       task.warn("SYNOD_ERR_UNREACHABLE", `${subject} is not recorded yet. This process waits for that.`),
     );
     await untilSuccess({ clock: raw.calls.clock, signal }, () => this.#replaceStart(end, signal)).finally(
@@ -156,5 +156,5 @@ export class LastTick {
 /** Warns about a tick that does not run. */
 export function warnSkipped({ coordination }: Scope<unknown>, name: string, at: number, problem: string): void {
   const message = `The tick of ${new Date(at).toISOString()} of the job ${JSON.stringify(name)} ${problem}.`;
-  coordination.holdings.warn(name, "SYNOD_ERR_TICK_SKIPPED", message);
+  coordination.lifeCycles.warn(name, "SYNOD_ERR_TICK_SKIPPED", message);
 }

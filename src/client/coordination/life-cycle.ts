@@ -1,6 +1,6 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { EitherSignal } from "../../base/time/abort-signals.ts";
-import type { Holdings } from "./holdings.ts";
+import type { LifeCycleTracker } from "./life-cycle-tracker.ts";
 
 /**
  * The state of a lock, a leadership, a tick or a registration.
@@ -28,15 +28,15 @@ export class LifeCycle {
   readonly name: string;
   /** Ends the wait, or begins the drain. */
   readonly stop: EitherSignal;
-  readonly #holdings: Holdings;
+  readonly #lifeCycles: LifeCycleTracker;
   readonly #forget: () => void;
   #state: HoldState = "waiting";
 
-  constructor(holdings: Holdings, name: string, stops: readonly (AbortSignal | undefined)[]) {
+  constructor(lifeCycles: LifeCycleTracker, name: string, stops: readonly (AbortSignal | undefined)[]) {
     this.name = name;
     this.stop = new EitherSignal(...stops);
-    this.#holdings = holdings;
-    this.#forget = holdings.begin();
+    this.#lifeCycles = lifeCycles;
+    this.#forget = lifeCycles.begin();
   }
 
   get state(): HoldState {
@@ -63,7 +63,7 @@ export class LifeCycle {
   }
 
   warn(code: SynodError["code"], message: string, more: { readonly cause?: unknown } = {}): void {
-    this.#holdings.warn(this.name, code, message, more);
+    this.#lifeCycles.warn(this.name, code, message, more);
   }
 
   #enter(state: HoldState): boolean {

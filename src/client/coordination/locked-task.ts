@@ -2,7 +2,7 @@ import type { SynodError } from "../../base/errors/synod-error.ts";
 import { endOfWork, type Scope } from "../scope.ts";
 import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import type { AcquireOptions } from "./acquire.ts";
-import { type Holder, SLOW_DRAIN_MS } from "./holdings.ts";
+import { type Holder, SLOW_DRAIN_MS } from "./life-cycle-tracker.ts";
 import { RELEASED } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
@@ -54,7 +54,7 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
   #stopReminding = (): void => {};
 
   constructor(scope: Scope<V>, name: string, { mayFinish = false, ...options }: LockedTaskOptions) {
-    super(scope.coordination.holdings, name, [scope.ended, options.signal, options.lease?.closing]);
+    super(scope.coordination.lifeCycles, name, [scope.ended, options.signal, options.lease?.closing]);
     const end = endOfWork(scope);
     this.#canceled = end === scope.ended ? this.stop : new EitherSignal(end, options.signal, options.lease?.closing);
     this.#mayFinish = mayFinish;
@@ -129,7 +129,7 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
   /** Warns that the function still runs, in place of any earlier such warning. */
   #remind(firstMs: number, advice: string): void {
     this.#stopReminding();
-    this.#stopReminding = this.#scope.coordination.holdings.remind(firstMs, () =>
+    this.#stopReminding = this.#scope.coordination.lifeCycles.remind(firstMs, () =>
       this.warn("SYNOD_ERR_STILL_RUNNING", `The function of ${JSON.stringify(this.name)} still runs. ${advice}`),
     );
   }
@@ -139,7 +139,7 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
     // In every deadlock, somebody waits against the order of the names. Those who keep that order need no warning.
     const suspects = holders.filter(({ name }) => name >= this.name);
     const suspect = (): void => suspects.forEach((outer) => void this.#warnOfDeadlock(outer));
-    const stopReminding = suspects.length > 0 ? coordination.holdings.remind(WARN_AFTER_MS, suspect) : null;
+    const stopReminding = suspects.length > 0 ? coordination.lifeCycles.remind(WARN_AFTER_MS, suspect) : null;
     try {
       return await coordination.lock(this.name, this.#options);
     } catch (error) {
@@ -199,12 +199,12 @@ export class LockedTask<V = unknown> extends LifeCycle implements Holder {
   }
 
   async #call<T>(work: () => T | Promise<T>): Promise<T> {
-    const { holdings } = this.#scope.coordination;
-    holdings.started(this);
+    const { lifeCycles } = this.#scope.coordination;
+    lifeCycles.started(this);
     try {
       return await work();
     } finally {
-      holdings.returned(this);
+      lifeCycles.returned(this);
     }
   }
 }

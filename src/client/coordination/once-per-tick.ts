@@ -140,7 +140,7 @@ class Tick<V> {
         const message = `The end of the job ${JSON.stringify(lock.name)} could not be recorded, so it may run again.`;
         scope.task.warn("SYNOD_ERR_UNREACHABLE", message, { cause });
       });
-      scope.coordination.holdings.delayDrain(this.lateRecord);
+      scope.coordination.lifeCycles.delayDrain(this.lateRecord);
     });
   }
 

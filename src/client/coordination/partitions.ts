@@ -100,6 +100,6 @@ export class PartitionWorker<V> {
     const event = signal.aborted ? "has failed while it drained" : "has stopped, and will start again";
     const message = `The partition ${JSON.stringify(partition)} of ${JSON.stringify(name)} ${event}. ${why}`;
     const key = partName(name, "partition", partition);
-    this.#scope.coordination.holdings.warn(key, "SYNOD_ERR_PARTITION_STOPPED", message, more);
+    this.#scope.coordination.lifeCycles.warn(key, "SYNOD_ERR_PARTITION_STOPPED", message, more);
   }
 }

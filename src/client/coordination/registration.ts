@@ -8,7 +8,7 @@ import { EitherSignal, onAbort } from "../../base/time/abort-signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { keyText } from "../values/key-text.ts";
 import { grantLease } from "./acquire.ts";
-import type { Holdings } from "./holdings.ts";
+import type { LifeCycleTracker } from "./life-cycle-tracker.ts";
 import type { KeptLease, LeaseContext } from "./lease-keep-alive.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 
@@ -55,11 +55,11 @@ export class RegisteredKey extends LifeCycle {
 
   constructor(
     context: LeaseContext,
-    holdings: Holdings,
+    lifeCycles: LifeCycleTracker,
     { key, value }: Record<"key" | "value", Bytes>,
     options: RegisterOptions,
   ) {
-    super(holdings, keyText(keyOf(key)), [context.closed, options.signal, options.ended]);
+    super(lifeCycles, keyText(keyOf(key)), [context.closed, options.signal, options.ended]);
     this.#key = keyOf(key);
     this.#value = valueOf(value);
     this.#context = context;

@@ -363,6 +363,6 @@ it("is lost when its client is closed, and nobody waits any longer", async () =>
   const lock = await coordination.lock("backup");
   const waiting = codeOf(coordination.lock("backup"));
   await pass(clock, 0);
-  coordination.holdings.close();
+  coordination.lifeCycles.close();
   expect([lock.held, lock.lost.aborted, await waiting]).toEqual([false, true, "SYNOD_ERR_CLOSED"]);
 });

@@ -16,7 +16,7 @@ export interface Holder {
 }
 
 /** All that one client holds or waits for, and the stages in which `close` ends it. */
-export class Holdings {
+export class LifeCycleTracker {
   readonly #warn: (error: SynodError) => void;
   readonly #clock: Clock;
   readonly #unreleased = new Set<Promise<void>>();
