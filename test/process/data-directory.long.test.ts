@@ -25,9 +25,9 @@ it("a member whose data directory is deleted while it runs acknowledges nothing 
     const [url = ""] = cluster.urls;
     expect((await put(url, "k", "v")).status).toBe(200);
     // The member saves its progress now and then. A new file in the middle of `rm` would make that fail.
-    const doomed = `${cluster.dataDir("n1")}-doomed`;
-    await rename(cluster.dataDir("n1"), doomed);
-    await rm(doomed, { recursive: true });
+    const moved = `${cluster.dataDir("n1")}-moved`;
+    await rename(cluster.dataDir("n1"), moved);
+    await rm(moved, { recursive: true });
     await until("n1 is fenced", async () => ((await cluster.status("n1")).fence === null ? "it still votes" : null));
     expect(await put(url, "k", "w")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
     expect((await cluster.status("n1")).fence?.reason).toContain("the data directory was deleted, moved or unmounted");

@@ -22,7 +22,11 @@ export async function withLock<V, T>(
   return await newLockedTask(scope, name, options).run(work);
 }
 
-export function newLockedTask<V>(scope: Scope<V>, name: string, options: WithLeaseId<LockedTaskOptions>): LockedTask<V> {
+export function newLockedTask<V>(
+  scope: Scope<V>,
+  name: string,
+  options: WithLeaseId<LockedTaskOptions>,
+): LockedTask<V> {
   const { lease, value = processName(), ...rest } = options;
   const fullName = scope.namespace.prefix + name;
   if (scope.guards.some(({ key }) => lockNameOf(key) === fullName))

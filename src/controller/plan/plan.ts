@@ -7,7 +7,7 @@ import { remainingBackOffMs } from "./back-off.ts";
 import { forgetArchive } from "./backups.ts";
 import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.ts";
 import { remountVolume, replaceOutdatedPod } from "./broken-pods.ts";
-import { doomedPods } from "./doomed-volumes.ts";
+import { podsWithDeletedClaims } from "./deleted-claims.ts";
 import { removeStaleLearner, retryInterruptedJoin } from "./joining.ts";
 import { awaitKey, planKeys } from "./key-rotation.ts";
 import { abandonLostVolume } from "./lost-nodes.ts";
@@ -186,7 +186,7 @@ function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }:
   // A stop needs no step. The StatefulSet removes the pods, and no member leaves the configuration. To Paxos, that is a
   // crash of all members, so it is safe at any moment.
   if (situation.desired === 0) return [];
-  const doomed = doomedPods(situation).length > 0;
+  const usesDeletedClaim = podsWithDeletedClaims(situation).length > 0;
   const steps: Step[] = [];
   const rollout = templateUnchanged ? [planRollout] : [];
   const members =
@@ -194,7 +194,7 @@ function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }:
       ? []
       : [...PARTS, ...rollout, resetUnlisted, awaitKey, awaitCredentials, forgetArchive, awaitReadyPods];
   for (const part of [...(templateUnchanged ? [replaceOutdatedPod] : []), ...members]) {
-    const step = doomed && DELETING_PODS.has(part) ? null : part(situation);
+    const step = usesDeletedClaim && DELETING_PODS.has(part) ? null : part(situation);
     if (step !== null) steps.push(step);
     if (step !== null && step.actions.length > 0) break;
   }

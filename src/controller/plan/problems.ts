@@ -7,7 +7,7 @@ import { repeatedWrites } from "./back-off.ts";
 import { needsRemount } from "./broken-pods.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
 import { recoverCommand, restoreAdvice } from "./disaster-commands.ts";
-import { doomedVolumes, heldClaims } from "./doomed-volumes.ts";
+import { deletedClaimsInUse, heldClaims } from "./deleted-claims.ts";
 import { nodeProblems } from "./lost-nodes.ts";
 import { strandedMembers } from "./nodes.ts";
 import type { ObservedPod } from "./observed.ts";
@@ -55,7 +55,7 @@ const FAILED = new Set([
 /** Problems that need human intervention, most serious first. */
 export function problemsOf(situation: Situation): readonly Problem[] {
   return [
-    doomedVolumes(situation),
+    deletedClaimsInUse(situation),
     forkedLog(situation),
     ...unusableObjects(situation),
     ...refusalsOf(situation.observed),

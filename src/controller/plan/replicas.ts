@@ -1,13 +1,13 @@
 import { MAX_MEMBERS } from "../../base/limits.ts";
 import { podOrdinalOf } from "./configured-members.ts";
-import { doomedPods } from "./doomed-volumes.ts";
+import { podsWithDeletedClaims } from "./deleted-claims.ts";
 import { isInitialMember, ordinalsBelow, type Situation } from "./situation.ts";
 
 /** The number of pods for the StatefulSet. It does not go down while the deletion of a pod could lose a volume. */
 export function statefulSetReplicas(situation: Situation): number {
   const { desired, observed } = situation;
   const wanted = desired === 0 ? 0 : neededReplicas(situation);
-  if (doomedPods(situation).length === 0) return wanted;
+  if (podsWithDeletedClaims(situation).length === 0) return wanted;
   const kept = observed.pods.filter(({ terminating }) => !terminating).map(({ ordinal }) => ordinal + 1);
   return Math.max(wanted, observed.statefulSet?.replicas ?? 0, ...kept);
 }

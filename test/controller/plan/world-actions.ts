@@ -98,7 +98,7 @@ function checkReplicas(world: World, replicas: number): void {
   const { group, name, statefulSet } = world;
   if (world.stale || group === null || replicas >= (statefulSet?.spec.replicas ?? 0)) return;
   if ([...world.pods.values()].some(({ ordinal, terminating }) => ordinal >= replicas && !terminating))
-    checkNoneDoomed(world);
+    checkNoDeletedClaimInUse(world);
   if (replicas === 0 && world.cluster.spec.replicas === 0) return;
   const cut = group.members.filter((member) => (ordinalOf(name, member.name) ?? -1) >= replicas);
   if (cut.length > 0)
@@ -108,7 +108,7 @@ function checkReplicas(world: World, replicas: number): void {
   if (group.pending) world.violations.push("pods are removed while a change is pending");
 }
 
-function checkNoneDoomed({ pods, claims, stale, violations }: World): void {
+function checkNoDeletedClaimInUse({ pods, claims, stale, violations }: World): void {
   const holders = [...pods.values()].filter(({ node, terminating }) => node !== null && !terminating);
   if (!stale && holders.some(({ ordinal }) => claims.get(ordinal)?.terminating))
     violations.push("a pod is deleted while only a pod keeps a volume from being deleted");
@@ -290,7 +290,7 @@ function deletePod(world: World, { name, uid }: Action & { type: "deletePod" }):
   const pod = podNamed(world, name);
   if (pod === undefined || pod.uid !== uid) refuse("another pod");
   const { group } = world;
-  checkNoneDoomed(world);
+  checkNoDeletedClaimInUse(world);
   const hadQuorum = group !== null && world.hasQuorum(group);
   const voters = group?.members.filter(({ voter }) => voter).length ?? 0;
   pod.terminating = true;

@@ -87,7 +87,7 @@ function deleteClaimOnly(world: World): void {
 }
 
 /** Follows the advice of the condition Degraded. */
-export function deleteDoomedPods({ pods, claims }: World): void {
+export function deletePodsWithDeletedClaims({ pods, claims }: World): void {
   for (const pod of pods.values()) if (claims.get(pod.ordinal)?.terminating === true) pod.terminating = true;
 }
 

@@ -131,12 +131,12 @@ export function sortVolumes({ cluster, pods, claims, nodes, answers }: Survey, r
     throw badRequest(`${alive.name} still answers. Repair its node ${nodeOfPod(alive.name)}, or turn it off.`);
   const lost = volumes.filter(({ node, member }) => nodesOff.includes(node ?? "") || without.includes(member));
   const usable = volumes.filter((volume) => !lost.includes(volume));
-  const doomed = volumes
+  const withDeletedClaims = volumes
     .filter(({ terminating, node }) => terminating && !nodesOff.includes(node ?? ""))
     .map(({ member }) => member);
-  if (doomed.length > 0)
+  if (withDeletedClaims.length > 0)
     throw badRequest(
-      `Somebody deleted the claims of ${doomed.join(", ")}, so a stop would destroy their data. ` +
+      `Somebody deleted the claims of ${withDeletedClaims.join(", ")}, so a stop would destroy their data. ` +
         'Save it with "synod fork export" in those pods, if you need it. Then delete those pods, and try again.',
     );
   return { usable, lost, nodesOff };

@@ -7,16 +7,16 @@ import { type Problem, nameList } from "./step.ts";
  * The pods whose claims somebody has deleted. Kubernetes keeps such a volume only for as long as its pod exists. While
  * there is one, the controller deletes no pod and removes none from the StatefulSet.
  */
-export function doomedPods({ observed: { claims, pods } }: Situation): readonly ObservedPod[] {
+export function podsWithDeletedClaims({ observed: { claims, pods } }: Situation): readonly ObservedPod[] {
   return pods.filter(
     ({ ordinal, node, terminating }) =>
       node !== null && !terminating && claims.some((claim) => claim.ordinal === ordinal && claim.terminating),
   );
 }
 
-export function doomedVolumes(situation: Situation): Problem | null {
+export function deletedClaimsInUse(situation: Situation): Problem | null {
   const { name, desired } = situation;
-  const pods = doomedPods(situation);
+  const pods = podsWithDeletedClaims(situation);
   if (pods.length === 0) return null;
   const grow = desired < 3 ? "Set spec.replicas to at least 3. " : "";
   return {
