@@ -30,7 +30,7 @@ export interface LogPage {
   /** The last slot that changed etcd's users. */
   readonly usersSlot: number;
   /** The end that was last reported for each archive. */
-  readonly marks: readonly { readonly name: string; readonly branch: number; readonly slot: number }[];
+  readonly marks: readonly { readonly name: string; readonly timelineNumber: number; readonly slot: number }[];
   /** Changes when the access rules do. */
   readonly rules: string;
   /** The chosen entries that have commands. */
@@ -41,7 +41,7 @@ export interface LogPage {
 export interface ArchiveReport {
   readonly name: string;
   readonly neededAbove?: number;
-  readonly archived?: Pick<ArchiveMark, "branch" | "slot" | "revision" | "sinceMs">;
+  readonly archived?: Pick<ArchiveMark, "timelineNumber" | "slot" | "revision" | "sinceMs">;
   readonly error?: string;
   readonly choose?: string;
   readonly warning?: string;
@@ -58,7 +58,7 @@ export interface Archiving {
 
 /** What to tell a person while an archive reports `choose`. */
 export function chooseAdvice(command: string): string {
-  const cause = "The archive holds another history, so a restore without options would not give this cluster's state.";
+  const cause = "The archive holds another timeline, so a restore without options would not give this cluster's state.";
   return `${cause} Only if restores should give this cluster, and it is no drill, run: ${command}`;
 }
 

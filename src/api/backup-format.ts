@@ -19,7 +19,7 @@ export const MAX_HEAD_BYTES = 2 * 1024 * 1024;
 export interface BackupFacts {
   /** The id of the cluster. */
   readonly cluster: string;
-  /** It says which histories of an archive this one succeeds. */
+  /** It says which timelines of an archive this one succeeds. */
   readonly origin: Origin;
   /** The last slot that the state has applied. */
   readonly slot: number;

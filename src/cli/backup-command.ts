@@ -16,7 +16,7 @@ import { countBytes } from "../base/text/progress.ts";
 import { installRules, type NewMember, restoreMember } from "../backup/restore/restore-member.ts";
 import { chooseInArchive, listArchive } from "./backup-list.ts";
 import { type PointFlags, pointOf } from "../backup/restore/point-flags.ts";
-import { parseHistoryId, withPoint } from "./restore-point.ts";
+import { parseTimelineId, withPoint } from "./restore-point.ts";
 import { orAdvise } from "../backup/files/local-files.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { nextSteps, withNewMember } from "./new-member.ts";
@@ -67,9 +67,9 @@ export function backupCommand(): Command {
   );
   backup.addCommand(
     new Command("choose")
-      .description("record which history of an archive replaces the others; it shows them all and asks first")
+      .description("record which timeline of an archive replaces the others; it shows them all and asks first")
       .argument("<archive>", "directory or s3:// URL")
-      .requiredOption("--cluster <id>", "the history that a restore without options should give", parseHistoryId)
+      .requiredOption("--cluster <id>", "the timeline that a restore without options should give", parseTimelineId)
       .addOption(yesOption())
       .action(chooseInArchive),
   );
@@ -176,10 +176,10 @@ async function restore(file: string, member: RestoreFlags): Promise<void> {
   const keepRules = (rules: readonly unknown[]) => installRules(member.keyDir, rules).then(narrator.say);
   const restored = await restoreMember(file, { ...member, point: member, keepRules }, narrator);
   if (restored === null) return void process.stdout.write(nextSteps(member));
-  const { facts, state, made, history } = restored;
-  if (history !== undefined && member.peers !== undefined && member.revision === undefined)
+  const { facts, state, made, timeline } = restored;
+  if (timeline !== undefined && member.peers !== undefined && member.revision === undefined)
     narrator.say(
-      `The archive may still grow, so restore the other members with --cluster ${history} --revision ${facts.revision}.`,
+      `The archive may still grow, so restore the other members with --cluster ${timeline} --revision ${facts.revision}.`,
     );
   const steps = nextSteps(member, facts.rules === undefined ? "" : " --secure");
   if (made === null) return void process.stdout.write(steps);

@@ -4,7 +4,7 @@ import { SILENT } from "../base/text/progress.ts";
 import { openStore, readArchive } from "../backup/archive/backup-location.ts";
 import {
   type Catalog,
-  type History,
+  type Timeline,
   problemsOf,
   readCatalog,
   relisting,
@@ -12,11 +12,11 @@ import {
 } from "../backup/archive/catalog.ts";
 import {
   candidatesOf,
-  chooseHistory,
-  describeHistory,
+  chooseTimeline,
+  describeTimeline,
   noArchive,
   recordChoice,
-} from "../backup/archive/choose-history.ts";
+} from "../backup/archive/choose-timeline.ts";
 import { choosePoint } from "../backup/archive/choose-point.ts";
 import { idOf, isBackup, parsePiece, type Piece, timeOf } from "../backup/archive/piece.ts";
 import { isUnreadable } from "../backup/files/backup-store.ts";
@@ -35,37 +35,37 @@ interface ChooseFlags {
  */
 export async function listArchive(location: string): Promise<void> {
   const catalog = await withProgress("listing the archive", async () => readCatalog(await openStore(location)));
-  const { histories, names, store } = catalog;
+  const { timelines, names, store } = catalog;
   const separate = names.filter((each) => each.endsWith(".backup") && parsePiece(each) === null);
-  if (histories.length === 0 && separate.length === 0) throw noArchive(catalog);
-  for (const history of histories)
-    narrator.say(`${titleOf(history)}\n${formatTable(["REVISIONS", "FROM", "TO", "FILES"], rowsOf(history))}`);
+  if (timelines.length === 0 && separate.length === 0) throw noArchive(catalog);
+  for (const timeline of timelines)
+    narrator.say(`${titleOf(timeline)}\n${formatTable(["REVISIONS", "FROM", "TO", "FILES"], rowsOf(timeline))}`);
   for (const name of separate) narrator.say(`Separate backup: ${printable(store.locate(name))}`);
   for (const message of unreadableIn(catalog)) narrator.warn(printable(message));
   narrator.say(printable(await describeDefault(catalog)));
-  const problems = histories.flatMap(problemsOf);
+  const problems = timelines.flatMap(problemsOf);
   if (problems.length > 0) throw new SynodError("SYNOD_ERR_BAD_BACKUP", problems.join("\n"));
 }
 
-/** Shows what restores would give and leave out, asks, and then records that one history replaces all others. */
+/** Shows what restores would give and leave out, asks, and then records that one timeline replaces all others. */
 export async function chooseInArchive(location: string, flags: ChooseFlags): Promise<void> {
   const catalog = await withProgress("listing the archive", async () => readCatalog(await openStore(location)));
-  const chosen = await chooseHistory(catalog, flags.cluster);
-  const others = catalog.histories.filter((each) => each !== chosen);
+  const chosen = await chooseTimeline(catalog, flags.cluster);
+  const others = catalog.timelines.filter((each) => each !== chosen);
   if (others.length === 0)
     return narrator.say(`The archive has only cluster ${chosen.id}, so there is nothing to choose.`);
   const candidates = candidatesOf(catalog);
   const lines = [
     "After this choice, a restore without options gives:",
-    `- ${await describeHistory(catalog, chosen)}, with ${await keysAtEnd(catalog, chosen)}`,
+    `- ${await describeTimeline(catalog, chosen)}, with ${await keysAtEnd(catalog, chosen)}`,
     "It leaves out these clusters, and an archiver may prune all but their ends:",
   ];
   for (const other of others) {
-    // A history that has a successor is left out already, and a replay takes long.
+    // A timeline that has a successor is left out already, and a replay takes long.
     const keys =
       candidates.includes(other) && (await keysAtEnd(catalog, other).catch(() => "an end that cannot be read"));
     lines.push(
-      `- ${await describeHistory(catalog, other)}, ${keys === false ? "which has a successor" : `with ${keys}`}`,
+      `- ${await describeTimeline(catalog, other)}, ${keys === false ? "which has a successor" : `with ${keys}`}`,
     );
   }
   narrator.say(lines.join("\n"));
@@ -76,18 +76,18 @@ export async function chooseInArchive(location: string, flags: ChooseFlags): Pro
 }
 
 /** Only a replay can count the keys. A full backup may be a day older than the end. */
-async function keysAtEnd({ store }: Catalog, history: History): Promise<string> {
-  const { facts } = await readArchive(store, { cluster: idOf(history) }, { ...SILENT, progress: withProgress });
+async function keysAtEnd({ store }: Catalog, timeline: Timeline): Promise<string> {
+  const { facts } = await readArchive(store, { cluster: idOf(timeline) }, { ...SILENT, progress: withProgress });
   return count(facts.keys, "key");
 }
 
-function titleOf({ id, facts }: History): string {
+function titleOf({ id, facts }: Timeline): string {
   const from = facts?.origin.ancestors[0];
   const source = from === undefined ? "" : ` from revision ${from.revision} of ${from.cluster}`;
   return `Cluster ${id}, ${facts?.origin.how ?? "of unknown origin"}${source}`;
 }
 
-function rowsOf({ chains }: History): string[][] {
+function rowsOf({ chains }: Timeline): string[][] {
   const rows: string[][] = [];
   let last: Piece | undefined;
   for (const { start, end, pieces, missing } of chains) {
@@ -105,8 +105,8 @@ function rowsOf({ chains }: History): string[][] {
 
 async function describeDefault(catalog: Catalog): Promise<string> {
   try {
-    const { revision, history } = await relisting(catalog, (each) => choosePoint(each, {}));
-    return `A restore chooses revision ${revision} of cluster ${history.id}.`;
+    const { revision, timeline } = await relisting(catalog, (each) => choosePoint(each, {}));
+    return `A restore chooses revision ${revision} of cluster ${timeline.id}.`;
   } catch (error) {
     if (!(error instanceof SynodError) || isUnreadable(error)) throw error;
     return error.message.replace(" Nothing was changed.", "");

@@ -2,7 +2,7 @@ import { Command, Option } from "commander";
 import { drawClusterId } from "../engine/cluster/cluster-id.ts";
 import { type RecoveryPlan, recoverDirectory } from "../backup/restore/recover.ts";
 import { readBackup } from "../backup/archive/backup-location.ts";
-import { withoutClusterOption } from "../backup/archive/choose-history.ts";
+import { withoutClusterOption } from "../backup/archive/choose-timeline.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { inSocketDirectory } from "../etcd/process/socket-directory.ts";
 import { archiveRisks, risksOf } from "../backup/restore/risks.ts";

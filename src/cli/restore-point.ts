@@ -15,7 +15,7 @@ export function withPoint(
         .argParser(parseTime)
         .conflicts("revision"),
     )
-    .option("--cluster <id>", cluster, parseHistoryId);
+    .option("--cluster <id>", cluster, parseTimelineId);
 }
 
 function parseTime(text: string): string {
@@ -25,7 +25,7 @@ function parseTime(text: string): string {
   throw new InvalidArgumentError("Give a time with its zone, such as 2026-01-31T12:00:00Z.");
 }
 
-export function parseHistoryId(text: string): string {
+export function parseTimelineId(text: string): string {
   if (/^[0-9a-f]{32}(\.[1-9]\d{0,5})?$/.test(text)) return text;
   throw new InvalidArgumentError("Give an id that `synod backup list` shows.");
 }

@@ -12,7 +12,7 @@ export interface ArchiveMark {
   readonly version: number;
   /** The archiver still needs the log above this slot. */
   readonly neededAbove: number;
-  readonly branch: number;
+  readonly timelineNumber: number;
   /** The archive can restore this slot and revision. Both are 0 if it can restore nothing. */
   readonly slot: number;
   readonly revision: number;
@@ -20,7 +20,7 @@ export interface ArchiveMark {
   readonly sinceMs: number;
   /** Empty while the archiver works. */
   readonly error: string;
-  /** Empty, or the command that makes a restore give this cluster's state and not another history's. */
+  /** Empty, or the command that makes a restore give this cluster's state and not another timeline's. */
   readonly choose: string;
   /** Empty, or a fault that leaves the newest state restorable. */
   readonly warning: string;
@@ -30,7 +30,7 @@ export const NO_MARK: ArchiveMark = {
   name: "",
   version: 0,
   neededAbove: 0,
-  branch: 0,
+  timelineNumber: 0,
   slot: 0,
   revision: 0,
   sinceMs: 0,
@@ -101,13 +101,13 @@ export class ArchiveTable implements StateTable {
 
 export function writeMark(writer: ByteWriter, mark: ArchiveMark): ByteWriter {
   writer.text(mark.name).u53(mark.version).u53(mark.neededAbove);
-  writer.u53(mark.branch).u53(mark.slot).u53(mark.revision).u53(mark.sinceMs);
+  writer.u53(mark.timelineNumber).u53(mark.slot).u53(mark.revision).u53(mark.sinceMs);
   return writer.text(mark.error).text(mark.choose).text(mark.warning);
 }
 
 function readMark(reader: ByteReader): ArchiveMark {
   const head = { name: reader.text(), version: reader.u53(), neededAbove: reader.u53() };
-  const end = { branch: reader.u53(), slot: reader.u53(), revision: reader.u53(), sinceMs: reader.u53() };
+  const end = { timelineNumber: reader.u53(), slot: reader.u53(), revision: reader.u53(), sinceMs: reader.u53() };
   return { ...head, ...end, error: reader.text(), choose: reader.text(), warning: reader.text() };
 }
 

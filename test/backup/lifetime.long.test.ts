@@ -87,7 +87,7 @@ it("does not rely on the full backup of a copy that has run beside it", async ({
   for (let writes = 0; writes < 3; writes++) steps.write(world);
   await world.complete(["copy"]);
   const bytes = copy.backup();
-  const about = { branch: 1, afterSlot: 0, savedMs: world.truth.nowMs, bytes: bytes.length };
+  const about = { timelineNumber: 1, afterSlot: 0, savedMs: world.truth.nowMs, bytes: bytes.length };
   await world.archives[0].oracle.store.put(backupName(parseBackup(bytes), about), bytes);
   await steps.settle(world);
 });

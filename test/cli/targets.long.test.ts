@@ -83,7 +83,7 @@ const REFUSALS: readonly (readonly [string, string, RegExp])[] = [
   ["backup choose", `ARCHIVE --yes --cluster ${"c".repeat(32)}`, /nothing of cluster c/],
   ["backup choose", `ARCHIVE --cluster ${"b".repeat(32)}`, /gives:\n- b.*with 1 key\n.*\n- a.*with 50 keys\n.*--yes/],
   ["backup restore", `empty ${NEW_MEMBER}`, /empty is empty/],
-  ["backup restore", `ARCHIVE ${NEW_MEMBER}`, /several histories/],
+  ["backup restore", `ARCHIVE ${NEW_MEMBER}`, /several timelines/],
   ["backup restore", `ARCHIVE --cluster ${"a".repeat(32)} ${NEW_MEMBER.replace("new", "theirs")}`, /files in/],
   ["import", `--from-etcd no-keys ${NEW_MEMBER}`, /SYNOD_ERR_\w+/],
   ["recover", "--data empty --yes", /no member data/],
@@ -172,9 +172,9 @@ it("records a choice only after the person agrees", async () => {
   const [person, { archive, lost, fresh }] = [await atWork(), await reinstalled()];
   const line = `synod backup choose ${archive} --cluster ${fresh.cluster}`;
   await person.answer(line, undefined, 1, "n");
-  await expect(lost.read()).rejects.toThrow("several histories");
+  await expect(lost.read()).rejects.toThrow("several timelines");
   await person.answer(line);
-  expect((await lost.read()).history).toBe(fresh.cluster);
+  expect((await lost.read()).timeline).toBe(fresh.cluster);
 });
 
 it("recovers no directory against the archive of other clusters, and advises only its own options", async () => {

@@ -18,7 +18,7 @@ it.each(["empty", "fenced"])("a member that starts %s answers only about itself"
     const before = await start();
     await bootstrapAlone(before);
     await before.stop();
-    await saveFence(new NodeFileSystem(), data, { kind: "forked", reason: "another history" });
+    await saveFence(new NodeFileSystem(), data, { kind: "forked", reason: "a forked log" });
   }
   const node = await start();
   onTestFinished(() => node.stop());

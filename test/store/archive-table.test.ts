@@ -30,7 +30,7 @@ it("bounds the marks, and ignores late commands also after a snapshot", () => {
   const [table, loaded, writer] = [new ArchiveTable(), new ArchiveTable(), new ByteWriter(64)];
   for (let index = 0; index <= MAX_ARCHIVES; index++) table.swap({ ...NO_MARK, name: `a${index}`, version: 1 });
   expect(table.marks).toHaveLength(MAX_ARCHIVES);
-  const kept = { ...NO_MARK, name: "a0", version: 3, branch: 2, error: "e", choose: "c", warning: "w" };
+  const kept = { ...NO_MARK, name: "a0", version: 3, timelineNumber: 2, error: "e", choose: "c", warning: "w" };
   table.swap(kept);
   table.swap({ ...NO_MARK, name: "a0", version: 2 });
   table.swap({ ...NO_MARK, version: 2 });

@@ -286,7 +286,7 @@ const archive = {
       { unit: "s", description: "A restore would lack the writes of this time. Without an archiver, it only grows." },
     ),
     states("Contested archive", [{ expr: `max by (pod) (synod_archive_contested{${OF}})`, legend: "{{pod}}" }], BAD, {
-      description: "Whether another history keeps a restore from giving this cluster's state. See synod status.",
+      description: "Whether another timeline keeps a restore from giving this cluster's state. See synod status.",
     }),
   ],
 };

@@ -57,7 +57,7 @@ export const CI_SUITES: readonly Suite[] = [
   long("workloads", "workloads/{clients,limit-errors,state}"),
   long("node", "package/{oldest-node,job-queue}"),
   long("age", "age/restart"),
-  long("archive", "backup/{lifetime,archive/random-histories,revert/revert}"),
+  long("archive", "backup/{lifetime,archive/random-workloads,revert/revert}"),
   long("page", "page/{page,live}"),
   long(
     "tools",

@@ -7,7 +7,7 @@ import { BackupDirectory } from "../files/backup-directory.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { problemsOf, readCatalog, relisting, unreadableIn } from "./catalog.ts";
-import { CHOOSE_ONE, describeHistory, endsSeen, leftOutBy, noRestorePoint } from "./choose-history.ts";
+import { CHOOSE_ONE, describeTimeline, endsSeen, leftOutBy, noRestorePoint } from "./choose-timeline.ts";
 import { choosePoint, type Point } from "./choose-point.ts";
 import { readStored, replay } from "./replay.ts";
 import { reading } from "../files/local-files.ts";
@@ -50,18 +50,18 @@ export async function readBackup(location: string, point: Point = {}, narrator =
 export async function readArchive(store: BackupStore, point: Point, narrator = SILENT): Promise<ReadBackup> {
   const listed = await narrator.progress("listing the archive", () => readCatalog(store));
   const [catalog, chosen] = await relisting(listed, async (each) => [each, await choosePoint(each, point)] as const);
-  const { revision, history } = chosen;
-  narrator.say(`Chose revision ${revision} of cluster ${history.id}.`);
-  if (revision < history.end.revision)
-    narrator.say(`This leaves out the changes up to revision ${history.end.revision}.`);
-  for (const other of leftOutBy(catalog, history))
-    narrator.warn(`This leaves out cluster ${await describeHistory(catalog, other)}, which has no successor.`);
-  for (const problem of [...problemsOf(history), ...unreadableIn(catalog)]) narrator.warn(problem);
+  const { revision, timeline } = chosen;
+  narrator.say(`Chose revision ${revision} of cluster ${timeline.id}.`);
+  if (revision < timeline.end.revision)
+    narrator.say(`This leaves out the changes up to revision ${timeline.end.revision}.`);
+  for (const other of leftOutBy(catalog, timeline))
+    narrator.warn(`This leaves out cluster ${await describeTimeline(catalog, other)}, which has no successor.`);
+  for (const problem of [...problemsOf(timeline), ...unreadableIn(catalog)]) narrator.warn(problem);
   return {
     ...(await replay(catalog, chosen, narrator)),
-    history: history.id,
-    highestRevision: Math.max(...catalog.histories.map(({ end }) => end.revision)),
-    archive: { ends: endsSeen(catalog, history), byClusterId: point.cluster !== undefined },
+    timeline: timeline.id,
+    highestRevision: Math.max(...catalog.timelines.map(({ end }) => end.revision)),
+    archive: { ends: endsSeen(catalog, timeline), byClusterId: point.cluster !== undefined },
   };
 }
 

@@ -5,15 +5,15 @@ import { readFactsOnly } from "../files/backup-reader.ts";
 import { type BackupStore, isMissing, isUnreadable, type Listing } from "../files/backup-store.ts";
 import { type Chain, findContradiction, linkChains } from "./chain.ts";
 import { DAMAGED, orDamage } from "./damage.ts";
-import { type Branch, byEnd, idOf, isBackup, LOG_DIRECTORY, parsePiece, type Piece } from "./piece.ts";
+import { type TimelineId, byEnd, idOf, isBackup, LOG_DIRECTORY, parsePiece, type Piece } from "./piece.ts";
 
 /** How often a reader lists an archive that changes under its hands. */
 const MAX_LISTINGS = 10;
 const PARALLEL_DELETES = 16;
 
-/** The pieces of one branch of one cluster. */
-export interface History extends Branch {
-  /** The value for `--cluster`. It includes the branch if the cluster has several. */
+/** The pieces of one timeline of one cluster. */
+export interface Timeline extends TimelineId {
+  /** The value for `--cluster`. It includes the timeline if the cluster has several. */
   readonly id: string;
   /** All of its pieces by slot, and the last one. They include the damaged ones, so that no restore ends early. */
   readonly pieces: readonly Piece[];
@@ -31,13 +31,13 @@ export interface History extends Branch {
 export interface Catalog {
   readonly store: BackupStore;
   /** Ancestors come before their descendants. */
-  readonly histories: readonly History[];
+  readonly timelines: readonly Timeline[];
   /** The names at the top of the archive, sorted. */
   readonly names: readonly string[];
 }
 
 /**
- * Lists an archive, and reads one header of each history. Throws if the store cannot be listed. An unreadable header
+ * Lists an archive, and reads one header of each timeline. Throws if the store cannot be listed. An unreadable header
  * fails only those who need it, through `requireFacts`.
  *
  * A listing is no snapshot: a merge may move slots to a place that it has passed. So it counts only if no directory has
@@ -47,7 +47,7 @@ export async function readCatalog(store: BackupStore): Promise<Catalog> {
   let top = await store.list();
   for (let tries = 1, known: string[] = []; ; tries++) {
     const catalog = await listBelow(store, top);
-    const problems = catalog.histories.flatMap(problemsOf);
+    const problems = catalog.timelines.flatMap(problemsOf);
     top = await store.list();
     if (isDeepStrictEqual([[...top.keys()].sort(), problems], [catalog.names, known]) || tries === MAX_LISTINGS)
       return catalog;
@@ -69,18 +69,22 @@ export async function relisting<T>(first: Catalog, use: (catalog: Catalog) => Pr
 async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
   const names = [...top.keys()].sort();
   const files = await listDirectories(store, top, () => true, Infinity);
-  const histories: History[] = [];
+  const timelines: Timeline[] = [];
   for (const [cluster, ofCluster] of Map.groupBy(piecesIn(files), (piece) => piece.cluster)) {
-    const branches = Map.groupBy(ofCluster, (piece) => piece.branch);
-    for (const [branch, pieces] of branches) {
-      const id = branches.size > 1 ? idOf({ cluster, branch }) : cluster;
+    const byNumber = Map.groupBy(ofCluster, (piece) => piece.timelineNumber);
+    for (const [timelineNumber, pieces] of byNumber) {
+      const id = byNumber.size > 1 ? idOf({ cluster, timelineNumber }) : cluster;
       const found = await examine(store, pieces, files);
       const chains = linkChains(pieces.filter(({ name }) => !found.damage.has(name)));
-      histories.push({ id, cluster, branch, pieces, end: pieces.at(-1) as Piece, chains, ...found });
+      timelines.push({ id, cluster, timelineNumber, pieces, end: pieces.at(-1) as Piece, chains, ...found });
     }
   }
-  const depth = ({ facts }: History): number => facts?.origin.ancestors.length ?? 0;
-  return { store, names, histories: histories.sort((a, b) => depth(a) - depth(b) || a.branch - b.branch) };
+  const depth = ({ facts }: Timeline): number => facts?.origin.ancestors.length ?? 0;
+  return {
+    store,
+    names,
+    timelines: timelines.sort((a, b) => depth(a) - depth(b) || a.timelineNumber - b.timelineNumber),
+  };
 }
 
 /** Adds the files in the `last` directories that are `wanted`. */
@@ -93,11 +97,11 @@ async function listDirectories(store: BackupStore, top: Listing, wanted: (name: 
 }
 
 /**
- * The full backups of a history and its newest segments, by slot. That takes two listings at any age. The directory
+ * The full backups of a timeline and its newest segments, by slot. That takes two listings at any age. The directory
  * before the last one counts, because a second archiver takes a while to see a new full backup.
  */
-export async function newestPieces(store: BackupStore, top: Listing, history: Branch): Promise<Piece[]> {
-  return piecesIn(await listDirectories(store, top, (name) => name.startsWith(`${idOf(history)}-`), 2));
+export async function newestPieces(store: BackupStore, top: Listing, timeline: TimelineId): Promise<Piece[]> {
+  return piecesIn(await listDirectories(store, top, (name) => name.startsWith(`${idOf(timeline)}-`), 2));
 }
 
 function piecesIn(files: Listing): Piece[] {
@@ -125,30 +129,30 @@ async function examine(store: BackupStore, pieces: readonly Piece[], files: List
   return { facts: null, damage };
 }
 
-/** The header of a history, for a caller that cannot do without it. Throws the store's error if it is unreadable. */
-export function requireFacts({ facts, unreadable }: History): BackupFacts | null {
+/** The header of a timeline, for a caller that cannot do without it. Throws the store's error if it is unreadable. */
+export function requireFacts({ facts, unreadable }: Timeline): BackupFacts | null {
   if (unreadable !== undefined) throw unreadable;
   return facts;
 }
 
-/** One message for each history whose header is unreadable. */
-export function unreadableIn({ histories }: Catalog): string[] {
-  return histories.flatMap(({ id, unreadable }) =>
+/** One message for each timeline whose header is unreadable. */
+export function unreadableIn({ timelines }: Catalog): string[] {
+  return timelines.flatMap(({ id, unreadable }) =>
     unreadable === undefined ? [] : [`A full backup of cluster ${id} is unreadable. ${asSentence(unreadable.message)}`],
   );
 }
 
-export function historyOf({ histories }: Catalog, id: Branch): History | undefined {
-  return histories.find((history) => idOf(history) === idOf(id));
+export function timelineOf({ timelines }: Catalog, id: TimelineId): Timeline | undefined {
+  return timelines.find((timeline) => idOf(timeline) === idOf(id));
 }
 
 /** By slot. */
-export function intactPieces({ chains }: History): Piece[] {
+export function intactPieces({ chains }: Timeline): Piece[] {
   return chains.flatMap(({ pieces }) => pieces);
 }
 
 /** One message for each piece that is known to be damaged, missing or contradicted without a replay. */
-export function problemsOf({ id, chains, damage }: History): string[] {
+export function problemsOf({ id, chains, damage }: Timeline): string[] {
   const contradiction = findContradiction(chains)?.map(({ name }) => name);
   return [
     ...damage.values(),
@@ -158,7 +162,7 @@ export function problemsOf({ id, chains, damage }: History): string[] {
 }
 
 /** Deletes pieces in no order, with their marks. */
-export async function removePieces(store: BackupStore, { damage }: History, pieces: readonly Piece[]): Promise<void> {
+export async function removePieces(store: BackupStore, { damage }: Timeline, pieces: readonly Piece[]): Promise<void> {
   const remove = async ({ name }: Piece): Promise<void> => {
     if (damage.has(name)) await store.remove(name + DAMAGED);
     await store.remove(name);

@@ -11,7 +11,7 @@ export interface Chain {
   readonly missing: string | null;
 }
 
-/** Splits the pieces of one history into chains. The oldest comes first. */
+/** Splits the pieces of one timeline into chains. The oldest comes first. */
 export function linkChains(pieces: readonly Piece[]): Chain[] {
   const groups: { readonly from: number; to: number; readonly pieces: Piece[] }[] = [];
   for (const piece of pieces.toSorted(byBeginning)) {
@@ -37,7 +37,7 @@ function findMissing(previous: number | undefined, from: number, start: Piece | 
   return archived > previous ? `the pieces for slots ${previous + 1} to ${archived}` : null;
 }
 
-/** Two pieces whose names cannot belong to one history. A replay finds the contradictions that names do not show. */
+/** Two pieces whose names cannot belong to one timeline. A replay finds the contradictions that names do not show. */
 export function findContradiction(chains: readonly Chain[]): readonly [Piece, Piece] | null {
   let last: Piece | undefined;
   for (const piece of chains.flatMap(({ pieces }) => pieces)) {

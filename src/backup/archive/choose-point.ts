@@ -1,9 +1,9 @@
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { type Catalog, requireFacts, type History, intactPieces, problemsOf } from "./catalog.ts";
+import { type Catalog, requireFacts, type Timeline, intactPieces, problemsOf } from "./catalog.ts";
 import type { Chain } from "./chain.ts";
-import { chooseHistory, noRestorePoint } from "./choose-history.ts";
+import { chooseTimeline, noRestorePoint } from "./choose-timeline.ts";
 import { orDamage } from "./damage.ts";
 import { idOf, isSegment, type Piece, timeOf } from "./piece.ts";
 import { loggedAt, readSegment } from "./segment.ts";
@@ -23,7 +23,7 @@ export interface Point {
   readonly revision?: number | undefined;
   /** Milliseconds since 1970, by the clock of the leader that logged a write. */
   readonly timeMs?: number | undefined;
-  /** The id of a history. The point may also lie in one of its ancestors. */
+  /** The id of a timeline. The point may also lie in one of its ancestors. */
   readonly cluster?: string | undefined;
 }
 
@@ -35,7 +35,7 @@ interface Goal {
 }
 
 export interface ChosenPoint extends Goal, Pick<BackupFacts, "rules"> {
-  readonly history: History;
+  readonly timeline: Timeline;
 }
 
 type Moment = Pick<Piece, "slot" | "revision" | "latestMs">;
@@ -45,54 +45,54 @@ export function hasOptions({ revision, timeMs, cluster }: Point): boolean {
 }
 
 /**
- * Finds a point without a replay. Throws `SYNOD_ERR_NO_RESTORE_POINT`, `SYNOD_ERR_BAD_BACKUP` if the history has lost a
- * piece, and any error from the store.
+ * Finds a point without a replay. Throws `SYNOD_ERR_NO_RESTORE_POINT`, `SYNOD_ERR_BAD_BACKUP` if the timeline has lost
+ * a piece, and any error from the store.
  */
 export async function choosePoint(catalog: Catalog, point: Point): Promise<ChosenPoint> {
-  const newest = await chooseHistory(catalog, point.cluster);
+  const newest = await chooseTimeline(catalog, point.cluster);
   const lineage = lineageOf(catalog, newest);
   const found: Omit<ChosenPoint, "rules">[] = [];
-  for (const [history, lastRevision] of lineage) {
-    const goal = await findGoal(catalog, history, point);
-    if (goal !== null && goal.revision <= lastRevision) found.push({ ...goal, history });
-    if ((point.revision ?? point.timeMs) === undefined || (point.cluster && found[0]?.history === newest)) break;
+  for (const [timeline, lastRevision] of lineage) {
+    const goal = await findGoal(catalog, timeline, point);
+    if (goal !== null && goal.revision <= lastRevision) found.push({ ...goal, timeline });
+    if ((point.revision ?? point.timeMs) === undefined || (point.cluster && found[0]?.timeline === newest)) break;
   }
   if (found.length > 1) {
-    const choices = found.map(({ history, revision }) => `${history.id} (revision ${revision})`);
-    throw noRestorePoint(`Several histories have that point. Choose one with --cluster: ${choices.join(", ")}.`);
+    const choices = found.map(({ timeline, revision }) => `${timeline.id} (revision ${revision})`);
+    throw noRestorePoint(`Several timelines have that point. Choose one with --cluster: ${choices.join(", ")}.`);
   }
   if (found[0] === undefined) throw await unreachable(catalog, [...lineage.keys()], point);
   // The newest rules apply to every point, so that a restore never brings back a revoked permission.
-  return { ...found[0], rules: requireFacts(newest)?.rules ?? requireFacts(found[0].history)?.rules };
+  return { ...found[0], rules: requireFacts(newest)?.rules ?? requireFacts(found[0].timeline)?.rules };
 }
 
-/** A history and its ancestors, each with the last revision that it had before its descendant began. */
-function lineageOf({ histories }: Catalog, newest: History): Map<History, number> {
+/** A timeline and its ancestors, each with the last revision that it had before its descendant began. */
+function lineageOf({ timelines }: Catalog, newest: Timeline): Map<Timeline, number> {
   const lineage = new Map([[newest, Infinity]]);
   for (const { cluster, revision } of requireFacts(newest)?.origin.ancestors ?? []) {
     const sources = [...lineage.keys()].flatMap(({ facts }) => facts?.origin.archive?.ends[0] ?? []);
     const seen = sources.find((end) => end.cluster === cluster);
-    const ancestor = histories.find((each) => (seen ? idOf(each) === idOf(seen) : each.id === cluster));
+    const ancestor = timelines.find((each) => (seen ? idOf(each) === idOf(seen) : each.id === cluster));
     if (ancestor !== undefined) lineage.set(ancestor, Math.max(revision, seen?.revision ?? 0));
   }
   return lineage;
 }
 
-async function findGoal(catalog: Catalog, history: History, { revision, timeMs }: Point): Promise<Goal | null> {
+async function findGoal(catalog: Catalog, timeline: Timeline, { revision, timeMs }: Point): Promise<Goal | null> {
   if (revision !== undefined) {
-    const chain = history.chains.findLast(
+    const chain = timeline.chains.findLast(
       ({ start, end }) => start && start.revision <= revision && revision <= end.revision,
     );
     const last = chain?.pieces.find((piece) => piece.revision > revision) ?? chain?.end;
     return last ? { revision, leastSlot: 0, lastSlot: last.slot } : null;
   }
-  const moment = timeMs === undefined ? history.end : await momentAt(catalog, history, timeMs);
-  if (moment === null || chainWith(history, moment) === undefined) return null;
+  const moment = timeMs === undefined ? timeline.end : await momentAt(catalog, timeline, timeMs);
+  if (moment === null || chainWith(timeline, moment) === undefined) return null;
   return { revision: moment.revision, leastSlot: moment.slot, lastSlot: moment.slot };
 }
 
 /** The chain that can restore the slot. */
-export function chainWith({ chains }: History, { slot }: Pick<Moment, "slot">): Chain | undefined {
+export function chainWith({ chains }: Timeline, { slot }: Pick<Moment, "slot">): Chain | undefined {
   return chains.find(({ start, end }) => start && start.slot <= slot && slot <= end.slot);
 }
 
@@ -100,10 +100,10 @@ export function chainWith({ chains }: History, { slot }: Pick<Moment, "slot">): 
  * The last entry that was logged by a time. The archive vouches for it only if it also has the next entry, or a later
  * state with the same revision. Throws if a leader's clock went back across that time.
  */
-async function momentAt({ store }: Catalog, history: History, timeMs: number): Promise<Moment | null> {
+async function momentAt({ store }: Catalog, timeline: Timeline, timeMs: number): Promise<Moment | null> {
   const isLater = ({ latestMs }: Moment): boolean => latestMs > timeMs;
   const moments: Moment[] = [];
-  for (const piece of intactPieces(history)) {
+  for (const piece of intactPieces(timeline)) {
     const all = await momentsIn(store, piece, timeMs);
     const [firstLater, lastEarlier] = [all.findIndex(isLater), all.findLastIndex((each) => !isLater(each))];
     moments.push(...[firstLater - 1, firstLater, lastEarlier, lastEarlier + 1].flatMap((at) => all[at] ?? []));
@@ -117,7 +117,8 @@ async function momentAt({ store }: Catalog, history: History, timeMs: number): P
       `A leader's clock went back, so this time may mean revision ${first.revision} or ${last.revision}. Choose with --revision.`,
     );
   const next = moments.find(({ slot }) => slot > last.slot);
-  const isFollowed = next && (next.revision === last.revision || chainWith(history, next) === chainWith(history, last));
+  const isFollowed =
+    next && (next.revision === last.revision || chainWith(timeline, next) === chainWith(timeline, last));
   return isFollowed || last.latestMs === timeMs ? last : null;
 }
 
@@ -131,8 +132,8 @@ async function momentsIn(store: BackupStore, piece: Piece, timeMs: number): Prom
   return entries.map((each) => ({ slot: each.slot, revision: each.revision, latestMs: loggedAt(each) }));
 }
 
-async function unreachable(catalog: Catalog, lineage: readonly History[], point: Point): Promise<SynodError> {
-  const { timeMs, revision = (lineage[0] as History).end.revision } = point;
+async function unreachable(catalog: Catalog, lineage: readonly Timeline[], point: Point): Promise<SynodError> {
+  const { timeMs, revision = (lineage[0] as Timeline).end.revision } = point;
   const distance = (edge: Piece): number => (timeMs === undefined ? edge.revision - revision : edge.latestMs - timeMs);
   const edges = lineage
     .flatMap(({ chains }) => chains.flatMap(({ start, end }) => (start === undefined ? [] : [start, end])))
@@ -143,9 +144,9 @@ async function unreachable(catalog: Catalog, lineage: readonly History[], point:
   const what = timeMs === undefined ? `revision ${revision}` : `the time ${timeOf({ latestMs: timeMs })}`;
   const sentences = [`${NOT_COVERED} ${what}.`];
   if (nearest.length > 0) sentences.push(`The nearest that it can restore: ${nearest.join(" and ")}.`);
-  for (const other of catalog.histories.filter((each) => each !== lineage[0]))
+  for (const other of catalog.timelines.filter((each) => each !== lineage[0]))
     if (await findGoal(catalog, other, timeMs === undefined ? { revision } : point).catch(() => null))
-      sentences.push(`Another history has it: --cluster ${other.id}.`);
+      sentences.push(`Another timeline has it: --cluster ${other.id}.`);
   const problems = lineage.flatMap(problemsOf).slice(0, MAX_PROBLEMS);
   if (problems.length === 0) return noRestorePoint(sentences.join(" "));
   return new SynodError("SYNOD_ERR_BAD_BACKUP", `${[...sentences, ...problems].join(" ")} Nothing was changed.`);

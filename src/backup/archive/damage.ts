@@ -1,7 +1,7 @@
 import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import { readDigest } from "../files/backup-reader.ts";
 import { type BackupStore, isUnreadable } from "../files/backup-store.ts";
-import { type Branch, fileName, idOf, isBackup, type Piece } from "./piece.ts";
+import { type TimelineId, fileName, idOf, isBackup, type Piece } from "./piece.ts";
 import { readSealed } from "./segment.ts";
 
 /** An empty file with a piece's name and this ending records its damage for all who list the archive. */
@@ -31,19 +31,19 @@ export async function isIntact(store: BackupStore, piece: Piece): Promise<boolea
 export class Scrubber {
   #lastName = "";
   #notBeforeMs = -Infinity;
-  /** The last piece of another history that the store did not deliver. */
+  /** The last piece of another timeline that the store did not deliver. */
   #unreadable: { readonly name: string; readonly message: string } | null = null;
 
-  /** Names a piece of another history that could not be verified. */
+  /** Names a piece of another timeline that could not be verified. */
   get warnings(): string[] {
     return this.#unreadable === null ? [] : [this.#unreadable.message];
   }
 
   /**
-   * `nowMs` is monotonic. An unreadable piece of the history `own` throws in each step, because a restore of this
-   * cluster may need it. One of another history is only a warning.
+   * `nowMs` is monotonic. An unreadable piece of the timeline `own` throws in each step, because a restore of this
+   * cluster may need it. One of another timeline is only a warning.
    */
-  async step(store: BackupStore, pieces: readonly Piece[], own: Branch, nowMs: number): Promise<void> {
+  async step(store: BackupStore, pieces: readonly Piece[], own: TimelineId, nowMs: number): Promise<void> {
     if (!pieces.some(({ name }) => name === this.#unreadable?.name)) this.#unreadable = null;
     if (nowMs < this.#notBeforeMs) return;
     const total = pieces.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -1,7 +1,7 @@
 import type { LogEntry } from "../../api/archiving.ts";
 import type { Position } from "../../store/position.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { type History, intactPieces, removePieces } from "./catalog.ts";
+import { type Timeline, intactPieces, removePieces } from "./catalog.ts";
 import { markDamaged, orDamage } from "./damage.ts";
 import { byBeginning, isBackup, isSegment, logBytesOf, type Piece } from "./piece.ts";
 import { addSegment, prefetch } from "./segment.ts";
@@ -27,24 +27,24 @@ interface Batch {
  * A part is deleted only for a file that was read from the store, and covers strictly more. So no two archivers can
  * each delete the other's copy, and a merge is safe to interrupt.
  */
-export async function mergeSegments(store: BackupStore, history: History): Promise<void> {
-  const batches = batchesOf(history);
+export async function mergeSegments(store: BackupStore, timeline: Timeline): Promise<void> {
+  const batches = batchesOf(timeline);
   for (const batch of batches) {
     const parts = batch === batches.at(-1) ? dueAtEnd(batch.parts) : batch.parts;
     // The leftovers of an earlier merge come first. So an archiver that may not delete adds no copy after copy.
     const wider = parts.find((part, at) => coversMore(part, parts[at + 1] ?? part));
     const whole = wider ?? (await addMerged(store, { ...batch, parts }));
-    if (whole === null || history.damage.has(whole.name)) continue;
+    if (whole === null || timeline.damage.has(whole.name)) continue;
     const covered = parts.filter((part) => coversMore(whole, part));
     const entries = await readTogether(store, [whole]);
-    if (entries !== null && (await agree(store, whole, entries, covered))) await removePieces(store, history, covered);
+    if (entries !== null && (await agree(store, whole, entries, covered))) await removePieces(store, timeline, covered);
   }
 }
 
-function batchesOf(history: History): Batch[] {
-  const backups = history.pieces.filter(isBackup);
+function batchesOf(timeline: Timeline): Batch[] {
+  const backups = timeline.pieces.filter(isBackup);
   const batches: Batch[] = [];
-  for (const part of intactPieces(history).filter(isSegment).sort(byBeginning)) {
+  for (const part of intactPieces(timeline).filter(isSegment).sort(byBeginning)) {
     const backupSlot = (backups.findLast(({ slot }) => slot < part.slot) ?? backups[0])?.slot ?? 0;
     const last = batches.at(-1);
     const logBytes = (last?.logBytes ?? 0) + part.logBytes;
@@ -72,10 +72,10 @@ function coversMore(whole: Pick<Piece, "afterSlot" | "slot">, { afterSlot, slot 
 
 /** Null if the parts are unfit, or if no file could cover more than they do. */
 async function addMerged(store: BackupStore, { parts, backupSlot, end }: Batch): Promise<Piece | null> {
-  const { cluster, branch, afterSlot } = parts[0] ?? end;
+  const { cluster, timelineNumber, afterSlot } = parts[0] ?? end;
   if (parts.every((part) => !coversMore({ ...end, afterSlot }, part) && part.checksum === end.checksum)) return null;
   const entries = await readTogether(store, parts);
-  return entries && addSegment(store, { cluster, branch, afterSlot, backupSlot, entries });
+  return entries && addSegment(store, { cluster, timelineNumber, afterSlot, backupSlot, entries });
 }
 
 /** The entries of the parts, each once. Null if it has marked a part. */

@@ -3,21 +3,21 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { MAX_RESTORED_COUNTER } from "../../store/foreign-state.ts";
 import type { Position } from "../../store/position.ts";
 
-/** The id of a history. */
-export interface Branch {
+/** The id of a timeline. */
+export interface TimelineId {
   readonly cluster: string;
   /** Starts at 1. It rises when the cluster contradicts its archive, because its volumes went back in time. */
-  readonly branch: number;
+  readonly timelineNumber: number;
 }
 
 /**
  * A full backup or a segment, with the position at its end. Its name holds all of these fields, so listings describe
  * the archive. The file repeats or hashes to what a restore relies on.
  *
- *     PREFIX-….backup     the prefix has the cluster, the branch and the slot of this full backup
+ *     PREFIX-….backup     the prefix has the cluster, the timeline and the slot of this full backup
  *     PREFIX/….segment    the log after it
  */
-export interface Piece extends Position, Branch {
+export interface Piece extends Position, TimelineId {
   readonly name: string;
   readonly kind: "backup" | "segment";
   /** A segment has the slots after this one. For a full backup, the archive had reached this slot before. */
@@ -51,11 +51,11 @@ export const LOG_DIRECTORY = new RegExp(`^${PREFIX}/$`);
 const NAME = new RegExp(String.raw`(?:^|/)${PREFIX}-((?:\d{1,16}-){8})[0-9a-f]{12}\.(backup|segment)$`);
 const LAST_TIME_MS = Date.UTC(9999);
 
-export function idOf({ cluster, branch }: Branch): string {
-  return `${cluster}.${branch}`;
+export function idOf({ cluster, timelineNumber }: TimelineId): string {
+  return `${cluster}.${timelineNumber}`;
 }
 
-export function prefixOf(backup: Branch & Pick<Position, "slot">): string {
+export function prefixOf(backup: TimelineId & Pick<Position, "slot">): string {
   return `${idOf(backup)}-${String(backup.slot).padStart(SLOT_DIGITS, "0")}`;
 }
 
@@ -67,11 +67,11 @@ export function fileName(piece: Omit<Piece, "name">, digest: string): string {
 
 /** Null for any other file. */
 export function parsePiece(name: string): Piece | null {
-  const [, cluster, branch, slot, numbers, kind] = NAME.exec(name) ?? [];
+  const [, cluster, timelineNumber, slot, numbers, kind] = NAME.exec(name) ?? [];
   if (numbers === undefined) return null;
   const values = numbers.split("-");
   const fields = Object.fromEntries(NUMBERS.map((field, at) => [field, Number(values[at])]));
-  const piece = { name, kind, cluster, branch: Number(branch), slot: Number(slot), ...fields } as Piece;
+  const piece = { name, kind, cluster, timelineNumber: Number(timelineNumber), slot: Number(slot), ...fields } as Piece;
   return piece.revision > MAX_RESTORED_COUNTER || piece.latestMs > LAST_TIME_MS ? null : piece;
 }
 
@@ -82,7 +82,7 @@ interface HashedBackup {
 
 export function backupName(
   { facts, digest }: HashedBackup,
-  about: Pick<Piece, "branch" | "afterSlot" | "savedMs" | "bytes">,
+  about: Pick<Piece, "timelineNumber" | "afterSlot" | "savedMs" | "bytes">,
 ): string {
   const atMs = facts.loggedAtMs || Date.parse(facts.origin.at);
   return fileName({ ...about, ...facts, kind: "backup", earliestMs: atMs, latestMs: atMs, logBytes: 0 }, digest);

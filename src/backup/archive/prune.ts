@@ -1,6 +1,6 @@
 import { isUnreadable } from "../files/backup-store.ts";
-import { type Catalog, type History, intactPieces, removePieces } from "./catalog.ts";
-import { standingOf } from "./choose-history.ts";
+import { type Catalog, type Timeline, intactPieces, removePieces } from "./catalog.ts";
+import { standingOf } from "./choose-timeline.ts";
 import { isIntact } from "./damage.ts";
 import { isBackup, isSegment, type Piece } from "./piece.ts";
 
@@ -13,27 +13,27 @@ export interface Retention {
 }
 
 /**
- * Deletes the pieces that no point within the retention needs, in `own` and in the histories that it replaces. Returns
+ * Deletes the pieces that no point within the retention needs, in `own` and in the timelines that it replaces. Returns
  * their number. It writes nothing, and is safe to interrupt and to run twice at once. Throws any error from the store.
  *
  * Everything stays from the newest intact backup on that both clocks call old. Each clock judges its own reading, so
  * one that is wrong, or was wrong, expires nothing early.
  */
-export async function prune(catalog: Catalog, own: History, retention: Retention): Promise<number> {
+export async function prune(catalog: Catalog, own: Timeline, retention: Retention): Promise<number> {
   const { store } = catalog;
   let leaderMs: number | undefined;
   let deleted = 0;
-  for (const history of standingOf(catalog, own).pruned) {
-    for (const base of oldBackups(history, retention).reverse()) {
+  for (const timeline of standingOf(catalog, own).pruned) {
+    for (const base of oldBackups(timeline, retention).reverse()) {
       leaderMs ??= await retention.leaderMs();
       if (leaderMs - base.latestMs < retention.retentionMs) continue;
       // An unreadable backup cannot take the place of older ones. The scrubber reports it.
       if (!(await isIntact(store, base).catch((error) => (isUnreadable(error) ? false : Promise.reject(error)))))
         continue;
-      const expired = history.pieces.slice(0, history.pieces.indexOf(base));
+      const expired = timeline.pieces.slice(0, timeline.pieces.indexOf(base));
       // Full backups go first, from the oldest on. So the archive never offers a point whose log is partly deleted.
-      for (const backup of expired.filter(isBackup)) await removePieces(store, history, [backup]);
-      await removePieces(store, history, expired.filter(isSegment));
+      for (const backup of expired.filter(isBackup)) await removePieces(store, timeline, [backup]);
+      await removePieces(store, timeline, expired.filter(isSegment));
       deleted += expired.length;
       break;
     }
@@ -42,8 +42,8 @@ export async function prune(catalog: Catalog, own: History, retention: Retention
 }
 
 /** The full backups that the archiver's clock calls old, and that have pieces before them. */
-export function oldBackups(history: History, { nowMs, retentionMs }: Omit<Retention, "leaderMs">): Piece[] {
-  return intactPieces(history).filter(
-    (piece) => isBackup(piece) && piece !== history.pieces[0] && nowMs - piece.savedMs >= retentionMs,
+export function oldBackups(timeline: Timeline, { nowMs, retentionMs }: Omit<Retention, "leaderMs">): Piece[] {
+  return intactPieces(timeline).filter(
+    (piece) => isBackup(piece) && piece !== timeline.pieces[0] && nowMs - piece.savedMs >= retentionMs,
   );
 }

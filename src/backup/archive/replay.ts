@@ -6,7 +6,7 @@ import { decodeEngineCommand, ENGINE_COMMANDS } from "../../engine/state/command
 import type { StoreState } from "../../store/store-state.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { type Catalog, historyOf, intactPieces, relisting } from "./catalog.ts";
+import { type Catalog, timelineOf, intactPieces, relisting } from "./catalog.ts";
 import { chainWith, type ChosenPoint } from "./choose-point.ts";
 import { orDamage } from "./damage.ts";
 import { byBeginning, idOf, isBackup, isSegment, type Piece, requireOwnName, timeOf } from "./piece.ts";
@@ -22,13 +22,13 @@ const MAX_BASES = 2;
  */
 export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narrator): Promise<ReadBackup> {
   const { store } = catalog;
-  const { history, revision, rules, leastSlot, lastSlot } = goal;
+  const { timeline, revision, rules, leastSlot, lastSlot } = goal;
   const { state, facts } = await readBase(store, goal, narrator);
   const damage = new Set<string>();
   await narrator.progress("replaying the log", (report) =>
     // It goes on from the state that it has. A new beginning could lose the race with each next merge.
     relisting(catalog, async (current) => {
-      const pieces = intactPieces(historyOf(current, history) ?? history).filter(({ slot }) => slot > state.slot);
+      const pieces = intactPieces(timelineOf(current, timeline) ?? timeline).filter(({ slot }) => slot > state.slot);
       const ends = Map.groupBy(pieces, ({ slot }) => slot);
       const log = pieces.filter((piece) => isSegment(piece) && piece.afterSlot < lastSlot).sort(byBeginning);
       for (const { piece, read } of prefetch(store, log)) {
@@ -51,7 +51,7 @@ export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narr
     state,
     facts: { ...facts, slot, revision, checksum, loggedAtMs, keys: counts.keys, takenAt, rules },
     // Members that chose the same revision must agree, although the archive has grown between their restores.
-    digest: `${idOf(history)}-${revision}`,
+    digest: `${idOf(timeline)}-${revision}`,
   };
 }
 
@@ -66,10 +66,10 @@ export async function readStored(store: BackupStore, name: string, { progress }:
 
 async function readBase(
   store: BackupStore,
-  { history, lastSlot, revision }: ChosenPoint,
+  { timeline, lastSlot, revision }: ChosenPoint,
   narrator: Narrator,
 ): Promise<ReadBackup> {
-  const { pieces = [] } = chainWith(history, { slot: lastSlot }) ?? {};
+  const { pieces = [] } = chainWith(timeline, { slot: lastSlot }) ?? {};
   const bases = pieces.filter((piece) => isBackup(piece) && piece.slot <= lastSlot && piece.revision <= revision);
   const damage: string[] = [];
   for (const base of bases.slice(-MAX_BASES).reverse()) {

@@ -26,7 +26,7 @@ const MAX_SEGMENT_BYTES = 32 * 1024 * 1024;
 const PREFETCH = { segments: 32, bytes: 8 * 1024 * 1024 };
 
 /** A part of a cluster's chosen log. */
-export interface Segment extends Pick<Piece, "cluster" | "branch" | "afterSlot"> {
+export interface Segment extends Pick<Piece, "cluster" | "timelineNumber" | "afterSlot"> {
   /** The slot of the full backup whose directory gets the file. */
   readonly backupSlot: number;
   /** In the order of their slots, and without the entries that have no commands. */

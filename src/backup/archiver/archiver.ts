@@ -6,8 +6,8 @@ import { type BackOffBounds, backOffMs } from "../../base/time/back-off.ts";
 import { atMost, pause } from "../../base/time/clock.ts";
 import {
   type Catalog,
-  type History,
-  historyOf,
+  type Timeline,
+  timelineOf,
   intactPieces,
   newestPieces,
   problemsOf,
@@ -15,7 +15,7 @@ import {
   relisting,
   unreadableIn,
 } from "../archive/catalog.ts";
-import { standingOf } from "../archive/choose-history.ts";
+import { standingOf } from "../archive/choose-timeline.ts";
 import { Scrubber } from "../archive/damage.ts";
 import { mergeSegments } from "../archive/merge.ts";
 import { isBackup, LOG_DIRECTORY, type Piece } from "../archive/piece.ts";
@@ -196,7 +196,7 @@ export class Archiver {
     return "behind";
   }
 
-  /** Somebody else has stored `end`. If the cluster was never there, its next entries need a branch of their own. */
+  /** Somebody else has stored `end`. If the cluster was never there, its next entries need a timeline of their own. */
   async #leaveIfForked(chain: OpenChain, end: Piece | undefined): Promise<void> {
     const { stored } = chain;
     if (end === undefined || end.slot < stored.slot || end.checksum === stored.checksum) return;
@@ -216,7 +216,7 @@ export class Archiver {
     const isRecent = last?.chain === chain && this.#options.clock.nowMs() < last.untilMs && !this.#failures.has(SAVE);
     const { catalog } = isRecent ? last : await this.#inspect(chain);
     const isStuck = this.#failures.get(COPY)?.text.startsWith("SYNOD_ERR_NO_SPACE") === true;
-    if (chain === this.#chain && (await this.#backups.takeIfDue(chain, historyOf(catalog, chain), isStuck)))
+    if (chain === this.#chain && (await this.#backups.takeIfDue(chain, timelineOf(catalog, chain), isStuck)))
       await this.#inspect(chain);
   }
 
@@ -225,11 +225,11 @@ export class Archiver {
     const { stored, backup } = chain;
     await store.stage("");
     const catalog = await readCatalog(store);
-    const own = historyOf(catalog, chain);
+    const own = timelineOf(catalog, chain);
     // A restore of this cluster needs the header of its newest full backup, so an unreadable one is a failure.
     if (own?.unreadable !== undefined) throw own.unreadable;
     await this.#leaveIfForked(chain, own?.end);
-    // A copy of the cluster may have put its own full backup into this branch.
+    // A copy of the cluster may have put its own full backup into this timeline.
     const newest = own?.pieces.findLast(isBackup);
     const isNew = newest && (newest.name !== backup?.name || this.#inspection?.chain !== chain);
     chain.compare(isNew && (await this.#isForeign(newest)) ? undefined : own, Math.max(stored.slot, backup?.slot ?? 0));
@@ -253,12 +253,12 @@ export class Archiver {
     const { chain } = inspection;
     const leaderMs = async () => (await members.report(chain.cluster, { name, askTime: true })).leaderMs;
     await relisting(inspection.catalog, async (catalog) => {
-      const own = historyOf(catalog, chain);
+      const own = timelineOf(catalog, chain);
       if (own === undefined) return;
       const deleted = await prune(catalog, own, { retentionMs, nowMs: clock.wallMs(), leaderMs });
       if (deleted > 0) say(`Deleted ${count(deleted, "expired piece")}.`);
       await this.#scrubber
-        .step(store, catalog.histories.flatMap(intactPieces), own, clock.nowMs())
+        .step(store, catalog.timelines.flatMap(intactPieces), own, clock.nowMs())
         .finally(() => mergeSegments(store, own));
     });
     if (inspection === this.#untidy) this.#untidy = null;
@@ -281,19 +281,19 @@ export class Archiver {
   }
 }
 
-function judge(catalog: Catalog, own: History | undefined, scrubbed: string[], options: ArchiveOptions): Verdict {
+function judge(catalog: Catalog, own: Timeline | undefined, scrubbed: string[], options: ArchiveOptions): Verdict {
   const { archive, retentionMs, clock } = options;
   if (own === undefined) return { choose: "", warning: "" };
   const choose = `synod backup choose ${shellWord(archive)} --cluster ${own.id}`;
   const { isChosen, pruned } = standingOf(catalog, own);
-  const hasExpired = (each: History): boolean => oldBackups(each, { retentionMs, nowMs: clock.wallMs() }).length > 0;
-  const warnings = [...[own, ...catalog.histories].flatMap(problemsOf), ...unreadableIn(catalog), ...scrubbed].slice(
+  const hasExpired = (each: Timeline): boolean => oldBackups(each, { retentionMs, nowMs: clock.wallMs() }).length > 0;
+  const warnings = [...[own, ...catalog.timelines].flatMap(problemsOf), ...unreadableIn(catalog), ...scrubbed].slice(
     0,
     1,
   );
-  if (isChosen && catalog.histories.some((each) => !pruned.includes(each) && hasExpired(each)))
+  if (isChosen && catalog.timelines.some((each) => !pruned.includes(each) && hasExpired(each)))
     warnings.push(
-      `Other histories have expired points. If this cluster has replaced them, "${choose}" frees that room.`,
+      `Other timelines have expired points. If this cluster has replaced them, "${choose}" frees that room.`,
     );
   return { choose: isChosen ? "" : reportable(choose), warning: reportable(warnings.join(" ")) };
 }

@@ -4,7 +4,7 @@ import { count } from "../../base/text/printable.ts";
 import { SILENT } from "../../base/text/progress.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import type { Clock } from "../../base/time/clock.ts";
-import type { History } from "../archive/catalog.ts";
+import type { Timeline } from "../archive/catalog.ts";
 import { backupName, logBytesOf } from "../archive/piece.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { saveChecked } from "../restore/checked-backup.ts";
@@ -42,12 +42,12 @@ export interface ArchiveOptions {
  */
 export function backupReason(
   { backup, rules }: Pick<OpenChain, "backup" | "rules">,
-  history: History | undefined,
+  timeline: Timeline | undefined,
   retentionMs: number,
   stuckAtMs?: number,
 ): string | null {
-  if (backup === null || history === undefined) return "the log needs one to begin from";
-  const { facts, pieces, end } = history;
+  if (backup === null || timeline === undefined) return "the log needs one to begin from";
+  const { facts, pieces, end } = timeline;
   if (digestOfRules(facts?.rules) !== rules) return "the access rules have changed";
   const logBytes = logBytesOf(pieces.slice(pieces.lastIndexOf(backup)));
   if (logBytes >= Math.max(MAX_LOG.bytes, MAX_LOG.backups * backup.bytes)) return "the log has grown";
@@ -72,12 +72,12 @@ export class FullBackups {
   }
 
   /** Returns whether it has taken one. */
-  async takeIfDue(chain: OpenChain, history: History | undefined, isStuck: boolean): Promise<boolean> {
+  async takeIfDue(chain: OpenChain, timeline: Timeline | undefined, isStuck: boolean): Promise<boolean> {
     const { retentionMs, say, clock } = this.#options;
-    const reason = backupReason(chain, history, retentionMs, isStuck ? clock.wallMs() : undefined);
+    const reason = backupReason(chain, timeline, retentionMs, isStuck ? clock.wallMs() : undefined);
     if (reason === null || clock.nowMs() < this.#notBeforeMs) return false;
     say(`Taking a full backup, because ${reason}.`);
-    const isRoutine = chain.backup !== null && digestOfRules(history?.facts?.rules) === chain.rules;
+    const isRoutine = chain.backup !== null && digestOfRules(timeline?.facts?.rules) === chain.rules;
     await this.take(chain);
     this.#inARow = isRoutine || clock.nowMs() - this.#notBeforeMs > SPACING.mostMs ? 1 : this.#inARow + 1;
     this.#notBeforeMs = clock.nowMs() + backOffMs(SPACING, this.#inARow, 0);
@@ -88,7 +88,7 @@ export class FullBackups {
     const { store, say, members, name, clock } = this.#options;
     // With a new entry, slots order the backups of an idle cluster too. One that cannot write still needs its backup.
     await members.report(chain.cluster, { name, askTime: true }).catch(() => {});
-    const about = { branch: chain.branch, afterSlot: chain.archivedSlot, bytes: 0 };
+    const about = { timelineNumber: chain.timelineNumber, afterSlot: chain.archivedSlot, bytes: 0 };
     const scratch = await makeScratch(this.#options.scratch);
     const { facts } = await saveChecked(
       {

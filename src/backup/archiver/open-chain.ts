@@ -1,7 +1,7 @@
 import type { ArchiveReport, LogEntry, LogPage } from "../../api/archiving.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Position } from "../../store/position.ts";
-import { type History, newestPieces } from "../archive/catalog.ts";
+import { type Timeline, newestPieces } from "../archive/catalog.ts";
 import { chainWith } from "../archive/choose-point.ts";
 import { isBackup, isSegment, type Piece } from "../archive/piece.ts";
 import { addSegment } from "../archive/segment.ts";
@@ -24,21 +24,21 @@ interface Opening {
 }
 
 /**
- * Goes on in the branch whose end the cluster has passed through. If no member has kept that log, it goes on after a
- * gap in the branch that was last reported to the cluster. Otherwise it begins a branch. `now` is any recent page.
+ * Goes on in the timeline whose end the cluster has passed through. If no member has kept that log, it goes on after a
+ * gap in the timeline that was last reported to the cluster. Otherwise it begins a timeline. `now` is any recent page.
  */
 export async function openChain({ store, members, name, say }: Opening, now: LogPage): Promise<OpenChain> {
   const { cluster } = now;
   // This creates a missing directory.
   await store.stage("");
   const top = await store.list();
-  const branches = [...top.keys()].flatMap((file) => Number(file.match(`^${cluster}\\.(\\d{1,6})-`)?.[1]) || []);
-  const highest = Math.max(0, ...branches);
+  const numbers = [...top.keys()].flatMap((file) => Number(file.match(`^${cluster}\\.(\\d{1,6})-`)?.[1]) || []);
+  const highest = Math.max(0, ...numbers);
   const mark = now.marks.find((each) => each.name === name);
-  const reported = mark?.branch || highest;
+  const reported = mark?.timelineNumber || highest;
   let gap: { readonly end: Piece; readonly page: LogPage } | undefined;
-  for (const branch of new Set([reported, ...branches.sort((a, b) => b - a)])) {
-    const pieces = await newestPieces(store, top, { cluster, branch });
+  for (const timelineNumber of new Set([reported, ...numbers.sort((a, b) => b - a)])) {
+    const pieces = await newestPieces(store, top, { cluster, timelineNumber });
     const end = pieces.at(-1);
     if (end === undefined) continue;
     const page = await members.read({ cluster, end });
@@ -48,23 +48,23 @@ export async function openChain({ store, members, name, say }: Opening, now: Log
       const logged = pieces.findLast(isSegment) ?? pieces.at(-2) ?? end;
       const earlier = logged.slot < end.slot && (await members.read({ cluster, end: logged }));
       const [from, next] = earlier && continues(earlier, cluster) ? [logged, earlier] : [end, page];
-      return new OpenChain(branch, next, Math.min(mark?.slot ?? 0, end.slot), from, pieces.findLast(isBackup));
+      return new OpenChain(timelineNumber, next, Math.min(mark?.slot ?? 0, end.slot), from, pieces.findLast(isBackup));
     }
-    if (page.outcome === "gap" && branch === reported) gap = { end, page };
+    if (page.outcome === "gap" && timelineNumber === reported) gap = { end, page };
   }
   if (gap !== undefined) {
     say(`The archive has a gap after revision ${gap.end.revision}, because no member has kept that log.`);
     return new OpenChain(reported, gap.page, gap.end.slot);
   }
   if (highest > 0)
-    say(`The cluster went back in time, or has a copy. Its history goes on as ${cluster}.${highest + 1}.`);
+    say(`The cluster went back in time, or has a copy. Its timeline goes on as ${cluster}.${highest + 1}.`);
   return new OpenChain(highest + 1, now, 0);
 }
 
 /** The unbroken run of pieces that an archiver extends, and the entries that wait to be added. */
 export class OpenChain {
   readonly cluster: string;
-  readonly branch: number;
+  readonly timelineNumber: number;
   /** The newest full backup. Null while the end cannot be restored. */
   backup: Piece | null;
   /** The end of the last segment. */
@@ -84,9 +84,9 @@ export class OpenChain {
   #disowned: boolean;
 
   /** `page` follows `from`. Without that, the chain begins at the end of the page. */
-  constructor(branch: number, page: LogPage, earlierSlot: number, from?: Piece, backup?: Piece) {
+  constructor(timelineNumber: number, page: LogPage, earlierSlot: number, from?: Piece, backup?: Piece) {
     this.cluster = page.cluster;
-    this.branch = branch;
+    this.timelineNumber = timelineNumber;
     this.backup = backup ?? null;
     this.stored = from ?? page.to;
     this.#page = page;
@@ -133,19 +133,19 @@ export class OpenChain {
    */
   async flush(store: BackupStore): Promise<void> {
     if (this.#waiting.length === 0 || (this.backup === null && !this.isFull)) return;
-    const { cluster, branch, backup, stored } = this;
-    const place = { cluster, branch, afterSlot: stored.slot, backupSlot: backup?.slot ?? this.#earlierSlot };
+    const { cluster, timelineNumber, backup, stored } = this;
+    const place = { cluster, timelineNumber, afterSlot: stored.slot, backupSlot: backup?.slot ?? this.#earlierSlot };
     this.stored = await addSegment(store, { ...place, entries: this.#waiting });
     this.#sinceMs.stored = this.#sinceMs.read;
     this.#waiting = [];
     this.#waitingBytes = 0;
   }
 
-  /** Adopts what a listing shows. The history must reach `slot`, and its newest full backup must lead to its end. */
-  compare(history: History | undefined, slot: number): void {
-    const backup = history?.pieces.findLast(isBackup);
+  /** Adopts what a listing shows. The timeline must reach `slot`, and its newest full backup must lead to its end. */
+  compare(timeline: Timeline | undefined, slot: number): void {
+    const backup = timeline?.pieces.findLast(isBackup);
     const isSound =
-      history && backup && history.end.slot >= slot && chainWith(history, history.end)?.pieces.includes(backup);
+      timeline && backup && timeline.end.slot >= slot && chainWith(timeline, timeline.end)?.pieces.includes(backup);
     if (!isSound && this.backup !== null) this.#disowned = true;
     this.#earlierSlot = this.archivedSlot;
     if (this.backup === null) this.#base = backup;
@@ -155,11 +155,11 @@ export class OpenChain {
 
   /** Segments count as archived only once a full backup leads to them. */
   get progress(): Pick<ArchiveReport, "neededAbove" | "archived"> {
-    const { backup, stored, branch } = this;
+    const { backup, stored, timelineNumber } = this;
     const neededAbove = stored.slot;
     if (backup === null || !this.#isConfirmed)
-      return { neededAbove, ...(this.#disowned && { archived: { branch, slot: 0, revision: 0, sinceMs: 0 } }) };
+      return { neededAbove, ...(this.#disowned && { archived: { timelineNumber, slot: 0, revision: 0, sinceMs: 0 } }) };
     const { slot, revision } = this.#base && this.#base.slot > stored.slot ? this.#base : stored;
-    return { neededAbove, archived: { branch, slot, revision, sinceMs: this.#sinceMs.stored } };
+    return { neededAbove, archived: { timelineNumber, slot, revision, sinceMs: this.#sinceMs.stored } };
   }
 }

@@ -22,12 +22,12 @@ const MAX_FIRST_LINE_BYTES = 32;
 export interface ReadBackup {
   readonly facts: BackupFacts;
   readonly state: StoreState;
-  /** The SHA-256 at the end of the file, in hex. For a point of an archive, its history and revision. */
+  /** The SHA-256 at the end of the file, in hex. For a point of an archive, its timeline and revision. */
   readonly digest: string;
   /** The highest revision of any cluster in the archive. A new cluster must begin above it. */
   readonly highestRevision?: number;
-  /** For a point of an archive: the `cluster` of a `Point` that chooses the same history again. */
-  readonly history?: string;
+  /** For a point of an archive: the `cluster` of a `Point` that chooses the same timeline again. */
+  readonly timeline?: string;
   /** For a point of an archive: what a new cluster records in its origin. */
   readonly archive?: SeenArchive | undefined;
 }

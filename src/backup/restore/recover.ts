@@ -118,7 +118,7 @@ async function prepare(options: RecoverOptions, old: DirectoryContents): Promise
   return { cluster, memberId, kept };
 }
 
-/** A person compares a directory with one history of an archive, and so chooses against no other. */
+/** A person compares a directory with one timeline of an archive, and so chooses against no other. */
 export function comparedIn({ ends }: SeenArchive): SeenArchive {
   return { ends: ends.slice(0, 1), byClusterId: false };
 }

@@ -1,28 +1,28 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { isEmptyArchive, openStore } from "../archive/backup-location.ts";
-import { type Catalog, type History, readCatalog, unreadableIn } from "../archive/catalog.ts";
-import { candidatesOf, describeHistory, leftOutBy, standingOf } from "../archive/choose-history.ts";
+import { type Catalog, type Timeline, readCatalog, unreadableIn } from "../archive/catalog.ts";
+import { candidatesOf, describeTimeline, leftOutBy, standingOf } from "../archive/choose-timeline.ts";
 import { choosePoint, hasOptions, type Point } from "../archive/choose-point.ts";
 
 /**
  * A manifest can still name the point or the file of an earlier restore. To restore that again would leave out all that
  * the cluster has archived since, and nobody is there to ask.
  *
- * So this throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the restore would leave out a history of the cluster's own
+ * So this throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the restore would leave out a timeline of the cluster's own
  * `archive`. An empty point means a source outside that archive. Also throws any error from the store.
  */
 export async function refuseStaleRestore(archive: string, point: Point): Promise<void> {
   if (await isEmptyArchive(archive)) return;
   const catalog = await readCatalog(await openStore(archive));
-  const source = hasOptions(point) ? (await choosePoint(catalog, point)).history : null;
+  const source = hasOptions(point) ? (await choosePoint(catalog, point)).timeline : null;
   const leftOut = leftOutBy(catalog, source).at(-1);
   if (leftOut === undefined) return;
   if (source && point.cluster?.startsWith(source.cluster) && mayOverrule(catalog, source)) return;
-  const given = source === null ? "a source outside the archive" : `cluster ${await describeHistory(catalog, source)}`;
+  const given = source === null ? "a source outside the archive" : `cluster ${await describeTimeline(catalog, source)}`;
   // Without an id, the restore would refuse to choose between several candidates.
   const id = candidatesOf(catalog).length === 1 ? "remove cluster" : `set cluster to ${leftOut.id}`;
   const sentences = [
-    `spec.restoreFrom names ${given}. That would leave out cluster ${await describeHistory(catalog, leftOut)}.`,
+    `spec.restoreFrom names ${given}. That would leave out cluster ${await describeTimeline(catalog, leftOut)}.`,
     ...unreadableIn(catalog).slice(0, 1),
     "Nothing was changed. Unless the second one is a drill, restore it instead:",
     `give spec.restoreFrom the place of spec.backup, remove path, revision and time, and ${id}.`,
@@ -34,11 +34,11 @@ export async function refuseStaleRestore(archive: string, point: Point): Promise
  * Whether the id of `source` in a manifest can be a person's present choice, for example against a drill. It cannot if
  * a person has replaced that cluster, or if an earlier restore has used its id.
  */
-function mayOverrule(catalog: Catalog, source: History): boolean {
+function mayOverrule(catalog: Catalog, source: Timeline): boolean {
   const ancestors = source.facts?.origin.ancestors.map(({ cluster }) => cluster) ?? [];
-  const mayBeLater = (each: History): boolean => each !== source && !ancestors.includes(each.cluster);
-  return catalog.histories.filter(mayBeLater).every((each) => {
-    // Without its header, nobody can tell how a history began.
+  const mayBeLater = (each: Timeline): boolean => each !== source && !ancestors.includes(each.cluster);
+  return catalog.timelines.filter(mayBeLater).every((each) => {
+    // Without its header, nobody can tell how a timeline began.
     if (each.facts === null || standingOf(catalog, each).pruned.includes(source)) return false;
     const seen = each.facts.origin.archive;
     return seen?.byClusterId !== true || seen.ends[0]?.cluster !== source.cluster;

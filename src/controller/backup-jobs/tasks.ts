@@ -127,13 +127,13 @@ async function check(
   narrator: Narrator,
 ): Promise<ArchiveReport> {
   const warnings: string[] = [];
-  const { facts, history, archive } = await readBackup(location, pointOf(point), {
+  const { facts, timeline, archive } = await readBackup(location, pointOf(point), {
     ...narrator,
     warn: (line) => warnings.push(line),
   });
   const { revision, keys, takenAt, rules } = facts;
   return {
-    cluster: history ?? facts.cluster,
+    cluster: timeline ?? facts.cluster,
     revision,
     keys,
     takenAt,

@@ -20,7 +20,7 @@ export interface Recovery {
   readonly first: number;
   /** Without it, the state comes from that volume. */
   readonly archive?: RestoreSpec;
-  /** The cluster that ends. The new one may prune its history. */
+  /** The cluster that ends. The new one may prune its timeline. */
   readonly replaces?: string;
   /** The archive that the person has compared with that volume. */
   readonly compared?: SeenArchive;

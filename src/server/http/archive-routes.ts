@@ -12,13 +12,13 @@ const AFTER = {
 
 const printable = (least: number, most: number) =>
   textLike(new RegExp(`^[ -~]{${least},${most}}$`), `${least} to ${most} printable ASCII characters`);
-const END = { branch: integer, slot: integer, revision: integer, sinceMs: integer };
+const END = { timelineNumber: integer, slot: integer, revision: integer, sinceMs: integer };
 
 const reportBody = object<ArchiveReport>(
   {
     name: printable(1, MAX_ARCHIVE_NAME_CHARS),
     neededAbove: integer,
-    archived: object(END, ["branch", "slot", "revision", "sinceMs"]),
+    archived: object(END, ["timelineNumber", "slot", "revision", "sinceMs"]),
     error: printable(0, MAX_REPORTED_CHARS),
     choose: printable(0, MAX_REPORTED_CHARS),
     warning: printable(0, MAX_REPORTED_CHARS),

@@ -46,7 +46,7 @@ export class ArchiveService implements Archiving {
     const read = await this.#tail.read(after);
     if (this.#member.status.refusal !== null) throw this.#member.status.refusal;
     const rules = digestOfRules(this.#parts.accessRules());
-    const marks = this.#table.marks.map(({ name, branch, slot }) => ({ name, branch, slot }));
+    const marks = this.#table.marks.map(({ name, timelineNumber, slot }) => ({ name, timelineNumber, slot }));
     return { ...read, cluster: this.#record.cluster, askedMs, usersSlot: this.#table.usersSlot, marks, rules };
   }
 

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { LogEntry } from "../../../src/api/archiving.ts";
-import { type History, historyOf, problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { recordChoice } from "../../../src/backup/archive/choose-history.ts";
+import { type Timeline, timelineOf, problemsOf, readCatalog } from "../../../src/backup/archive/catalog.ts";
+import { recordChoice } from "../../../src/backup/archive/choose-timeline.ts";
 import { mergeSegments } from "../../../src/backup/archive/merge.ts";
 import { prune } from "../../../src/backup/archive/prune.ts";
 import { stampCommand } from "../../../src/engine/state/commands.ts";
@@ -45,7 +45,7 @@ export class ArchivedCluster {
   readonly cluster: string;
   state = new StoreState();
   origin: Origin = bootstrappedAt(START_MS);
-  branch = 1;
+  timelineNumber = 1;
   nowMs = START_MS;
   log: LogEntry[] = [];
   /** The lead of the archiver's clock over the leader's. */
@@ -83,8 +83,8 @@ export class ArchivedCluster {
     const entries = this.log.filter(({ slot }) => slot > after);
     this.#archivedSlot = this.state.slot;
     this.nowMs += HOUR_MS;
-    const { cluster, branch } = this;
-    return addSegment(this.store, { cluster, branch, afterSlot: after, backupSlot: this.#backupSlot, entries });
+    const { cluster, timelineNumber } = this;
+    return addSegment(this.store, { cluster, timelineNumber, afterSlot: after, backupSlot: this.#backupSlot, entries });
   }
 
   /** The log goes on from this backup. So writes that are in no segment yet become a gap. */
@@ -97,7 +97,7 @@ export class ArchivedCluster {
     const savedMs = (this.nowMs += HOUR_MS) + this.skewMs;
     const name = backupName(
       { facts, digest },
-      { branch: this.branch, afterSlot: this.#archivedSlot, savedMs, bytes: bytes.length },
+      { timelineNumber: this.timelineNumber, afterSlot: this.#archivedSlot, savedMs, bytes: bytes.length },
     );
     this.#archivedSlot = this.#backupSlot = this.state.slot;
     await this.store.put(name, bytes);
@@ -149,11 +149,11 @@ export class ArchivedCluster {
 
   async listed() {
     const catalog = await readCatalog(this.store);
-    return [catalog, historyOf(catalog, this) as History] as const;
+    return [catalog, timelineOf(catalog, this) as Timeline] as const;
   }
 
   async problems(): Promise<string[]> {
-    return (await readCatalog(this.store)).histories.flatMap(problemsOf);
+    return (await readCatalog(this.store)).timelines.flatMap(problemsOf);
   }
 
   async choose(): Promise<void> {

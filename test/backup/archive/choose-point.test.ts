@@ -72,7 +72,7 @@ describe("the points of one cluster", () => {
   ])("tells a gap in %s from the loss of piece %i", async (script, lost, revision, missing) => {
     const a = new ArchivedCluster();
     const pieces = await a.archive(script);
-    const problems = async () => (await readCatalog(a.store)).histories.flatMap(problemsOf);
+    const problems = async () => (await readCatalog(a.store)).timelines.flatMap(problemsOf);
     expect(await problems()).toEqual([]);
     await a.store.remove(pieces[lost]?.name ?? "");
     expect(await problems()).toEqual([expect.stringContaining(missing)]);
@@ -131,7 +131,7 @@ describe("several clusters in one archive", () => {
     const drill = await a.successor("b");
     await drill.backup();
     await a.apply().segment();
-    expect((await a.read()).history).toBe(drill.cluster);
+    expect((await a.read()).timeline).toBe(drill.cluster);
     await a.archive("s");
     await a.apply().segment();
     await a.backup();
@@ -149,10 +149,10 @@ describe("several clusters in one archive", () => {
     const a = await archived("Bss");
     await (await a.successor("b", { revision: 3 })).archive("Bs");
     await (await a.successor("c", { revision: 4 })).archive("B");
-    expect((await a.read()).history).toBe("c".repeat(32));
+    expect((await a.read()).timeline).toBe("c".repeat(32));
   });
 
-  it("hides no history behind a choice that was killed halfway", async () => {
+  it("hides no timeline behind a choice that was killed halfway", async () => {
     const a = await archived("Bs");
     const [b, c, d] = ["b", "c", "d"].map((digit) => new ArchivedCluster(a.store, digit));
     for (const each of [b, c]) await each?.archive("Bs");
@@ -170,14 +170,14 @@ describe("several clusters in one archive", () => {
           await a.store.remove(name);
     }
     await d?.archive("Bs");
-    await expect(a.read()).rejects.toMatchObject(refusal("several histories"));
+    await expect(a.read()).rejects.toMatchObject(refusal("several timelines"));
   });
 
-  it("takes the branch of another archive for no branch of this one", async () => {
+  it("takes the timeline of another archive for no timeline of this one", async () => {
     const b = await (await archived("Bsss")).successor("b", 2);
     const copy = await archived("Bs");
     await Object.assign(new ArchivedCluster(copy.store, "b"), { state: b.state, origin: b.origin }).backup();
-    await expect(copy.read()).rejects.toMatchObject(refusal("several histories"));
+    await expect(copy.read()).rejects.toMatchObject(refusal("several timelines"));
   });
 
   it("follows the last choice between idle clusters", async () => {
@@ -186,38 +186,38 @@ describe("several clusters in one archive", () => {
     await b.backup();
     for (const each of [a, b, a, a, b]) {
       await each.choose();
-      expect((await a.read()).history).toBe(each.cluster);
+      expect((await a.read()).timeline).toBe(each.cluster);
     }
   });
 
   it.each<[string, (a: ArchivedCluster) => Promise<ArchivedCluster>]>([
     ["unrelated clusters", async (a) => new ArchivedCluster(a.store, "b")],
-    ["branches of one cluster", async (a) => Object.assign(new ArchivedCluster(a.store), { branch: 2 })],
+    ["timelines of one cluster", async (a) => Object.assign(new ArchivedCluster(a.store), { timelineNumber: 2 })],
     ["siblings", async (a) => a.successor("b", 2).finally(async () => (await a.successor("c", 3)).backup())],
   ])("asks for the id between %s, and only once", async (_, begin) => {
     const a = await archived("Bss");
     const b = await begin(a);
     await b.archive("Bs");
-    const cluster = b.branch === 1 ? b.cluster : `${b.cluster}.2`;
+    const cluster = b.timelineNumber === 1 ? b.cluster : `${b.cluster}.2`;
     await expect(a.read()).rejects.toMatchObject(refusal(`--cluster.*${cluster}`));
     expect((await a.read({ cluster })).revision).toBe(b.state.revision);
     await expect(a.read({ cluster: "f".repeat(32) })).rejects.toMatchObject(refusal("nothing of cluster f"));
     const next = await b.successor("d", { cluster });
     await next.archive("Bs");
-    expect((await a.read()).history).toBe(next.cluster);
+    expect((await a.read()).timeline).toBe(next.cluster);
     await a.archive("s");
-    await expect(a.read()).rejects.toMatchObject(refusal("several histories"));
+    await expect(a.read()).rejects.toMatchObject(refusal("several timelines"));
   });
 
-  it("does not take a recovery of one branch for the successor of the chosen one", async () => {
+  it("does not take a recovery of one timeline for the successor of the chosen one", async () => {
     const a = await archived("Bss");
     const recovered = await a.successor("b");
     const { archive: _, ...origin } = recovered.origin;
-    const copy = Object.assign(new ArchivedCluster(a.store), { branch: 2 });
+    const copy = Object.assign(new ArchivedCluster(a.store), { timelineNumber: 2 });
     await copy.archive("Bs");
     await copy.choose();
     await recovered.backup({ origin });
-    await expect(a.read()).rejects.toMatchObject(refusal("several histories"));
+    await expect(a.read()).rejects.toMatchObject(refusal("several timelines"));
   });
 
   it("refuses a time after a predecessor's last entry", async () => {

@@ -78,7 +78,7 @@ it("a catalog includes a directory that appears during the listing", async () =>
   const before = await a.store.list();
   await a.archive("s");
   vi.spyOn(a.store, "list").mockResolvedValueOnce(before);
-  expect((await readCatalog(a.store)).histories[0]?.end.revision).toBe(5);
+  expect((await readCatalog(a.store)).timelines[0]?.end.revision).toBe(5);
 });
 
 it("a directory that cannot be listed is not taken for an empty one", async () => {

@@ -8,9 +8,9 @@ const TWELVE_HOURS = "BssBssBssBss";
 
 /** Restores every revision that the archive offers, and returns the oldest. */
 async function oldest(a: ArchivedCluster): Promise<number> {
-  const { histories } = await readCatalog(a.store);
-  expect(histories.flatMap(problemsOf)).toEqual([]);
-  const first = histories.find(({ cluster }) => cluster === a.cluster)?.chains[0]?.start?.revision ?? 0;
+  const { timelines } = await readCatalog(a.store);
+  expect(timelines.flatMap(problemsOf)).toEqual([]);
+  const first = timelines.find(({ cluster }) => cluster === a.cluster)?.chains[0]?.start?.revision ?? 0;
   for (let revision = first; revision <= a.state.revision; revision++) await a.read({ revision, cluster: a.cluster });
   return first;
 }
@@ -69,7 +69,7 @@ it("keeps the newest intact backup with its log", async () => {
   expect([await a.keep(0), await oldest(a)]).toEqual([6, 9]);
 });
 
-it("prunes another history only while a person's choice holds, and never its end", async () => {
+it("prunes another timeline only while a person's choice holds, and never its end", async () => {
   const a = new ArchivedCluster();
   await a.archive("BsBs");
   const b = await a.successor("b", 5);

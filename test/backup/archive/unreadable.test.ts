@@ -42,7 +42,7 @@ it("never replaces unreadable access rules with those of an older backup", async
   store.cold = [livePieces[0]];
   const point = { cluster: live.cluster, revision: live.state.revision - 3 };
   await expect(readArchive(store, point)).rejects.toThrow("cold storage");
-  await expect(readArchive(store, {})).rejects.toThrow(/several histories.*cold storage/);
+  await expect(readArchive(store, {})).rejects.toThrow(/several timelines.*cold storage/);
 });
 
 it("lists the candidates although their last segments are unreadable", async () => {
@@ -61,7 +61,7 @@ it("prunes the live cluster, and keeps what an unreadable backup would replace",
   expect(await live.keep(0)).toBe(2);
 });
 
-it("verifies the pieces beyond an unreadable one of another history, and fails for one of its own", async () => {
+it("verifies the pieces beyond an unreadable one of another timeline, and fails for one of its own", async () => {
   const { store, dead, deadPieces, live } = await deadAndLive();
   const path = dead.damage(deadPieces[0]);
   store.cold = [deadPieces[3]];

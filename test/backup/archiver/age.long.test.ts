@@ -58,7 +58,7 @@ it("refuses bad requests, and serves no log without a quorum", () =>
     for (const report of [
       { name: "" },
       { name: "a", error: "\u001b[2J" },
-      { name: "a", archived: { branch: 1, slot: 0, revision: 99, sinceMs: 0 } },
+      { name: "a", archived: { timelineNumber: 1, slot: 0, revision: 99, sinceMs: 0 } },
     ])
       expect((await fetch(`${url}/v1/archive`, { method: "POST", body: JSON.stringify(report) })).status).toBe(400);
     for (const retention of ["7", "6m"])

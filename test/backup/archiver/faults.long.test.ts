@@ -146,7 +146,7 @@ it.for([0, -1])("reports that segment %i was cut, and takes a full backup (F151)
   }),
 );
 
-it("begins a branch when the cluster goes back in time, and follows it into a new cluster", () =>
+it("begins a timeline when the cluster goes back in time, and follows it into a new cluster", () =>
   withArchiving({}, async (site) => {
     const { cluster } = site;
     const { name, url } = await cluster.leader();
@@ -165,7 +165,7 @@ it("begins a branch when the cluster goes back in time, and follows it into a ne
     await cp(`${data}.old`, data, { recursive: true });
     await cluster.start(name);
     await cluster.untilServing(name);
-    // The new history passes the old one, so only the checksum tells them apart.
+    // The new timeline passes the old one, so only the checksum tells them apart.
     for (let write = 0; write < 20; write++) await put(url, "other", "side");
     archiver.child.kill("SIGCONT");
     await archiver.says(/went back in time[^]*Saved/);

@@ -19,8 +19,8 @@ it.each<[string, Partial<Piece>, { retentionMs?: number; bytes?: number; rules?:
   const { retentionMs = 7 * DAY_MS, bytes = 0, rules = digestOfRules(undefined) } = given;
   const a = new ArchivedCluster();
   await a.archive("Bs");
-  const [, history] = await a.listed();
-  Object.assign(history.end, end);
-  const backup = Object.assign(history.pieces[0] as Piece, { bytes });
-  expect(backupReason({ backup, rules }, history, retentionMs) !== null).toBe(isDue);
+  const [, timeline] = await a.listed();
+  Object.assign(timeline.end, end);
+  const backup = Object.assign(timeline.pieces[0] as Piece, { bytes });
+  expect(backupReason({ backup, rules }, timeline, retentionMs) !== null).toBe(isDue);
 });

@@ -8,9 +8,9 @@ import { type Archiving, end, withArchiving } from "./archiving.ts";
 const NODE_OPTIONS = `--import=${new URL("kill-hook.ts", import.meta.url).href}`;
 
 async function expectOneChain({ archive }: Archiving): Promise<void> {
-  const { histories } = await readCatalog(await openStore(archive));
-  expect(histories.flatMap(problemsOf)).toEqual([]);
-  expect(histories.map(({ chains }) => chains.length)).toEqual([1]);
+  const { timelines } = await readCatalog(await openStore(archive));
+  expect(timelines.flatMap(problemsOf)).toEqual([]);
+  expect(timelines.map(({ chains }) => chains.length)).toEqual([1]);
 }
 
 for (const kind of ["directory", "bucket"]) {

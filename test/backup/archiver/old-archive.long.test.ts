@@ -7,7 +7,7 @@ import { Readable } from "node:stream";
 import { expect, it } from "vitest";
 import { type LogEntry, writeEntry } from "../../../src/api/archiving.ts";
 import { openStore } from "../../../src/backup/archive/backup-location.ts";
-import { type History, readCatalog } from "../../../src/backup/archive/catalog.ts";
+import { type Timeline, readCatalog } from "../../../src/backup/archive/catalog.ts";
 import { MERGED_BYTES, mergeSegments } from "../../../src/backup/archive/merge.ts";
 import { isBackup, isSegment, logBytesOf, type Piece } from "../../../src/backup/archive/piece.ts";
 import { addSegment, readSegment } from "../../../src/backup/archive/segment.ts";
@@ -66,19 +66,25 @@ function inMemory(): BackupStore {
 /** Adds a segment for each second, and merges as often as an old archive is inspected, until one file is finished. */
 async function sampleRhythm(second: readonly LogEntry[]) {
   const sample = new ArchivedCluster(inMemory());
-  const { store, cluster, branch } = sample;
+  const { store, cluster, timelineNumber } = sample;
   await sample.backup();
   for (let seconds = 0, mostFiles = 0; ;) {
     const add = (): Promise<Piece> => {
       const afterSlot = seconds++ * second.length;
-      return addSegment(store, { cluster, branch, afterSlot, backupSlot: 0, entries: repeated(second, 1, afterSlot) });
+      return addSegment(store, {
+        cluster,
+        timelineNumber,
+        afterSlot,
+        backupSlot: 0,
+        entries: repeated(second, 1, afterSlot),
+      });
     };
     await Promise.all(Array.from({ length: DAYS }, add));
-    const [, history] = await sample.listed();
-    mostFiles = Math.max(mostFiles, history.pieces.length);
+    const [, timeline] = await sample.listed();
+    mostFiles = Math.max(mostFiles, timeline.pieces.length);
     expect(mostFiles).toBeLessThan(100);
-    await mergeSegments(store, history);
-    if (logBytesOf(history.pieces) <= MERGED_BYTES) continue;
+    await mergeSegments(store, timeline);
+    if (logBytesOf(timeline.pieces) <= MERGED_BYTES) continue;
     const first = (await sample.listed())[1].pieces.find(isSegment) as Piece;
     return { mostFiles, fileSeconds: first.slot / second.length };
   }
@@ -86,13 +92,13 @@ async function sampleRhythm(second: readonly LogEntry[]) {
 
 /** Adds a full backup and a log for each day. Returns the parts of one file, which wait for the largest merge. */
 async function addPast(store: BackupStore, first: Piece, second: readonly LogEntry[], fileSeconds: number) {
-  const { cluster, branch, checksum } = first;
+  const { cluster, timelineNumber, checksum } = first;
   const past = new ArchivedCluster(store);
   const log = new ByteWriter();
   for (const entry of repeated(second, fileSeconds - 1, 0)) writeEntry(log, entry);
   let slot = first.slot - DAYS * DAY_SECONDS * second.length;
   const add = (entries: readonly LogEntry[]): Promise<Piece> => {
-    const place = { cluster, branch, backupSlot: past.state.slot, afterSlot: slot };
+    const place = { cluster, timelineNumber, backupSlot: past.state.slot, afterSlot: slot };
     slot = entries.at(-1)?.slot ?? slot;
     return addSegment(store, { ...place, entries });
   };
@@ -131,10 +137,10 @@ it.for(["directory", "bucket"])(
       const young = site.start(RETENTION);
       for (let trip = 0; trip < 4; trip++) await site.roundTrip();
       await end(young, "SIGKILL");
-      const history = (await readCatalog(store)).histories[0] as History;
-      const second = await readSegment(store, history.end);
+      const timeline = (await readCatalog(store)).timelines[0] as Timeline;
+      const second = await readSegment(store, timeline.end);
       const { fileSeconds, mostFiles } = await (rhythm ??= sampleRhythm(second));
-      const parts = await addPast(store, history.pieces.find(isBackup) as Piece, second, fileSeconds);
+      const parts = await addPast(store, timeline.pieces.find(isBackup) as Piece, second, fileSeconds);
       const lastPart = parts.at(-1)?.name ?? "";
 
       await site.write();

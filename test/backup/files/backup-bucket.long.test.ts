@@ -81,7 +81,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     const [a, b] = [new ArchivedCluster(bucket()), new ArchivedCluster(bucket(), "b")];
     const [, { name = "", bytes = 0 } = {}] = await a.archive("BssBs");
     await b.archive("Bs");
-    await expect(a.read()).rejects.toThrow("several histories");
+    await expect(a.read()).rejects.toThrow("several timelines");
     for (const { cluster } of [b, a]) {
       expect((await synod(["backup", "choose", bucket().locate(""), "--cluster", cluster])).code).toBe(0);
       expect((await a.read()).facts.cluster).toBe(cluster);

@@ -15,7 +15,7 @@ import { factsOf } from "./facts.ts";
 const BACKUP = sampleBackup();
 const OLD = backupName(
   { facts: factsOf(STORE.create()), digest: "0".repeat(64) },
-  { branch: 1, savedMs: 0, afterSlot: 0, bytes: 0 },
+  { timelineNumber: 1, savedMs: 0, afterSlot: 0, bytes: 0 },
 );
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

@@ -25,7 +25,7 @@ export interface Moment extends Position {
   readonly stampMs: number;
 }
 
-/** The true history of all clusters. */
+/** The true past of all clusters. */
 export class Truth {
   nowMs = Date.UTC(2026, 0, 1);
   readonly moments: Moment[] = [];

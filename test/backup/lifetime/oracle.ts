@@ -11,7 +11,7 @@ import type { SeededRandom } from "../../../src/simulation/scenario/seeded-rando
 import { type Cluster, keysOf, type Moment, pastOf, type Truth } from "./cluster.ts";
 import type { GatedDirectory } from "./directory.ts";
 
-/** One history of the archive. */
+/** One timeline of the archive. */
 export interface Line {
   readonly id: string;
   /** The last state that was stored. */
@@ -20,7 +20,7 @@ export interface Line {
   promised: Moment[];
   readonly backups: Piece[];
   readonly damaged: Piece[];
-  /** The ends that a person saw when choosing this history. */
+  /** The ends that a person saw when choosing this timeline. */
   readonly shown: Moment[];
   /** The clusters that a person has put in its place. */
   readonly replacedBy: Set<string>;
@@ -43,7 +43,7 @@ export class Oracle {
   readonly store: GatedDirectory;
   readonly #truth: Truth;
   readonly #random: SeededRandom;
-  /** The history that a person chose last. That ends when another one appears or changes a key. */
+  /** The timeline that a person chose last. That ends when another one appears or changes a key. */
   chosen: string | undefined;
 
   constructor(store: GatedDirectory, truth: Truth, random: SeededRandom) {
@@ -111,7 +111,7 @@ export class Oracle {
   async checkPoints(line: Line, samples: number): Promise<void> {
     const catalog = await readCatalog(this.store);
     const owed = this.owed(line);
-    const { chains = [] } = catalog.histories.find((each) => idOf(each) === line.id) ?? {};
+    const { chains = [] } = catalog.timelines.find((each) => idOf(each) === line.id) ?? {};
     for (const moment of owed)
       if (
         !chains.some(({ start, end }) => start && start.revision <= moment.revision && moment.revision <= end.revision)
@@ -155,7 +155,7 @@ export class Oracle {
     assert(line.isMixed || (isExact && !lacksWrite), `The time ${timeMs} of ${line.id} is not revision ${revision}.`);
   }
 
-  /** The end of a history stays, also while archivers merge and prune under the restore. */
+  /** The end of a timeline stays, also while archivers merge and prune under the restore. */
   async checkEnd(line: Line, store = this.store): Promise<void> {
     const least = line.promised.at(-1);
     const found = await this.restore({ cluster: line.id }, store);
@@ -183,14 +183,14 @@ export class Oracle {
     for (const { id, end, isMixed } of this.lines.values())
       assert(
         isMixed || end.revision === 1 || seen.has(lastChange(end)),
-        `A restore gives ${found.history}, and leaves out revision ${end.revision} of ${id}, which nobody has seen.`,
+        `A restore gives ${found.timeline}, and leaves out revision ${end.revision} of ${id}, which nobody has seen.`,
       );
   }
 
-  /** Exemption: an origin names no branch of its ancestor. So a copy that passed the only branch unseen succeeds it. */
+  /** Exemption: an origin names no timeline of its ancestor. So a copy that passed the only timeline unseen succeeds it. */
   #seenAtBeginning({ cluster, parent }: Moment): Moment[] {
-    const branches = this.ends.filter((end) => end.cluster === parent?.cluster);
-    const passed = branches.filter(({ revision }) => branches.length === 1 && revision <= (parent?.revision ?? 0));
+    const timelines = this.ends.filter((end) => end.cluster === parent?.cluster);
+    const passed = timelines.filter(({ revision }) => timelines.length === 1 && revision <= (parent?.revision ?? 0));
     return [...(this.#truth.shown.get(cluster) ?? []), ...passed];
   }
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { readCatalog } from "../../../src/backup/archive/catalog.ts";
-import { chooseHistory, recordChoice } from "../../../src/backup/archive/choose-history.ts";
+import { chooseTimeline, recordChoice } from "../../../src/backup/archive/choose-timeline.ts";
 import type { Point } from "../../../src/backup/archive/choose-point.ts";
 import { idOf, isBackup, parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
 import { comparedIn, writeSuccessor } from "../../../src/backup/restore/recover.ts";
@@ -189,12 +189,12 @@ export async function oldVolumes(world: World): Promise<void> {
 export function copyBeside(world: World): void {
   const { site, archive } = world.random.pick(world.processes);
   if (world.sites.length === MAX.sites) return;
-  // Exemption: without a lock, two copies that run at once can both extend one history.
+  // Exemption: without a lock, two copies that run at once can both extend one timeline.
   world.mayMix.add(site.cluster.record.cluster);
   addSite(world, site.cluster.copy(world.random.below(20)), archive);
 }
 
-/** A person chooses any history. The command may be killed. */
+/** A person chooses any timeline. The command may be killed. */
 export async function choose(world: World): Promise<void> {
   const { archive } = world.random.pick(world.processes);
   const id = world.random.pickIfAny([...archive.oracle.lines.keys()]);
@@ -260,7 +260,7 @@ async function checkConditions(world: World): Promise<Process[]> {
 /** Retention needs only one full backup that is older than itself. */
 async function checkPruned({ truth }: World, { site, archive, name, retentionMs }: Process): Promise<void> {
   const { record, state } = site.cluster;
-  const id = `${record.cluster}.${state.archive.marks.find((mark) => mark.name === archive.name)?.branch}`;
+  const id = `${record.cluster}.${state.archive.marks.find((mark) => mark.name === archive.name)?.timelineNumber}`;
   const { damaged = [], isMixed } = archive.oracle.lines.get(id) ?? {};
   const old = (await piecesIn(archive))
     .filter((piece) => isBackup(piece) && idOf(piece) === id && !damaged.some((each) => each.name === piece.name))
@@ -271,14 +271,14 @@ async function checkPruned({ truth }: World, { site, archive, name, retentionMs 
 async function runChoose(world: World, archive: Archive, id: string, operations = Infinity): Promise<void> {
   const { oracle } = archive;
   const catalog = await readCatalog(oracle.store);
-  const history = await chooseHistory(catalog, id);
-  const line = oracle.lines.get(idOf(history)) as Line;
+  const timeline = await chooseTimeline(catalog, id);
+  const line = oracle.lines.get(idOf(timeline)) as Line;
   line.shown.push(...oracle.ends);
-  for (const other of oracle.lines.values()) other.replacedBy.add(history.cluster);
+  for (const other of oracle.lines.values()) other.replacedBy.add(timeline.cluster);
   oracle.chosen = operations === Infinity ? line.id : undefined;
   const person: Pick<Process, "name" | "outage"> = { name: "a person", outage: null };
   world.turns.start(person, "choose", () =>
-    orRefusal(recordChoice({ ...catalog, store: world.storeFor(archive, person) }, history)),
+    orRefusal(recordChoice({ ...catalog, store: world.storeFor(archive, person) }, timeline)),
   );
   await world.turns.run(operations);
   person.outage = "killed";

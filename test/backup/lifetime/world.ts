@@ -32,7 +32,7 @@ export interface Site {
 export interface Archive {
   readonly name: string;
   readonly oracle: Oracle;
-  /** The histories whose files or promises have changed since the last check. */
+  /** The timelines whose files or promises have changed since the last check. */
   readonly touched: Set<Line>;
 }
 
@@ -55,7 +55,7 @@ export class World {
   readonly archives: readonly [Archive, Archive];
   /** Retention survives a wrong clock on one side. So each run has at most one such side. */
   readonly wrongClocks: "none" | "leaders" | "archivers";
-  /** The clusters whose copies may meet in one history, because no archiver can tell them apart in time. */
+  /** The clusters whose copies may meet in one timeline, because no archiver can tell them apart in time. */
   readonly mayMix = new Set<string>();
   readonly trace: string[] = [];
   sites: Site[] = [];
@@ -129,7 +129,7 @@ export class World {
       const piece = parsePiece(file);
       if (piece !== null && kind === "write") {
         const { id, isMixed } = oracle.stored(piece);
-        assert(!isMixed || this.mayMix.has(piece.cluster), `Two histories have met in ${id}.`);
+        assert(!isMixed || this.mayMix.has(piece.cluster), `Two timelines have met in ${id}.`);
       }
       for (const line of oracle.lines.values()) if (file.includes(line.id)) touched.add(line);
       if (this.random.chance(0.3)) await this.#turn(user, "answer");
@@ -165,8 +165,8 @@ export class World {
           if (id !== cluster.record.cluster) throw new SynodError("SYNOD_ERR_OTHER_CLUSTER");
           const answer = await cluster.service.report(report);
           if (!report.archived?.revision) return answer;
-          const { branch, slot } = report.archived;
-          const line = idOf({ cluster: id, branch });
+          const { timelineNumber, slot } = report.archived;
+          const line = idOf({ cluster: id, timelineNumber });
           if (!oracle.reported(cluster, line, slot)) return answer;
           this.say(`${own.name} reports slot ${slot} of ${line}`);
           touched.add(oracle.lines.get(line) as Line);

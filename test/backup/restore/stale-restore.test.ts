@@ -27,7 +27,7 @@ it.each([
   [
     "has gone back in time",
     async (source: ArchivedCluster) => {
-      const copy = Object.assign(new ArchivedCluster(source.store), { branch: 2 });
+      const copy = Object.assign(new ArchivedCluster(source.store), { timelineNumber: 2 });
       await copy.archive("Bs");
     },
   ],

@@ -17,7 +17,7 @@ const BODIES: Readonly<Record<string, object>> = {
   "/v1/archive": {
     name: "a",
     neededAbove: 1,
-    archived: { branch: 1, slot: 1, revision: 1, sinceMs: 1 },
+    archived: { timelineNumber: 1, slot: 1, revision: 1, sinceMs: 1 },
     error: "",
     choose: "",
     warning: "",

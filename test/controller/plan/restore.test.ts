@@ -50,7 +50,7 @@ describe("a new cluster that starts from a backup", () => {
   });
 
   it("names fields of the spec where the job's error names options", () => {
-    const restore = "SYNOD_ERR_NO_RESTORE_POINT: The archive has several histories. Choose one with --cluster: a, b.";
+    const restore = "SYNOD_ERR_NO_RESTORE_POINT: The archive has several timelines. Choose one with --cluster: a, b.";
     const { status } = plan({ ...created(FROM_VOLUME, { made, status: { active: 1 } }), backupFaults: { restore } });
     expect(status?.conditions?.find(({ type }) => type === "Degraded")?.message).toContain(
       "with spec.restoreFrom.cluster: a",

@@ -11,13 +11,18 @@ it("judges each archive by its own reports, and dates a write by its stamp", () 
     const report = async (body: ArchiveReport) =>
       (await fetch(`${url}/v1/archive`, { method: "POST", body: JSON.stringify(body) })).json();
     const page = async () => decodePage(await (await fetch(`${url}/v1/log`)).bytes());
-    const write = async () => ({ revision: await site.write(), slot: (await page()).to.slot, branch: 2, sinceMs: 1 });
+    const write = async () => ({
+      revision: await site.write(),
+      slot: (await page()).to.slot,
+      timelineNumber: 2,
+      sinceMs: 1,
+    });
 
     const names = Array.from({ length: MAX_ARCHIVES }, (_, index) => `a${index}`);
     const first = await write();
     await Promise.all(names.map((name) => report({ name, archived: first })));
     expect(new Set((await page()).marks)).toEqual(
-      new Set(names.map((name) => ({ name, branch: 2, slot: first.slot }))),
+      new Set(names.map((name) => ({ name, timelineNumber: 2, slot: first.slot }))),
     );
     expect(await report({ name: "more" })).toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
 

@@ -186,7 +186,7 @@ groups:
         annotations:
           summary: "A restore would not give the state of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }}"
           description: >-
-            The archive holds another history. If restores should give this cluster, run "synod backup choose".
+            The archive holds another timeline. If restores should give this cluster, run "synod backup choose".
             "synod status" prints the whole command.
       - alert: SynodCertificateNotRenewed
         # 75 days, because cert-manager renews after 60 by default. Both metrics are 0 without a certificate.

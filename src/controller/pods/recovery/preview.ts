@@ -1,4 +1,4 @@
-import { withoutClusterOption } from "../../../backup/archive/choose-history.ts";
+import { withoutClusterOption } from "../../../backup/archive/choose-timeline.ts";
 import { KEPT_DIRECTORIES } from "../../../base/defaults.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { count } from "../../../base/text/printable.ts";

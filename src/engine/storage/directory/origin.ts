@@ -22,16 +22,16 @@ export interface Ancestor {
   readonly revision: number;
 }
 
-/** The end of one history in an archive. */
+/** The end of one timeline in an archive. */
 export interface ArchivedEnd {
   readonly cluster: string;
-  readonly branch: number;
+  readonly timelineNumber: number;
   readonly revision: number;
 }
 
 /** An archive as a restore or a recovery saw it. The new cluster's first full backup takes this back there. */
 export interface SeenArchive {
-  /** The new cluster succeeds these. The history that its state came from is the first. */
+  /** The new cluster succeeds these. The timeline that its state came from is the first. */
   readonly ends: readonly ArchivedEnd[];
   /** Whether the restore was given a cluster id, as with `--cluster`. */
   readonly byClusterId: boolean;
@@ -72,9 +72,9 @@ const ancestor = object<Ancestor>({ cluster: readId, slot: integer, revision: in
   "slot",
   "revision",
 ]);
-const end = object<ArchivedEnd>({ cluster: readId, branch: integer, revision: integer }, [
+const end = object<ArchivedEnd>({ cluster: readId, timelineNumber: integer, revision: integer }, [
   "cluster",
-  "branch",
+  "timelineNumber",
   "revision",
 ]);
 export const readSeenArchive = object<SeenArchive>(

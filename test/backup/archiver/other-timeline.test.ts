@@ -58,10 +58,12 @@ class Site {
     return archiver;
   }
 
-  /** The history of each full backup. For example, `a.1` is branch 1 of cluster `a`. */
+  /** The timeline of each full backup. For example, `a.1` is timeline 1 of cluster `a`. */
   async backups(): Promise<string[]> {
     const pieces = (await namesIn(this.store)).flatMap((name) => parsePiece(name) ?? []);
-    return pieces.filter(({ kind }) => kind === "backup").map(({ cluster, branch }) => `${cluster[0]}.${branch}`);
+    return pieces
+      .filter(({ kind }) => kind === "backup")
+      .map(({ cluster, timelineNumber }) => `${cluster[0]}.${timelineNumber}`);
   }
 }
 
@@ -97,7 +99,7 @@ describe("a full backup", () => {
 });
 
 describe("an archiver", () => {
-  it("begins no branch if another cluster answers while it looks for the end of its own", async () => {
+  it("begins no timeline if another cluster answers while it looks for the end of its own", async () => {
     const site = new Site();
     await site.archive();
     site.next = [site.own, site.found("b")];
@@ -120,7 +122,7 @@ describe("an archiver", () => {
   it.each([
     ["copy", 3_000],
     ["save", 0],
-  ] as const)("leaves its branch when %s finds that a fork has extended it", async (task, pauseMs) => {
+  ] as const)("leaves its timeline when %s finds that a fork has extended it", async (task, pauseMs) => {
     const site = new Site();
     const archiver = await site.archive();
     site.clock.advance(10_000);

@@ -1,16 +1,16 @@
-// Which history does a restore take? Only records answer that, and no clock. Decision 63 has the reasons.
+// Which timeline does a restore take? Only records answer that, and no clock. Decision 63 has the reasons.
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type ArchivedEnd, MAX_ANCESTORS } from "../../engine/storage/directory/origin.ts";
-import { type Catalog, type History, intactPieces, unreadableIn } from "./catalog.ts";
+import { type Catalog, type Timeline, intactPieces, unreadableIn } from "./catalog.ts";
 import { idOf, isBackup, timeOf } from "./piece.ts";
 import { loggedAt, readSegment } from "./segment.ts";
 
-/** A choice is one empty file for each history that it replaces: `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`. */
+/** A choice is one empty file for each timeline that it replaces: `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`. */
 const CHOICE = /^(\d{1,15})-([0-9a-f.]{34,39})-replaces-([0-9a-f.]{34,39})-(\d{1,16})\.choice$/;
 
 export const CHOOSE_ONE = "Choose one with --cluster";
 
-/** A record that one history succeeds another. It holds until the other changes a key beyond `revision`. */
+/** A record that one timeline succeeds another. It holds until the other changes a key beyond `revision`. */
 interface Succession {
   readonly successor: string;
   readonly other: string;
@@ -21,49 +21,49 @@ interface Succession {
   readonly replaces: boolean;
 }
 
-/** The histories that no other succeeds. A restore chooses by itself only if there is one. */
-export function candidatesOf(catalog: Catalog, records = validRecords(catalog)): History[] {
-  const { histories } = catalog;
+/** The timelines that no other succeeds. A restore chooses by itself only if there is one. */
+export function candidatesOf(catalog: Catalog, records = validRecords(catalog)): Timeline[] {
+  const { timelines } = catalog;
   // A lost cluster may be created again without its data, for example by a GitOps tool.
-  const used = histories.filter((each) => !isUnused(each) || records.some(({ successor }) => successor === idOf(each)));
-  if (used.length === 0) return histories.slice(-1);
+  const used = timelines.filter((each) => !isUnused(each) || records.some(({ successor }) => successor === idOf(each)));
+  if (used.length === 0) return timelines.slice(-1);
   const left = used.filter((each) => !records.some(({ other }) => other === idOf(each)));
-  // An interrupted choice can leave histories that succeed each other in a circle. Nobody has decided against those.
+  // An interrupted choice can leave timelines that succeed each other in a circle. Nobody has decided against those.
   const reached = new Set(left.map(idOf));
   for (const id of reached) for (const { successor, other } of records) if (successor === id) reached.add(other);
   return used.filter((each) => left.includes(each) || !reached.has(idOf(each)));
 }
 
-/** The histories whose writes a restore of `source` would lose, and that nobody has decided against. */
-export function leftOutBy(catalog: Catalog, source: History | null): History[] {
+/** The timelines whose writes a restore of `source` would lose, and that nobody has decided against. */
+export function leftOutBy(catalog: Catalog, source: Timeline | null): Timeline[] {
   return candidatesOf(catalog).filter((each) => each !== source && !isUnused(each));
 }
 
-/** Judges one history by the records. */
-export function standingOf(catalog: Catalog, own: History) {
+/** Judges one timeline by the records. */
+export function standingOf(catalog: Catalog, own: Timeline) {
   const records = validRecords(catalog);
   const replacing = records.filter(({ successor, replaces }) => replaces && successor === idOf(own));
   return {
     /** Whether a restore without options gives its keys. */
     isChosen: candidatesOf(catalog, records).every((each) => each === own || (isUnused(each) && isUnused(own))),
-    /** Itself, and the histories that a person has replaced with it and that have changed no key since. */
-    pruned: [own, ...catalog.histories.filter((each) => replacing.some(({ other }) => other === idOf(each)))],
+    /** Itself, and the timelines that a person has replaced with it and that have changed no key since. */
+    pruned: [own, ...catalog.timelines.filter((each) => replacing.some(({ other }) => other === idOf(each)))],
   };
 }
 
 /** An empty store has revision 1. */
-function isUnused({ end }: History): boolean {
+function isUnused({ end }: Timeline): boolean {
   return end.revision === 1;
 }
 
-function validRecords({ histories, names }: Catalog): Succession[] {
-  const ends = new Map(histories.map((history) => [idOf(history), history.end.revision]));
+function validRecords({ timelines, names }: Catalog): Succession[] {
+  const ends = new Map(timelines.map((timeline) => [idOf(timeline), timeline.end.revision]));
   const choices = choicesIn(names);
   const holds = ({ successor, other, revision, number }: Succession): boolean =>
     ends.has(successor) &&
     (ends.get(other) ?? Infinity) <= revision &&
     !choices.some((later) => later.successor === other && later.other === successor && later.number >= number);
-  return [...choices, ...histories.flatMap((history) => recordsInOrigin(history, histories))].filter(holds);
+  return [...choices, ...timelines.flatMap((timeline) => recordsInOrigin(timeline, timelines))].filter(holds);
 }
 
 function choicesIn(names: readonly string[]): Succession[] {
@@ -75,20 +75,20 @@ function choicesIn(names: readonly string[]): Succession[] {
 
 /**
  * A cluster succeeds the ends that its restore saw, and its ancestors as far as it has their writes. An ancestor has no
- * branch in the origin, so it counts only if the archive has just one.
+ * timeline in the origin, so it counts only if the archive has just one.
  */
-function recordsInOrigin(history: History, histories: readonly History[]): Succession[] {
-  const { ancestors = [], archive } = history.facts?.origin ?? {};
+function recordsInOrigin(timeline: Timeline, timelines: readonly Timeline[]): Succession[] {
+  const { ancestors = [], archive } = timeline.facts?.origin ?? {};
   const inherited = ancestors.flatMap(({ cluster, revision }) => {
-    const [only, more] = histories.filter((each) => each.cluster === cluster);
-    return only && !more ? [{ cluster, branch: only.branch, revision }] : [];
+    const [only, more] = timelines.filter((each) => each.cluster === cluster);
+    return only && !more ? [{ cluster, timelineNumber: only.timelineNumber, revision }] : [];
   });
-  // The restore may have read another archive, where the same number means another branch.
+  // The restore may have read another archive, where the same number means another timeline.
   const seen = (archive?.ends ?? []).filter((end) =>
-    histories.some((each) => idOf(each) === idOf(end) && each.end.revision === end.revision),
+    timelines.some((each) => idOf(each) === idOf(end) && each.end.revision === end.revision),
   );
   return [...seen, ...inherited].map((end) => ({
-    successor: idOf(history),
+    successor: idOf(timeline),
     other: idOf(end),
     revision: end.revision,
     number: 0,
@@ -96,42 +96,42 @@ function recordsInOrigin(history: History, histories: readonly History[]): Succe
   }));
 }
 
-/** The ends that a cluster records if it begins from `source`. Older histories already have a successor. */
-export function endsSeen(catalog: Catalog, source: History): ArchivedEnd[] {
-  return [...new Set([source, ...candidatesOf(catalog), ...catalog.histories.toReversed()])]
+/** The ends that a cluster records if it begins from `source`. Older timelines already have a successor. */
+export function endsSeen(catalog: Catalog, source: Timeline): ArchivedEnd[] {
+  return [...new Set([source, ...candidatesOf(catalog), ...catalog.timelines.toReversed()])]
     .slice(0, MAX_ANCESTORS)
-    .map(({ cluster, branch, end }) => ({ cluster, branch, revision: end.revision }));
+    .map(({ cluster, timelineNumber, end }) => ({ cluster, timelineNumber, revision: end.revision }));
 }
 
-/** Records that `chosen` replaces all other histories as they are now, and returns those. It is safe to repeat. */
-export async function recordChoice({ store, histories, names }: Catalog, chosen: History): Promise<History[]> {
+/** Records that `chosen` replaces all other timelines as they are now, and returns those. It is safe to repeat. */
+export async function recordChoice({ store, timelines, names }: Catalog, chosen: Timeline): Promise<Timeline[]> {
   const number = 1 + Math.max(0, ...choicesIn(names).map((choice) => choice.number));
-  const others = histories.filter((each) => each !== chosen);
+  const others = timelines.filter((each) => each !== chosen);
   for (const other of others)
     await store.put(`${number}-${idOf(chosen)}-replaces-${idOf(other)}-${other.end.revision}.choice`, new Uint8Array());
   for (const name of names) if (CHOICE.test(name)) await store.remove(name);
   return others;
 }
 
-/** The history that `id` names, or else the only candidate. Throws `SYNOD_ERR_NO_RESTORE_POINT`. */
-export async function chooseHistory(catalog: Catalog, id?: string): Promise<History> {
-  const { histories } = catalog;
-  if (histories.length === 0) throw noArchive(catalog);
-  const named = histories.filter((each) => id === undefined || id === each.cluster || id === idOf(each));
+/** The timeline that `id` names, or else the only candidate. Throws `SYNOD_ERR_NO_RESTORE_POINT`. */
+export async function chooseTimeline(catalog: Catalog, id?: string): Promise<Timeline> {
+  const { timelines } = catalog;
+  if (timelines.length === 0) throw noArchive(catalog);
+  const named = timelines.filter((each) => id === undefined || id === each.cluster || id === idOf(each));
   const candidates = candidatesOf(catalog).filter((each) => named.includes(each));
   const left = candidates.length > 0 ? candidates : named;
-  if (left.length === 1) return left[0] as History;
-  const why = left.length === 0 ? `nothing of cluster ${id}` : "several histories, and none succeeds the others";
+  if (left.length === 1) return left[0] as Timeline;
+  const why = left.length === 0 ? `nothing of cluster ${id}` : "several timelines, and none succeeds the others";
   const choices: string[] = [];
-  for (const history of left.length === 0 ? histories : left) choices.push(await describeHistory(catalog, history));
+  for (const timeline of left.length === 0 ? timelines : left) choices.push(await describeTimeline(catalog, timeline));
   // An unreadable header may hold the record that would decide.
   const causes = left.length === 0 ? [] : unreadableIn(catalog).slice(0, 1);
   throw noRestorePoint([`The archive has ${why}. ${CHOOSE_ONE}: ${choices.join(", ")}.`, ...causes].join(" "));
 }
 
-/** Rewords an error of `chooseHistory` for a command that has no option `--cluster`. */
+/** Rewords an error of `chooseTimeline` for a command that has no option `--cluster`. */
 export function withoutClusterOption({ message }: SynodError): string {
-  return message.replace(CHOOSE_ONE, "Its histories");
+  return message.replace(CHOOSE_ONE, "Its timelines");
 }
 
 /** The error for a place in which no archiver has stored anything. */
@@ -141,9 +141,9 @@ export function noArchive({ store, names }: Catalog): SynodError {
 }
 
 /** Its id and its last write. A full backup does not know when its last key changed. */
-export async function describeHistory({ store }: Catalog, history: History): Promise<string> {
-  const { id, end } = history;
-  const piece = intactPieces(history).find(({ revision }) => revision === end.revision) ?? end;
+export async function describeTimeline({ store }: Catalog, timeline: Timeline): Promise<string> {
+  const { id, end } = timeline;
+  const piece = intactPieces(timeline).find(({ revision }) => revision === end.revision) ?? end;
   // If the segment cannot be read, the time in its name is close enough.
   const entries = isBackup(piece) ? [] : await readSegment(store, piece).catch(() => []);
   const write = entries.find(({ revision }) => revision === end.revision);

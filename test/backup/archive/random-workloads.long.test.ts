@@ -111,7 +111,7 @@ async function restoresEveryRevision(cluster: TestCluster, archive: string, seed
   await expect.poll(async () => (await client.status()).archive?.revision, PATIENCE).toBe(last.revision);
   await client.close();
 
-  expect((await readCatalog(await openStore(archive))).histories.flatMap(problemsOf)).toEqual([]);
+  expect((await readCatalog(await openStore(archive))).timelines.flatMap(problemsOf)).toEqual([]);
   expect(witness.keysAt.size).toBe(last.revision);
   const slots = new Set<number>();
   for (const [revision, expected] of witness.keysAt) {
@@ -128,14 +128,14 @@ async function restoresEveryRevision(cluster: TestCluster, archive: string, seed
   expect(slots.size).toBeLessThan(last.revision);
 }
 
-it("restores every revision of a random history from a directory", { timeout: 600_000 }, () =>
+it("restores every revision of a random workload from a directory", { timeout: 600_000 }, () =>
   withCluster({ nodes: 3, disk: "real" }, (cluster) =>
     restoresEveryRevision(cluster, join(scratch.directory(), "a"), SEED),
   ),
 );
 
 it.skipIf(MINIO === null)(
-  "restores every revision of a random history from a bucket",
+  "restores every revision of a random workload from a bucket",
   { timeout: 600_000 },
   async () => {
     const server = await S3Server.start();

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { candidatesOf, standingOf } from "../../../src/backup/archive/choose-history.ts";
+import { candidatesOf, standingOf } from "../../../src/backup/archive/choose-timeline.ts";
 import { ArchivedCluster, hour, HOUR_MS, START_MS } from "./archived-cluster.ts";
 
 async function archived(script: string, beside?: ArchivedCluster, digit?: string): Promise<ArchivedCluster> {
@@ -20,7 +20,7 @@ it("restores an empty cluster instead of a full one only after a person's choice
   expect([await candidates(full), await areDefault(full, empty)]).toEqual([["b"], [false, true]]);
 });
 
-it("forgets a choice whose history is gone", async () => {
+it("forgets a choice whose timeline is gone", async () => {
   const a = await archived("Bs");
   const b = new ArchivedCluster(a.store, "b");
   const pieces = await b.archive("Bs");
@@ -30,7 +30,7 @@ it("forgets a choice whose history is gone", async () => {
   expect(await candidates(a)).toEqual(["a", "c"]);
 });
 
-it("prunes no history that a person has replaced with a third one", async () => {
+it("prunes no timeline that a person has replaced with a third one", async () => {
   const a = await archived("BsBs");
   await (await archived("Bs", a, "b")).choose();
   const c = await archived("Bs", a, "c");
@@ -46,15 +46,15 @@ it("takes an end in another archive for no end here, although a stranger has its
   expect(await candidates(copy)).toEqual(["a", "c", "b"]);
 });
 
-it("lets a recovery succeed its ancestor, unless that has two branches", async () => {
+it("lets a recovery succeed its ancestor, unless that has two timelines", async () => {
   const a = await archived("Bss");
   const recovered = await a.successor("b");
   const { archive: _, ...origin } = recovered.origin;
   await recovered.backup({ origin });
   await archived("Bss", a, "0");
   expect(await candidates(a)).toEqual(["0", "b"]);
-  expect((await a.read({ cluster: recovered.cluster, revision: 3 })).history).toBe(a.cluster);
-  await Object.assign(new ArchivedCluster(a.store), { branch: 2 }).archive("Bs");
+  expect((await a.read({ cluster: recovered.cluster, revision: 3 })).timeline).toBe(a.cluster);
+  await Object.assign(new ArchivedCluster(a.store), { timelineNumber: 2 }).archive("Bs");
   expect(await candidates(a)).toEqual(["0", "a", "a", "b"]);
 });
 
@@ -63,9 +63,9 @@ it("asks for the id if a cluster and its ancestor both have a time", async () =>
   a.nowMs = START_MS + 2.5 * HOUR_MS;
   const b = await a.successor("b", 3);
   await b.archive("Bs");
-  await expect(a.read(hour(3.2))).rejects.toThrow("Several histories have that point");
-  for (const { cluster } of [a, b]) expect((await a.read({ ...hour(3.2), cluster })).history).toBe(cluster);
-  expect((await a.read({ ...hour(2.2), cluster: b.cluster })).history).toBe(a.cluster);
+  await expect(a.read(hour(3.2))).rejects.toThrow("Several timelines have that point");
+  for (const { cluster } of [a, b]) expect((await a.read({ ...hour(3.2), cluster })).timeline).toBe(cluster);
+  expect((await a.read({ ...hour(2.2), cluster: b.cluster })).timeline).toBe(a.cluster);
 });
 
 it.each([[[{ token: "new", may: "read" }]], [undefined]])(
