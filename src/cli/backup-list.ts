@@ -18,7 +18,7 @@ import {
   recordChoice,
 } from "../backup/archive/choose-timeline.ts";
 import { choosePoint } from "../backup/archive/choose-point.ts";
-import { idOf, isBackup, parsePiece, type Piece, timeOf } from "../backup/archive/piece.ts";
+import { idOf, isBackup, parseFileName, type ArchiveFile, timeOf } from "../backup/archive/archive-file.ts";
 import { isUnreadable } from "../backup/files/backup-store.ts";
 import { narrator, withProgress } from "./progress.ts";
 import { confirm } from "./question.ts";
@@ -31,12 +31,12 @@ interface ChooseFlags {
 
 /**
  * Prints what an archive can restore. Throws `SYNOD_ERR_NO_RESTORE_POINT` if the place has no backup at all, and
- * `SYNOD_ERR_BAD_BACKUP` after the list if the archive has lost a piece.
+ * `SYNOD_ERR_BAD_BACKUP` after the list if the archive has lost a file.
  */
 export async function listArchive(location: string): Promise<void> {
   const catalog = await withProgress("listing the archive", async () => readCatalog(await openStore(location)));
   const { timelines, names, store } = catalog;
-  const separate = names.filter((each) => each.endsWith(".backup") && parsePiece(each) === null);
+  const separate = names.filter((each) => each.endsWith(".backup") && parseFileName(each) === null);
   if (timelines.length === 0 && separate.length === 0) throw noArchive(catalog);
   for (const timeline of timelines)
     narrator.say(`${titleOf(timeline)}\n${formatTable(["REVISIONS", "FROM", "TO", "FILES"], rowsOf(timeline))}`);
@@ -89,16 +89,16 @@ function titleOf({ id, facts }: Timeline): string {
 
 function rowsOf({ chains }: Timeline): string[][] {
   const rows: string[][] = [];
-  let last: Piece | undefined;
-  for (const { start, end, pieces, missing } of chains) {
+  let last: ArchiveFile | undefined;
+  for (const { start, end, files, missing } of chains) {
     // A quiet cluster's full backup may be ahead of its log. That gap has no revision.
     if (last !== undefined && (missing !== null || last.revision !== start?.revision))
       rows.push(["none", timeOf(last), timeOf(start ?? end), missing === null ? "gap: never archived" : "missing"]);
     last = end;
     if (start === undefined) continue;
-    const backups = pieces.filter(isBackup).length;
-    const files = `${backups} full, ${pieces.length - backups} of the log`;
-    rows.push([`${start.revision} to ${end.revision}`, timeOf(start), timeOf(end), files]);
+    const backups = files.filter(isBackup).length;
+    const counts = `${backups} full, ${files.length - backups} of the log`;
+    rows.push([`${start.revision} to ${end.revision}`, timeOf(start), timeOf(end), counts]);
   }
   return rows;
 }

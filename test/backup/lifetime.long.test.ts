@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { it, vi } from "vitest";
 import { SEED } from "../harness/seed.ts";
-import { backupName } from "../../src/backup/archive/piece.ts";
+import { backupName } from "../../src/backup/archive/archive-file.ts";
 import { parseBackup } from "./lifetime/cluster.ts";
 import * as steps from "./lifetime/steps.ts";
 import { type Site, World } from "./lifetime/world.ts";

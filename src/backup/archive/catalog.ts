@@ -5,22 +5,30 @@ import { readFactsOnly } from "../files/backup-reader.ts";
 import { type BackupStore, isMissing, isUnreadable, type Listing } from "../files/backup-store.ts";
 import { type Chain, findContradiction, linkChains } from "./chain.ts";
 import { DAMAGED, orDamage } from "./damage.ts";
-import { type TimelineId, byEnd, idOf, isBackup, LOG_DIRECTORY, parsePiece, type Piece } from "./piece.ts";
+import {
+  type TimelineId,
+  byEnd,
+  idOf,
+  isBackup,
+  LOG_DIRECTORY,
+  parseFileName,
+  type ArchiveFile,
+} from "./archive-file.ts";
 
 /** How often a reader lists an archive that changes under its hands. */
 const MAX_LISTINGS = 10;
 const PARALLEL_DELETES = 16;
 
-/** The pieces of one timeline of one cluster. */
+/** The files of one timeline of one cluster. */
 export interface Timeline extends TimelineId {
   /** The value for `--cluster`. It includes the timeline if the cluster has several. */
   readonly id: string;
-  /** All of its pieces by slot, and the last one. They include the damaged ones, so that no restore ends early. */
-  readonly pieces: readonly Piece[];
-  readonly end: Piece;
-  /** A message for each piece that is known to be damaged, by its name. */
+  /** All of its files by slot, and the last one. They include the damaged ones, so that no restore ends early. */
+  readonly files: readonly ArchiveFile[];
+  readonly end: ArchiveFile;
+  /** A message for each file that is known to be damaged, by its name. */
   readonly damage: ReadonlyMap<string, string>;
-  /** The other pieces. */
+  /** The other files. */
   readonly chains: readonly Chain[];
   /** The header of its newest full backup that has an intact one. Null if there is none, or with `unreadable`. */
   readonly facts: BackupFacts | null;
@@ -68,15 +76,15 @@ export async function relisting<T>(first: Catalog, use: (catalog: Catalog) => Pr
 
 async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
   const names = [...top.keys()].sort();
-  const files = await listDirectories(store, top, () => true, Infinity);
+  const listing = await listDirectories(store, top, () => true, Infinity);
   const timelines: Timeline[] = [];
-  for (const [cluster, ofCluster] of Map.groupBy(piecesIn(files), (piece) => piece.cluster)) {
-    const byNumber = Map.groupBy(ofCluster, (piece) => piece.timelineNumber);
-    for (const [timelineNumber, pieces] of byNumber) {
+  for (const [cluster, ofCluster] of Map.groupBy(filesIn(listing), (file) => file.cluster)) {
+    const byNumber = Map.groupBy(ofCluster, (file) => file.timelineNumber);
+    for (const [timelineNumber, files] of byNumber) {
       const id = byNumber.size > 1 ? idOf({ cluster, timelineNumber }) : cluster;
-      const found = await examine(store, pieces, files);
-      const chains = linkChains(pieces.filter(({ name }) => !found.damage.has(name)));
-      timelines.push({ id, cluster, timelineNumber, pieces, end: pieces.at(-1) as Piece, chains, ...found });
+      const found = await examine(store, files, listing);
+      const chains = linkChains(files.filter(({ name }) => !found.damage.has(name)));
+      timelines.push({ id, cluster, timelineNumber, files, end: files.at(-1) as ArchiveFile, chains, ...found });
     }
   }
   const depth = ({ facts }: Timeline): number => facts?.origin.ancestors.length ?? 0;
@@ -89,33 +97,33 @@ async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
 
 /** Adds the files in the `last` directories that are `wanted`. */
 async function listDirectories(store: BackupStore, top: Listing, wanted: (name: string) => boolean, last: number) {
-  const files = new Map([...top].filter(([name]) => wanted(name)));
-  const directories = [...files.keys()].filter((name) => LOG_DIRECTORY.test(name)).sort();
+  const listing = new Map([...top].filter(([name]) => wanted(name)));
+  const directories = [...listing.keys()].filter((name) => LOG_DIRECTORY.test(name)).sort();
   for (const directory of directories.slice(-last))
-    for (const [name, bytes] of await store.list(directory)) files.set(name, bytes);
-  return files;
+    for (const [name, bytes] of await store.list(directory)) listing.set(name, bytes);
+  return listing;
 }
 
 /**
  * The full backups of a timeline and its newest segments, by slot. That takes two listings at any age. The directory
  * before the last one counts, because a second archiver takes a while to see a new full backup.
  */
-export async function newestPieces(store: BackupStore, top: Listing, timeline: TimelineId): Promise<Piece[]> {
-  return piecesIn(await listDirectories(store, top, (name) => name.startsWith(`${idOf(timeline)}-`), 2));
+export async function newestFiles(store: BackupStore, top: Listing, timeline: TimelineId): Promise<ArchiveFile[]> {
+  return filesIn(await listDirectories(store, top, (name) => name.startsWith(`${idOf(timeline)}-`), 2));
 }
 
-function piecesIn(files: Listing): Piece[] {
-  return [...files.keys()].flatMap((name) => parsePiece(name) ?? []).sort(byEnd);
+function filesIn(listing: Listing): ArchiveFile[] {
+  return [...listing.keys()].flatMap((name) => parseFileName(name) ?? []).sort(byEnd);
 }
 
-async function examine(store: BackupStore, pieces: readonly Piece[], files: Listing) {
+async function examine(store: BackupStore, files: readonly ArchiveFile[], listing: Listing) {
   const damage = new Map<string, string>();
-  for (const { name, bytes } of pieces) {
-    if (files.get(name) !== bytes)
-      damage.set(name, `${store.locate(name)} is damaged: it has ${files.get(name)} bytes instead of ${bytes}.`);
-    else if (files.has(name + DAMAGED)) damage.set(name, `${store.locate(name)} is marked as damaged.`);
+  for (const { name, bytes } of files) {
+    if (listing.get(name) !== bytes)
+      damage.set(name, `${store.locate(name)} is damaged: it has ${listing.get(name)} bytes instead of ${bytes}.`);
+    else if (listing.has(name + DAMAGED)) damage.set(name, `${store.locate(name)} is marked as damaged.`);
   }
-  for (const backup of pieces.filter(isBackup).reverse()) {
+  for (const backup of files.filter(isBackup).reverse()) {
     try {
       const facts = await orDamage(store, backup, store.read(backup.name, readFactsOnly));
       if (typeof facts !== "string") return { facts, damage };
@@ -147,11 +155,11 @@ export function timelineOf({ timelines }: Catalog, id: TimelineId): Timeline | u
 }
 
 /** By slot. */
-export function intactPieces({ chains }: Timeline): Piece[] {
-  return chains.flatMap(({ pieces }) => pieces);
+export function intactFiles({ chains }: Timeline): ArchiveFile[] {
+  return chains.flatMap(({ files }) => files);
 }
 
-/** One message for each piece that is known to be damaged, missing or contradicted without a replay. */
+/** One message for each file that is known to be damaged, missing or contradicted without a replay. */
 export function problemsOf({ id, chains, damage }: Timeline): string[] {
   const contradiction = findContradiction(chains)?.map(({ name }) => name);
   return [
@@ -161,12 +169,16 @@ export function problemsOf({ id, chains, damage }: Timeline): string[] {
   ];
 }
 
-/** Deletes pieces in no order, with their marks. */
-export async function removePieces(store: BackupStore, { damage }: Timeline, pieces: readonly Piece[]): Promise<void> {
-  const remove = async ({ name }: Piece): Promise<void> => {
+/** Deletes files in no order, with their marks. */
+export async function removeFiles(
+  store: BackupStore,
+  { damage }: Timeline,
+  files: readonly ArchiveFile[],
+): Promise<void> {
+  const remove = async ({ name }: ArchiveFile): Promise<void> => {
     if (damage.has(name)) await store.remove(name + DAMAGED);
     await store.remove(name);
   };
-  for (let at = 0; at < pieces.length; at += PARALLEL_DELETES)
-    await Promise.all(pieces.slice(at, at + PARALLEL_DELETES).map(remove));
+  for (let at = 0; at < files.length; at += PARALLEL_DELETES)
+    await Promise.all(files.slice(at, at + PARALLEL_DELETES).map(remove));
 }

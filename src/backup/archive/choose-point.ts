@@ -1,11 +1,11 @@
 import type { BackupFacts } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { type Catalog, requireFacts, type Timeline, intactPieces, problemsOf } from "./catalog.ts";
+import { type Catalog, requireFacts, type Timeline, intactFiles, problemsOf } from "./catalog.ts";
 import type { Chain } from "./chain.ts";
 import { chooseTimeline, noRestorePoint } from "./choose-timeline.ts";
 import { orDamage } from "./damage.ts";
-import { idOf, isSegment, type Piece, timeOf } from "./piece.ts";
+import { idOf, isSegment, type ArchiveFile, timeOf } from "./archive-file.ts";
 import { loggedAt, readSegment } from "./segment.ts";
 
 /** A refusal must fit into a condition. `synod backup list` shows all problems. */
@@ -38,7 +38,7 @@ export interface ChosenPoint extends Goal, Pick<BackupFacts, "rules"> {
   readonly timeline: Timeline;
 }
 
-type Moment = Pick<Piece, "slot" | "revision" | "latestMs">;
+type Moment = Pick<ArchiveFile, "slot" | "revision" | "latestMs">;
 
 export function hasOptions({ revision, timeMs, cluster }: Point): boolean {
   return (revision ?? timeMs ?? cluster) !== undefined;
@@ -46,7 +46,7 @@ export function hasOptions({ revision, timeMs, cluster }: Point): boolean {
 
 /**
  * Finds a point without a replay. Throws `SYNOD_ERR_NO_RESTORE_POINT`, `SYNOD_ERR_BAD_BACKUP` if the timeline has lost
- * a piece, and any error from the store.
+ * a file, and any error from the store.
  */
 export async function choosePoint(catalog: Catalog, point: Point): Promise<ChosenPoint> {
   const newest = await chooseTimeline(catalog, point.cluster);
@@ -83,7 +83,7 @@ async function findGoal(catalog: Catalog, timeline: Timeline, { revision, timeMs
     const chain = timeline.chains.findLast(
       ({ start, end }) => start && start.revision <= revision && revision <= end.revision,
     );
-    const last = chain?.pieces.find((piece) => piece.revision > revision) ?? chain?.end;
+    const last = chain?.files.find((file) => file.revision > revision) ?? chain?.end;
     return last ? { revision, leastSlot: 0, lastSlot: last.slot } : null;
   }
   const moment = timeMs === undefined ? timeline.end : await momentAt(catalog, timeline, timeMs);
@@ -103,8 +103,8 @@ export function chainWith({ chains }: Timeline, { slot }: Pick<Moment, "slot">):
 async function momentAt({ store }: Catalog, timeline: Timeline, timeMs: number): Promise<Moment | null> {
   const isLater = ({ latestMs }: Moment): boolean => latestMs > timeMs;
   const moments: Moment[] = [];
-  for (const piece of intactPieces(timeline)) {
-    const all = await momentsIn(store, piece, timeMs);
+  for (const file of intactFiles(timeline)) {
+    const all = await momentsIn(store, file, timeMs);
     const [firstLater, lastEarlier] = [all.findIndex(isLater), all.findLastIndex((each) => !isLater(each))];
     moments.push(...[firstLater - 1, firstLater, lastEarlier, lastEarlier + 1].flatMap((at) => all[at] ?? []));
   }
@@ -122,19 +122,20 @@ async function momentAt({ store }: Catalog, timeline: Timeline, timeMs: number):
   return isFollowed || last.latestMs === timeMs ? last : null;
 }
 
-/** The entries of a segment whose times include `timeMs`. For any other piece, its end says enough. */
-async function momentsIn(store: BackupStore, piece: Piece, timeMs: number): Promise<Moment[]> {
-  if (!isSegment(piece) || timeMs < piece.earliestMs || timeMs > piece.latestMs) return [piece];
-  const read = readSegment(store, piece);
+/** The entries of a segment whose times include `timeMs`. For any other file, its end says enough. */
+async function momentsIn(store: BackupStore, file: ArchiveFile, timeMs: number): Promise<Moment[]> {
+  if (!isSegment(file) || timeMs < file.earliestMs || timeMs > file.latestMs) return [file];
+  const read = readSegment(store, file);
   // At the very end of a damaged segment, a full backup may have the same time.
-  const entries = await (timeMs === piece.latestMs ? orDamage(store, piece, read) : read);
-  if (typeof entries === "string") return [{ ...piece, latestMs: piece.earliestMs }];
+  const entries = await (timeMs === file.latestMs ? orDamage(store, file, read) : read);
+  if (typeof entries === "string") return [{ ...file, latestMs: file.earliestMs }];
   return entries.map((each) => ({ slot: each.slot, revision: each.revision, latestMs: loggedAt(each) }));
 }
 
 async function unreachable(catalog: Catalog, lineage: readonly Timeline[], point: Point): Promise<SynodError> {
   const { timeMs, revision = (lineage[0] as Timeline).end.revision } = point;
-  const distance = (edge: Piece): number => (timeMs === undefined ? edge.revision - revision : edge.latestMs - timeMs);
+  const distance = (edge: ArchiveFile): number =>
+    timeMs === undefined ? edge.revision - revision : edge.latestMs - timeMs;
   const edges = lineage
     .flatMap(({ chains }) => chains.flatMap(({ start, end }) => (start === undefined ? [] : [start, end])))
     .sort((a, b) => distance(a) - distance(b));

@@ -1,8 +1,8 @@
 // Which timeline does a restore take? Only records answer that, and no clock. Decision 63 has the reasons.
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type ArchivedEnd, MAX_ANCESTORS } from "../../engine/storage/directory/origin.ts";
-import { type Catalog, type Timeline, intactPieces, unreadableIn } from "./catalog.ts";
-import { idOf, isBackup, timeOf } from "./piece.ts";
+import { type Catalog, type Timeline, intactFiles, unreadableIn } from "./catalog.ts";
+import { idOf, isBackup, timeOf } from "./archive-file.ts";
 import { loggedAt, readSegment } from "./segment.ts";
 
 /** A choice is one empty file for each timeline that it replaces: `NUMBER-CHOSEN-replaces-OTHER-REVISION.choice`. */
@@ -143,11 +143,11 @@ export function noArchive({ store, names }: Catalog): SynodError {
 /** Its id and its last write. A full backup does not know when its last key changed. */
 export async function describeTimeline({ store }: Catalog, timeline: Timeline): Promise<string> {
   const { id, end } = timeline;
-  const piece = intactPieces(timeline).find(({ revision }) => revision === end.revision) ?? end;
+  const file = intactFiles(timeline).find(({ revision }) => revision === end.revision) ?? end;
   // If the segment cannot be read, the time in its name is close enough.
-  const entries = isBackup(piece) ? [] : await readSegment(store, piece).catch(() => []);
+  const entries = isBackup(file) ? [] : await readSegment(store, file).catch(() => []);
   const write = entries.find(({ revision }) => revision === end.revision);
-  const when = write === undefined ? `by ${timeOf(piece)}` : `at ${timeOf({ latestMs: loggedAt(write) })}`;
+  const when = write === undefined ? `by ${timeOf(file)}` : `at ${timeOf({ latestMs: loggedAt(write) })}`;
   return `${id} (last write: revision ${end.revision} ${when})`;
 }
 

@@ -1,9 +1,9 @@
 import type { LogEntry } from "../../api/archiving.ts";
 import type { Position } from "../../store/position.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { type Timeline, intactPieces, removePieces } from "./catalog.ts";
+import { type Timeline, intactFiles, removeFiles } from "./catalog.ts";
 import { markDamaged, orDamage } from "./damage.ts";
-import { byBeginning, isBackup, isSegment, logBytesOf, type Piece } from "./piece.ts";
+import { byBeginning, isBackup, isSegment, logBytesOf, type ArchiveFile } from "./archive-file.ts";
 import { addSegment, prefetch } from "./segment.ts";
 
 /** The log in one merged segment. It bounds the memory of a merge. */
@@ -14,9 +14,9 @@ const MIN_PARTS = 32;
 /** Segments without a hole, in the order of their beginnings, which follow the same full backup. */
 interface Batch {
   readonly backupSlot: number;
-  readonly parts: Piece[];
+  readonly parts: ArchiveFile[];
   /** The first part that reaches the last slot. */
-  end: Piece;
+  end: ArchiveFile;
   logBytes: number;
 }
 
@@ -37,14 +37,14 @@ export async function mergeSegments(store: BackupStore, timeline: Timeline): Pro
     if (whole === null || timeline.damage.has(whole.name)) continue;
     const covered = parts.filter((part) => coversMore(whole, part));
     const entries = await readTogether(store, [whole]);
-    if (entries !== null && (await agree(store, whole, entries, covered))) await removePieces(store, timeline, covered);
+    if (entries !== null && (await agree(store, whole, entries, covered))) await removeFiles(store, timeline, covered);
   }
 }
 
 function batchesOf(timeline: Timeline): Batch[] {
-  const backups = timeline.pieces.filter(isBackup);
+  const backups = timeline.files.filter(isBackup);
   const batches: Batch[] = [];
-  for (const part of intactPieces(timeline).filter(isSegment).sort(byBeginning)) {
+  for (const part of intactFiles(timeline).filter(isSegment).sort(byBeginning)) {
     const backupSlot = (backups.findLast(({ slot }) => slot < part.slot) ?? backups[0])?.slot ?? 0;
     const last = batches.at(-1);
     const logBytes = (last?.logBytes ?? 0) + part.logBytes;
@@ -60,18 +60,18 @@ function batchesOf(timeline: Timeline): Batch[] {
  * A part waits until those after it are as large, so each byte is copied only a few times. Parts that overlap do not
  * wait, because they may contradict each other.
  */
-function dueAtEnd(parts: Piece[]): Piece[] {
-  const overlaps = (part: Piece, at: number): boolean => (parts[at + 1]?.afterSlot ?? Infinity) < part.slot;
+function dueAtEnd(parts: ArchiveFile[]): ArchiveFile[] {
+  const overlaps = (part: ArchiveFile, at: number): boolean => (parts[at + 1]?.afterSlot ?? Infinity) < part.slot;
   const from = parts.findIndex((part, at) => overlaps(part, at) || part.logBytes <= logBytesOf(parts.slice(at + 1)));
   return from >= 0 && (parts.length - from >= MIN_PARTS || parts.some(overlaps)) ? parts.slice(from) : [];
 }
 
-function coversMore(whole: Pick<Piece, "afterSlot" | "slot">, { afterSlot, slot }: Piece): boolean {
+function coversMore(whole: Pick<ArchiveFile, "afterSlot" | "slot">, { afterSlot, slot }: ArchiveFile): boolean {
   return whole.afterSlot <= afterSlot && slot <= whole.slot && whole.slot - whole.afterSlot > slot - afterSlot;
 }
 
 /** Null if the parts are unfit, or if no file could cover more than they do. */
-async function addMerged(store: BackupStore, { parts, backupSlot, end }: Batch): Promise<Piece | null> {
+async function addMerged(store: BackupStore, { parts, backupSlot, end }: Batch): Promise<ArchiveFile | null> {
   const { cluster, timelineNumber, afterSlot } = parts[0] ?? end;
   if (parts.every((part) => !coversMore({ ...end, afterSlot }, part) && part.checksum === end.checksum)) return null;
   const entries = await readTogether(store, parts);
@@ -79,23 +79,28 @@ async function addMerged(store: BackupStore, { parts, backupSlot, end }: Batch):
 }
 
 /** The entries of the parts, each once. Null if it has marked a part. */
-async function readTogether(store: BackupStore, parts: readonly Piece[]): Promise<LogEntry[] | null> {
+async function readTogether(store: BackupStore, parts: readonly ArchiveFile[]): Promise<LogEntry[] | null> {
   const all: LogEntry[] = [];
-  let last: Piece | undefined;
-  for (const { piece, read } of prefetch(store, parts)) {
-    const entries = await orDamage(store, piece, read);
-    if (typeof entries === "string") return markDamaged(store, piece).then(() => null);
-    if (last && piece.afterSlot < last.slot && !(await agree(store, piece, entries, [last]))) return null;
+  let last: ArchiveFile | undefined;
+  for (const { file, read } of prefetch(store, parts)) {
+    const entries = await orDamage(store, file, read);
+    if (typeof entries === "string") return markDamaged(store, file).then(() => null);
+    if (last && file.afterSlot < last.slot && !(await agree(store, file, entries, [last]))) return null;
     for (const entry of entries) if (entry.slot > (last?.slot ?? 0)) all.push(entry);
-    last = piece;
+    last = file;
   }
   return all;
 }
 
 /** Whether a segment's entries pass through the ends of the others. Nothing says which side is wrong, so it marks both. */
-async function agree(store: BackupStore, own: Piece, entries: readonly Position[], others: readonly Piece[]) {
+async function agree(
+  store: BackupStore,
+  own: ArchiveFile,
+  entries: readonly Position[],
+  others: readonly ArchiveFile[],
+) {
   const checksums = new Map(entries.map(({ slot, checksum }) => [slot, checksum]));
   const other = others.find(({ slot, checksum }) => checksums.get(slot) !== checksum);
-  if (other !== undefined) for (const piece of [own, other]) await markDamaged(store, piece);
+  if (other !== undefined) for (const file of [own, other]) await markDamaged(store, file);
   return other === undefined;
 }

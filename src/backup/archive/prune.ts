@@ -1,8 +1,8 @@
 import { isUnreadable } from "../files/backup-store.ts";
-import { type Catalog, type Timeline, intactPieces, removePieces } from "./catalog.ts";
+import { type Catalog, type Timeline, intactFiles, removeFiles } from "./catalog.ts";
 import { standingOf } from "./choose-timeline.ts";
 import { isIntact } from "./damage.ts";
-import { isBackup, isSegment, type Piece } from "./piece.ts";
+import { isBackup, isSegment, type ArchiveFile } from "./archive-file.ts";
 
 export interface Retention {
   readonly retentionMs: number;
@@ -13,7 +13,7 @@ export interface Retention {
 }
 
 /**
- * Deletes the pieces that no point within the retention needs, in `own` and in the timelines that it replaces. Returns
+ * Deletes the files that no point within the retention needs, in `own` and in the timelines that it replaces. Returns
  * their number. It writes nothing, and is safe to interrupt and to run twice at once. Throws any error from the store.
  *
  * Everything stays from the newest intact backup on that both clocks call old. Each clock judges its own reading, so
@@ -30,10 +30,10 @@ export async function prune(catalog: Catalog, own: Timeline, retention: Retentio
       // An unreadable backup cannot take the place of older ones. The scrubber reports it.
       if (!(await isIntact(store, base).catch((error) => (isUnreadable(error) ? false : Promise.reject(error)))))
         continue;
-      const expired = timeline.pieces.slice(0, timeline.pieces.indexOf(base));
+      const expired = timeline.files.slice(0, timeline.files.indexOf(base));
       // Full backups go first, from the oldest on. So the archive never offers a point whose log is partly deleted.
-      for (const backup of expired.filter(isBackup)) await removePieces(store, timeline, [backup]);
-      await removePieces(store, timeline, expired.filter(isSegment));
+      for (const backup of expired.filter(isBackup)) await removeFiles(store, timeline, [backup]);
+      await removeFiles(store, timeline, expired.filter(isSegment));
       deleted += expired.length;
       break;
     }
@@ -41,9 +41,9 @@ export async function prune(catalog: Catalog, own: Timeline, retention: Retentio
   return deleted;
 }
 
-/** The full backups that the archiver's clock calls old, and that have pieces before them. */
-export function oldBackups(timeline: Timeline, { nowMs, retentionMs }: Omit<Retention, "leaderMs">): Piece[] {
-  return intactPieces(timeline).filter(
-    (piece) => isBackup(piece) && piece !== timeline.pieces[0] && nowMs - piece.savedMs >= retentionMs,
+/** The full backups that the archiver's clock calls old, and that have files before them. */
+export function oldBackups(timeline: Timeline, { nowMs, retentionMs }: Omit<Retention, "leaderMs">): ArchiveFile[] {
+  return intactFiles(timeline).filter(
+    (file) => isBackup(file) && file !== timeline.files[0] && nowMs - file.savedMs >= retentionMs,
   );
 }

@@ -6,10 +6,10 @@ import { decodeEngineCommand, ENGINE_COMMANDS } from "../../engine/state/command
 import type { StoreState } from "../../store/store-state.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { type Catalog, timelineOf, intactPieces, relisting } from "./catalog.ts";
+import { type Catalog, timelineOf, intactFiles, relisting } from "./catalog.ts";
 import { chainWith, type ChosenPoint } from "./choose-point.ts";
 import { orDamage } from "./damage.ts";
-import { byBeginning, idOf, isBackup, isSegment, type Piece, requireOwnName, timeOf } from "./piece.ts";
+import { byBeginning, idOf, isBackup, isSegment, type ArchiveFile, requireOwnName, timeOf } from "./archive-file.ts";
 import { commandsOf, prefetch } from "./segment.ts";
 
 const RECLAIM_STEPS = 1_024;
@@ -17,7 +17,7 @@ const RECLAIM_STEPS = 1_024;
 const MAX_BASES = 2;
 
 /**
- * Reads a full backup, and applies the log after it. A damaged piece is only a warning if the point does not need it.
+ * Reads a full backup, and applies the log after it. A damaged file is only a warning if the point does not need it.
  * Throws `SYNOD_ERR_BAD_BACKUP`, `SYNOD_ERR_VERSION`, and any error from the store.
  */
 export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narrator): Promise<ReadBackup> {
@@ -28,14 +28,14 @@ export async function replay(catalog: Catalog, goal: ChosenPoint, narrator: Narr
   await narrator.progress("replaying the log", (report) =>
     // It goes on from the state that it has. A new beginning could lose the race with each next merge.
     relisting(catalog, async (current) => {
-      const pieces = intactPieces(timelineOf(current, timeline) ?? timeline).filter(({ slot }) => slot > state.slot);
-      const ends = Map.groupBy(pieces, ({ slot }) => slot);
-      const log = pieces.filter((piece) => isSegment(piece) && piece.afterSlot < lastSlot).sort(byBeginning);
-      for (const { piece, read } of prefetch(store, log)) {
-        if (piece.afterSlot > state.slot) return;
-        const entries = await orDamage(store, piece, read);
+      const files = intactFiles(timelineOf(current, timeline) ?? timeline).filter(({ slot }) => slot > state.slot);
+      const ends = Map.groupBy(files, ({ slot }) => slot);
+      const log = files.filter((file) => isSegment(file) && file.afterSlot < lastSlot).sort(byBeginning);
+      for (const { file, read } of prefetch(store, log)) {
+        if (file.afterSlot > state.slot) return;
+        const entries = await orDamage(store, file, read);
         if (typeof entries === "string") damage.add(entries);
-        else if (apply(state, piece, entries, goal, ends) === "done") return;
+        else if (apply(state, file, entries, goal, ends) === "done") return;
         report(`${state.revision - facts.revision} of ${revision - facts.revision} revisions`);
       }
     }),
@@ -69,8 +69,8 @@ async function readBase(
   { timeline, lastSlot, revision }: ChosenPoint,
   narrator: Narrator,
 ): Promise<ReadBackup> {
-  const { pieces = [] } = chainWith(timeline, { slot: lastSlot }) ?? {};
-  const bases = pieces.filter((piece) => isBackup(piece) && piece.slot <= lastSlot && piece.revision <= revision);
+  const { files = [] } = chainWith(timeline, { slot: lastSlot }) ?? {};
+  const bases = files.filter((file) => isBackup(file) && file.slot <= lastSlot && file.revision <= revision);
   const damage: string[] = [];
   for (const base of bases.slice(-MAX_BASES).reverse()) {
     const backup = await orDamage(store, base, readStored(store, base.name, narrator));
@@ -83,13 +83,13 @@ async function readBase(
   throw failed(damage.join(" "));
 }
 
-/** After each entry, the state must be the one that a member had, and that of all pieces which end at its slot. */
+/** After each entry, the state must be the one that a member had, and that of all files which end at its slot. */
 function apply(
   state: StoreState,
-  source: Piece,
+  source: ArchiveFile,
   entries: readonly LogEntry[],
   goal: ChosenPoint,
-  ends: ReadonlyMap<number, readonly Piece[]>,
+  ends: ReadonlyMap<number, readonly ArchiveFile[]>,
 ): "done" | "more" {
   for (const entry of entries.filter(({ slot }) => slot > state.slot)) {
     const isBeyond = entry.revision > goal.revision;
@@ -102,7 +102,7 @@ function apply(
     while (state.reclaim(RECLAIM_STEPS));
     if (isBeyond) return "done";
     if (entry.checksum !== state.checksum)
-      throw failed(`${source.name} contradicts the pieces before slot ${entry.slot}.`);
+      throw failed(`${source.name} contradicts the files before slot ${entry.slot}.`);
     const other = ends.get(entry.slot)?.find(({ checksum }) => checksum !== state.checksum);
     if (other !== undefined) throw failed(`${other.name} contradicts ${source.name}.`);
   }

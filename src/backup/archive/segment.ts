@@ -10,7 +10,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { loggedAtOf } from "../../engine/state/commands.ts";
 import { checkValue, decodeValue } from "../../paxos/value.ts";
 import type { BackupStore } from "../files/backup-store.ts";
-import { fileName, logBytesOf, type Piece, prefixOf } from "./piece.ts";
+import { fileName, logBytesOf, type ArchiveFile, prefixOf } from "./archive-file.ts";
 
 /**
  * A segment is one file:
@@ -26,7 +26,7 @@ const MAX_SEGMENT_BYTES = 32 * 1024 * 1024;
 const PREFETCH = { segments: 32, bytes: 8 * 1024 * 1024 };
 
 /** A part of a cluster's chosen log. */
-export interface Segment extends Pick<Piece, "cluster" | "timelineNumber" | "afterSlot"> {
+export interface Segment extends Pick<ArchiveFile, "cluster" | "timelineNumber" | "afterSlot"> {
   /** The slot of the full backup whose directory gets the file. */
   readonly backupSlot: number;
   /** In the order of their slots, and without the entries that have no commands. */
@@ -44,7 +44,7 @@ export function loggedAt(entry: LogEntry): number {
 }
 
 /** Stores a segment durably. It is safe to repeat. Throws any error from the store. */
-export async function addSegment(store: BackupStore, { entries, backupSlot, ...about }: Segment): Promise<Piece> {
+export async function addSegment(store: BackupStore, { entries, backupSlot, ...about }: Segment): Promise<ArchiveFile> {
   const writer = new ByteWriter();
   for (const entry of entries) writeEntry(writer, entry);
   const [log, last] = [writer.view(), entries.at(-1)];
@@ -53,7 +53,7 @@ export async function addSegment(store: BackupStore, { entries, backupSlot, ...a
   const bytes = Buffer.concat([FIRST_LINE, await promisify(zstdCompress)(log, { pledgedSrcSize: log.length })]);
   const times = entries.map(loggedAt);
   const { value: _, ...end } = last;
-  const piece = {
+  const file = {
     ...about,
     ...end,
     kind: "segment",
@@ -63,33 +63,33 @@ export async function addSegment(store: BackupStore, { entries, backupSlot, ...a
     logBytes: log.length,
     bytes: bytes.length,
   } as const;
-  const name = `${prefixOf({ ...about, slot: backupSlot })}/${sealedName(piece, bytes)}`;
+  const name = `${prefixOf({ ...about, slot: backupSlot })}/${sealedName(file, bytes)}`;
   await store.put(name, bytes);
-  return { ...piece, name };
+  return { ...file, name };
 }
 
 /** Reads the file, and checks its digest. Throws `SYNOD_ERR_BAD_BACKUP`, and any error from the store. */
-export async function readSealed(store: BackupStore, piece: Piece): Promise<Buffer> {
-  const bytes = await store.read(piece.name, async (parts) => {
+export async function readSealed(store: BackupStore, file: ArchiveFile): Promise<Buffer> {
+  const bytes = await store.read(file.name, async (parts) => {
     const read: Uint8Array[] = [];
-    let room = Math.min(piece.bytes, MAX_SEGMENT_BYTES);
+    let room = Math.min(file.bytes, MAX_SEGMENT_BYTES);
     for await (const part of parts) {
       room -= part.length;
-      if (room < 0) throw badSegment(store, piece, "it is too long");
+      if (room < 0) throw badSegment(store, file, "it is too long");
       read.push(part);
     }
     return Buffer.concat(read);
   });
-  if (piece.name.endsWith(sealedName(piece, bytes))) return bytes;
-  throw badSegment(store, piece, "its bytes or its name were changed");
+  if (file.name.endsWith(sealedName(file, bytes))) return bytes;
+  throw badSegment(store, file, "its bytes or its name were changed");
 }
 
 /** Throws as `readSealed` does. */
-export async function readSegment(store: BackupStore, piece: Piece): Promise<LogEntry[]> {
-  const bytes = await readSealed(store, piece);
-  if (!FIRST_LINE.equals(bytes.subarray(0, FIRST_LINE.length))) throw badSegment(store, piece, "it has another format");
+export async function readSegment(store: BackupStore, file: ArchiveFile): Promise<LogEntry[]> {
+  const bytes = await readSealed(store, file);
+  if (!FIRST_LINE.equals(bytes.subarray(0, FIRST_LINE.length))) throw badSegment(store, file, "it has another format");
   try {
-    const maxOutputLength = Math.min(piece.logBytes, MAX_SEGMENT_BYTES);
+    const maxOutputLength = Math.min(file.logBytes, MAX_SEGMENT_BYTES);
     const reader = new ByteReader(
       await promisify(zstdDecompress)(bytes.subarray(FIRST_LINE.length), { maxOutputLength }),
     );
@@ -98,33 +98,33 @@ export async function readSegment(store: BackupStore, piece: Piece): Promise<Log
     for (const { value } of entries) checkValue(value);
     return entries;
   } catch (error) {
-    throw badSegment(store, piece, (error as Error).message);
+    throw badSegment(store, file, (error as Error).message);
   }
 }
 
 interface Download {
-  readonly piece: Piece;
+  readonly file: ArchiveFile;
   readonly read: Promise<LogEntry[]>;
 }
 
 /** Reads segments a little ahead of the caller. */
-export function* prefetch(store: BackupStore, segments: readonly Piece[]): Generator<Download> {
+export function* prefetch(store: BackupStore, segments: readonly ArchiveFile[]): Generator<Download> {
   const ahead: Download[] = [];
-  for (const piece of segments) {
-    const read = readSegment(store, piece);
+  for (const file of segments) {
+    const read = readSegment(store, file);
     // The caller may end before it waits for this one.
     read.catch(() => {});
-    ahead.push({ piece, read });
-    while (ahead.length >= PREFETCH.segments || logBytesOf(ahead.map((each) => each.piece)) >= PREFETCH.bytes)
+    ahead.push({ file, read });
+    while (ahead.length >= PREFETCH.segments || logBytesOf(ahead.map((each) => each.file)) >= PREFETCH.bytes)
       yield ahead.shift() as Download;
   }
   yield* ahead;
 }
 
-function sealedName(piece: Omit<Piece, "name">, bytes: Uint8Array): string {
-  return fileName(piece, createHash("sha256").update(fileName(piece, "")).update(bytes).digest("hex"));
+function sealedName(file: Omit<ArchiveFile, "name">, bytes: Uint8Array): string {
+  return fileName(file, createHash("sha256").update(fileName(file, "")).update(bytes).digest("hex"));
 }
 
-function badSegment(store: BackupStore, { name }: Piece, why: string): SynodError {
+function badSegment(store: BackupStore, { name }: ArchiveFile, why: string): SynodError {
   return new SynodError("SYNOD_ERR_BAD_BACKUP", `Cannot use the segment ${store.locate(name)}: ${why}.`);
 }

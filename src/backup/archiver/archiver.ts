@@ -8,8 +8,8 @@ import {
   type Catalog,
   type Timeline,
   timelineOf,
-  intactPieces,
-  newestPieces,
+  intactFiles,
+  newestFiles,
   problemsOf,
   readCatalog,
   relisting,
@@ -18,7 +18,7 @@ import {
 import { standingOf } from "../archive/choose-timeline.ts";
 import { Scrubber } from "../archive/damage.ts";
 import { mergeSegments } from "../archive/merge.ts";
-import { isBackup, LOG_DIRECTORY, type Piece } from "../archive/piece.ts";
+import { isBackup, LOG_DIRECTORY, type ArchiveFile } from "../archive/archive-file.ts";
 import { oldBackups, prune } from "../archive/prune.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
 import { continues } from "./members.ts";
@@ -179,7 +179,7 @@ export class Archiver {
       const page = await members.read(chain);
       if (!continues(page, chain.cluster)) return this.#close(chain, page);
       // Meanwhile, another archiver may have stored entries that the cluster has lost since.
-      if (wasAway) await this.#leaveIfForked(chain, (await newestPieces(store, await store.list(), chain)).at(-1));
+      if (wasAway) await this.#leaveIfForked(chain, (await newestFiles(store, await store.list(), chain)).at(-1));
       this.#readMs = clock.nowMs();
       chain.take(page);
       if (page.outcome === "complete") return chain === this.#chain ? "done" : "behind";
@@ -197,14 +197,14 @@ export class Archiver {
   }
 
   /** Somebody else has stored `end`. If the cluster was never there, its next entries need a timeline of their own. */
-  async #leaveIfForked(chain: OpenChain, end: Piece | undefined): Promise<void> {
+  async #leaveIfForked(chain: OpenChain, end: ArchiveFile | undefined): Promise<void> {
     const { stored } = chain;
     if (end === undefined || end.slot < stored.slot || end.checksum === stored.checksum) return;
     if ((await this.#isForeign(end)) && chain === this.#chain) this.#chain = null;
   }
 
-  /** Whether the piece's cluster says that it was never in that state. */
-  async #isForeign(end: Piece): Promise<boolean> {
+  /** Whether the file's cluster says that it was never in that state. */
+  async #isForeign(end: ArchiveFile): Promise<boolean> {
     const page = await this.#options.members.read({ cluster: end.cluster, end });
     return page.cluster === end.cluster && page.outcome === "forked";
   }
@@ -230,11 +230,11 @@ export class Archiver {
     if (own?.unreadable !== undefined) throw own.unreadable;
     await this.#leaveIfForked(chain, own?.end);
     // A copy of the cluster may have put its own full backup into this timeline.
-    const newest = own?.pieces.findLast(isBackup);
+    const newest = own?.files.findLast(isBackup);
     const isNew = newest && (newest.name !== backup?.name || this.#inspection?.chain !== chain);
     chain.compare(isNew && (await this.#isForeign(newest)) ? undefined : own, Math.max(stored.slot, backup?.slot ?? 0));
     if (backup !== null && chain.backup === null)
-      say("The archive has lost pieces, so its end needs a new full backup.");
+      say("The archive has lost files, so its end needs a new full backup.");
     const verdict = judge(catalog, own, this.#scrubber.warnings, this.#options);
     const { choose, warning } = this.#inspection?.verdict ?? {};
     if (verdict.choose && verdict.choose !== choose)
@@ -256,9 +256,9 @@ export class Archiver {
       const own = timelineOf(catalog, chain);
       if (own === undefined) return;
       const deleted = await prune(catalog, own, { retentionMs, nowMs: clock.wallMs(), leaderMs });
-      if (deleted > 0) say(`Deleted ${count(deleted, "expired piece")}.`);
+      if (deleted > 0) say(`Deleted ${count(deleted, "expired file")}.`);
       await this.#scrubber
-        .step(store, catalog.timelines.flatMap(intactPieces), own, clock.nowMs())
+        .step(store, catalog.timelines.flatMap(intactFiles), own, clock.nowMs())
         .finally(() => mergeSegments(store, own));
     });
     if (inspection === this.#untidy) this.#untidy = null;

@@ -5,7 +5,7 @@ import { SILENT } from "../../base/text/progress.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { Timeline } from "../archive/catalog.ts";
-import { backupName, logBytesOf } from "../archive/piece.ts";
+import { backupName, logBytesOf } from "../archive/archive-file.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { saveChecked } from "../restore/checked-backup.ts";
 import type { CheckedBackup } from "../restore/verify-backup.ts";
@@ -47,9 +47,9 @@ export function backupReason(
   stuckAtMs?: number,
 ): string | null {
   if (backup === null || timeline === undefined) return "the log needs one to begin from";
-  const { facts, pieces, end } = timeline;
+  const { facts, files, end } = timeline;
   if (digestOfRules(facts?.rules) !== rules) return "the access rules have changed";
-  const logBytes = logBytesOf(pieces.slice(pieces.lastIndexOf(backup)));
+  const logBytes = logBytesOf(files.slice(files.lastIndexOf(backup)));
   if (logBytes >= Math.max(MAX_LOG.bytes, MAX_LOG.backups * backup.bytes)) return "the log has grown";
   const everyMs = Math.min(MAX_LOG.ms, retentionMs / 2);
   if (stuckAtMs !== undefined && stuckAtMs - backup.savedMs >= everyMs) return "the log has no room";

@@ -1,9 +1,9 @@
 import type { ArchiveReport, LogEntry, LogPage } from "../../api/archiving.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Position } from "../../store/position.ts";
-import { type Timeline, newestPieces } from "../archive/catalog.ts";
+import { type Timeline, newestFiles } from "../archive/catalog.ts";
 import { chainWith } from "../archive/choose-point.ts";
-import { isBackup, isSegment, type Piece } from "../archive/piece.ts";
+import { isBackup, isSegment, type ArchiveFile } from "../archive/archive-file.ts";
 import { addSegment } from "../archive/segment.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { continues, type Members } from "./members.ts";
@@ -36,19 +36,19 @@ export async function openChain({ store, members, name, say }: Opening, now: Log
   const highest = Math.max(0, ...numbers);
   const mark = now.marks.find((each) => each.name === name);
   const reported = mark?.timelineNumber || highest;
-  let gap: { readonly end: Piece; readonly page: LogPage } | undefined;
+  let gap: { readonly end: ArchiveFile; readonly page: LogPage } | undefined;
   for (const timelineNumber of new Set([reported, ...numbers.sort((a, b) => b - a)])) {
-    const pieces = await newestPieces(store, top, { cluster, timelineNumber });
-    const end = pieces.at(-1);
+    const files = await newestFiles(store, top, { cluster, timelineNumber });
+    const end = files.at(-1);
     if (end === undefined) continue;
     const page = await members.read({ cluster, end });
     if (page.cluster !== cluster) throw new SynodError("SYNOD_ERR_OTHER_CLUSTER");
     if (continues(page, cluster)) {
       // A full backup can be ahead of the log. To go on from it would leave out the revisions in between.
-      const logged = pieces.findLast(isSegment) ?? pieces.at(-2) ?? end;
+      const logged = files.findLast(isSegment) ?? files.at(-2) ?? end;
       const earlier = logged.slot < end.slot && (await members.read({ cluster, end: logged }));
       const [from, next] = earlier && continues(earlier, cluster) ? [logged, earlier] : [end, page];
-      return new OpenChain(timelineNumber, next, Math.min(mark?.slot ?? 0, end.slot), from, pieces.findLast(isBackup));
+      return new OpenChain(timelineNumber, next, Math.min(mark?.slot ?? 0, end.slot), from, files.findLast(isBackup));
     }
     if (page.outcome === "gap" && timelineNumber === reported) gap = { end, page };
   }
@@ -61,16 +61,16 @@ export async function openChain({ store, members, name, say }: Opening, now: Log
   return new OpenChain(highest + 1, now, 0);
 }
 
-/** The unbroken run of pieces that an archiver extends, and the entries that wait to be added. */
+/** The unbroken run of files that an archiver extends, and the entries that wait to be added. */
 export class OpenChain {
   readonly cluster: string;
   readonly timelineNumber: number;
   /** The newest full backup. Null while the end cannot be restored. */
-  backup: Piece | null;
+  backup: ArchiveFile | null;
   /** The end of the last segment. */
   stored: Position;
   /** The full backup that made the end restorable. A later one counts only once the log has reached it. */
-  #base: Piece | undefined;
+  #base: ArchiveFile | undefined;
   #page: Omit<LogPage, "entries">;
   #waiting: LogEntry[] = [];
   #waitingBytes = 0;
@@ -84,7 +84,7 @@ export class OpenChain {
   #disowned: boolean;
 
   /** `page` follows `from`. Without that, the chain begins at the end of the page. */
-  constructor(timelineNumber: number, page: LogPage, earlierSlot: number, from?: Piece, backup?: Piece) {
+  constructor(timelineNumber: number, page: LogPage, earlierSlot: number, from?: ArchiveFile, backup?: ArchiveFile) {
     this.cluster = page.cluster;
     this.timelineNumber = timelineNumber;
     this.backup = backup ?? null;
@@ -143,9 +143,9 @@ export class OpenChain {
 
   /** Adopts what a listing shows. The timeline must reach `slot`, and its newest full backup must lead to its end. */
   compare(timeline: Timeline | undefined, slot: number): void {
-    const backup = timeline?.pieces.findLast(isBackup);
+    const backup = timeline?.files.findLast(isBackup);
     const isSound =
-      timeline && backup && timeline.end.slot >= slot && chainWith(timeline, timeline.end)?.pieces.includes(backup);
+      timeline && backup && timeline.end.slot >= slot && chainWith(timeline, timeline.end)?.files.includes(backup);
     if (!isSound && this.backup !== null) this.#disowned = true;
     this.#earlierSlot = this.archivedSlot;
     if (this.backup === null) this.#base = backup;

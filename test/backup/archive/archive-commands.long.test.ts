@@ -27,7 +27,7 @@ async function stateIn(directory: string) {
   return readDirectory(fileSystem, directory, STORE);
 }
 
-it("lists chains and gaps, checks a time, and fails for a lost piece", async () => {
+it("lists chains and gaps, checks a time, and fails for a lost file", async () => {
   const a = new ArchivedCluster();
   const [, lost] = await a.archive("Bss-Bs");
   const run = (command: string, ...flags: string[]) => synod(["backup", command, a.store.locate(""), ...flags]);
@@ -37,7 +37,7 @@ it("lists chains and gaps, checks a time, and fails for a lost piece", async () 
   for (const time of ["2026-01-01T03:30:00", "2026-02-30T00:00:00Z", "5"])
     expect((await run("check", `--time=${time}`)).output).toContain("Give a time with its zone");
   await a.store.remove(lost?.name ?? "");
-  expect(await run("list")).toEqual({ code: 1, output: expect.stringContaining("lacks the pieces for slots 1 to 2") });
+  expect(await run("list")).toEqual({ code: 1, output: expect.stringContaining("lacks the files for slots 1 to 2") });
 });
 
 it("gives an early point its leases for one more TTL, and revisions above those of a clock that was ahead", async () => {

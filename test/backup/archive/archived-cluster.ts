@@ -17,7 +17,7 @@ import { type BackupFacts, backupBytes } from "../../../src/api/backup-format.ts
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
 import type { BackupStore } from "../../../src/backup/files/backup-store.ts";
 import type { Point } from "../../../src/backup/archive/choose-point.ts";
-import { backupName, parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
+import { backupName, parseFileName, type ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import { addSegment } from "../../../src/backup/archive/segment.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import { put } from "../../store/helpers.ts";
@@ -39,7 +39,7 @@ export class TestDirectory extends BackupDirectory {
   }
 }
 
-/** A state machine, and an archiver that the test drives by hand. Its clock advances an hour with each piece. */
+/** A state machine, and an archiver that the test drives by hand. Its clock advances an hour with each file. */
 export class ArchivedCluster {
   readonly store: BackupStore;
   readonly cluster: string;
@@ -58,7 +58,7 @@ export class ArchivedCluster {
     this.cluster = digit.repeat(32);
   }
 
-  /** Applies the commands in one slot, at the time of the next piece. */
+  /** Applies the commands in one slot, at the time of the next file. */
   apply(...own: Uint8Array[]): this {
     const commands = [stampCommand(this.nowMs + HOUR_MS), ...own];
     const slot = this.state.slot + 1;
@@ -79,7 +79,7 @@ export class ArchivedCluster {
     return this;
   }
 
-  segment(after = this.#archivedSlot): Promise<Piece> {
+  segment(after = this.#archivedSlot): Promise<ArchiveFile> {
     const entries = this.log.filter(({ slot }) => slot > after);
     this.#archivedSlot = this.state.slot;
     this.nowMs += HOUR_MS;
@@ -88,7 +88,7 @@ export class ArchivedCluster {
   }
 
   /** The log goes on from this backup. So writes that are in no segment yet become a gap. */
-  async backup(more: Partial<BackupFacts> = {}): Promise<Piece> {
+  async backup(more: Partial<BackupFacts> = {}): Promise<ArchiveFile> {
     const facts = { ...factsOf(this.state), cluster: this.cluster, origin: this.origin, ...more };
     const snapshot = this.state.snapshot();
     const bytes = Buffer.concat(Array.from(backupBytes(facts, snapshot.chunks()), (part) => Buffer.from(part)));
@@ -101,17 +101,17 @@ export class ArchivedCluster {
     );
     this.#archivedSlot = this.#backupSlot = this.state.slot;
     await this.store.put(name, bytes);
-    return parsePiece(name) as Piece;
+    return parseFileName(name) as ArchiveFile;
   }
 
   /** `B` is a full backup, `s` is a segment of two writes, and `-` is two writes that no segment gets. */
-  async archive(script: string): Promise<Piece[]> {
-    const pieces: Piece[] = [];
+  async archive(script: string): Promise<ArchiveFile[]> {
+    const files: ArchiveFile[] = [];
     for (const step of script) {
       if (step !== "B") this.write(2);
-      if (step !== "-") pieces.push(await (step === "B" ? this.backup() : this.segment()));
+      if (step !== "-") files.push(await (step === "B" ? this.backup() : this.segment()));
     }
-    return pieces;
+    return files;
   }
 
   /** Restores a point, or a revision of this cluster. */
@@ -140,8 +140,8 @@ export class ArchivedCluster {
   }
 
   /** Flips a bit, and returns the name of the file. */
-  damage(piece: Piece | undefined, at = -1): string {
-    const path = this.store.locate(piece?.name ?? "");
+  damage(file: ArchiveFile | undefined, at = -1): string {
+    const path = this.store.locate(file?.name ?? "");
     const bytes = readFileSync(path);
     writeFileSync(path, bytes.with(at, (bytes.at(at) ?? 0) ^ 1));
     return path;
@@ -164,7 +164,7 @@ export class ArchivedCluster {
     await mergeSegments(this.store, (await this.listed())[1]);
   }
 
-  /** Prunes, and returns the number of deleted pieces. */
+  /** Prunes, and returns the number of deleted files. */
   async keep(hours: number): Promise<number> {
     const clocks = { nowMs: this.nowMs + this.skewMs, leaderMs: async () => this.nowMs };
     return prune(...(await this.listed()), { ...clocks, retentionMs: hours * HOUR_MS });

@@ -64,29 +64,29 @@ describe("the points of one cluster", () => {
   });
 
   it.each([
-    ["Bsss", 2, 7, "the pieces for slots 3 to 4"],
-    ["BssBs", 2, 4, "the pieces for slots 3 to 4"],
-    ["Bss-Bs", 2, 4, "the pieces for slots 3 to 4"],
-    ["Bs-Bs", 2, 7, "the pieces for slots 3 to 4"],
+    ["Bsss", 2, 7, "the files for slots 3 to 4"],
+    ["BssBs", 2, 4, "the files for slots 3 to 4"],
+    ["Bss-Bs", 2, 4, "the files for slots 3 to 4"],
+    ["Bs-Bs", 2, 7, "the files for slots 3 to 4"],
     ["Bss", 0, 5, "the full backup before slot 1"],
-  ])("tells a gap in %s from the loss of piece %i", async (script, lost, revision, missing) => {
+  ])("tells a gap in %s from the loss of file %i", async (script, lost, revision, missing) => {
     const a = new ArchivedCluster();
-    const pieces = await a.archive(script);
+    const files = await a.archive(script);
     const problems = async () => (await readCatalog(a.store)).timelines.flatMap(problemsOf);
     expect(await problems()).toEqual([]);
-    await a.store.remove(pieces[lost]?.name ?? "");
+    await a.store.remove(files[lost]?.name ?? "");
     expect(await problems()).toEqual([expect.stringContaining(missing)]);
     await expect(a.read({ revision })).rejects.toMatchObject(refusal(missing, "SYNOD_ERR_BAD_BACKUP"));
   });
 
-  it("never ends early at a lost piece", async () => {
+  it("never ends early at a lost file", async () => {
     const a = new ArchivedCluster();
     const [, , lost] = await a.archive("Bsss");
     await a.store.remove(lost?.name ?? "");
     await expect(a.read()).rejects.toMatchObject(refusal("can restore: revision 3 ", "SYNOD_ERR_BAD_BACKUP"));
   });
 
-  it("reports no loss when one listing overlooks a piece", async () => {
+  it("reports no loss when one listing overlooks a file", async () => {
     const a = new ArchivedCluster();
     const overlooked = new Set([(await a.archive("Bsss"))[2]?.name]);
     const list = a.store.list.bind(a.store);

@@ -23,9 +23,9 @@ it("restores an empty cluster instead of a full one only after a person's choice
 it("forgets a choice whose timeline is gone", async () => {
   const a = await archived("Bs");
   const b = new ArchivedCluster(a.store, "b");
-  const pieces = await b.archive("Bs");
+  const files = await b.archive("Bs");
   await b.choose();
-  for (const { name } of pieces) await a.store.remove(name);
+  for (const { name } of files) await a.store.remove(name);
   await archived("Bs", a, "c");
   expect(await candidates(a)).toEqual(["a", "c"]);
 });

@@ -22,7 +22,7 @@ it("merges nothing across a lost segment", async () => {
   const a = new ArchivedCluster();
   await a.store.remove((await a.archive("BsssssBs"))[3]?.name ?? "");
   await a.merge();
-  expect(await a.problems()).toEqual([expect.stringContaining("lacks the pieces for slots 5 to 6")]);
+  expect(await a.problems()).toEqual([expect.stringContaining("lacks the files for slots 5 to 6")]);
 });
 
 it("lets a restore list again when its files were merged", async () => {
@@ -65,14 +65,14 @@ it.each([1, 2, 3])("marks the segments of a copy that forked for %i slots, and d
   expect(await a.problems()).toEqual(Array(2).fill(expect.stringContaining("marked as damaged")));
 });
 
-it.each([0, 1, 2, 3, 4, 5])("finds damage to piece %i by its size, and by its contents", async (index) => {
+it.each([0, 1, 2, 3, 4, 5])("finds damage to file %i by its size, and by its contents", async (index) => {
   const a = new ArchivedCluster();
-  const pieces = await a.archive("BssBss");
-  const path = a.damage(pieces[index]);
+  const files = await a.archive("BssBss");
+  const path = a.damage(files[index]);
   const scrubber = new Scrubber();
-  for (let step = 0; step < 3; step++) await scrubber.step(a.store, pieces, a, step * 10_000);
+  for (let step = 0; step < 3; step++) await scrubber.step(a.store, files, a, step * 10_000);
   expect(await a.problems()).toContain(`${path} is marked as damaged.`);
-  truncateSync(path, (pieces[index]?.bytes ?? 0) - 1);
+  truncateSync(path, (files[index]?.bytes ?? 0) - 1);
   expect((await a.problems())[0]).toContain(`${path} is damaged: it has`);
   if (index < 4) expect((await a.read()).revision).toBe(9);
   else await expect(a.read()).rejects.toThrow(path);
@@ -87,8 +87,8 @@ it("finds damage at a merge", async () => {
 
 it("pauses the scrubber for the bytes that it has read", async () => {
   const a = new ArchivedCluster();
-  const pieces = [await a.apply(put("n", "x".repeat(100_000))).backup()];
+  const files = [await a.apply(put("n", "x".repeat(100_000))).backup()];
   const [scrubber, { mock }] = [new Scrubber(), vi.spyOn(a.store, "read")];
-  for (let seconds = 0; seconds < 60; seconds++) await scrubber.step(a.store, pieces, a, seconds * 1_000);
+  for (let seconds = 0; seconds < 60; seconds++) await scrubber.step(a.store, files, a, seconds * 1_000);
   expect(mock.calls).toHaveLength(3);
 });

@@ -59,7 +59,7 @@ it.each([0, -1])("names a full backup with damage at byte %i, and uses the one b
   await expect(a.read()).rejects.toThrow(older);
 });
 
-it.each(["s", "sBs"])("refuses the pieces %s of a later state version, and restores those before", async (script) => {
+it.each(["s", "sBs"])("refuses the files %s of a later state version, and restores those before", async (script) => {
   const a = new ArchivedCluster();
   await a.archive("Bs");
   const rollBack = addNextVersion();

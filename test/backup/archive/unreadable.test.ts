@@ -2,16 +2,16 @@
 import { expect, it } from "vitest";
 import { readArchive } from "../../../src/backup/archive/backup-location.ts";
 import { Scrubber } from "../../../src/backup/archive/damage.ts";
-import type { Piece } from "../../../src/backup/archive/piece.ts";
+import type { ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import { reading } from "../../../src/backup/files/local-files.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { ArchivedCluster, HOUR_MS, TestDirectory } from "./archived-cluster.ts";
 
 class ColdDirectory extends TestDirectory {
-  cold: readonly (Piece | undefined)[] = [];
+  cold: readonly (ArchiveFile | undefined)[] = [];
 
   override read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
-    if (this.cold.every((piece) => piece?.name !== name)) return super.read(name, consume);
+    if (this.cold.every((file) => file?.name !== name)) return super.read(name, consume);
     return reading(name, () => Promise.reject(Object.assign(new Error("cold storage"), { code: "EIO" })));
   }
 }
@@ -19,17 +19,17 @@ class ColdDirectory extends TestDirectory {
 async function deadAndLive() {
   const store = new ColdDirectory();
   const dead = new ArchivedCluster(store);
-  const deadPieces = await dead.archive("BsBs");
+  const deadFiles = await dead.archive("BsBs");
   const live = await dead.successor("b");
   await live.backup({ rules: [{ token: "revoked", may: "write" }] });
   await live.archive("s");
-  const livePieces = [await live.backup({ rules: [] }), ...(await live.archive("s"))];
-  return { store, dead, deadPieces, live, livePieces };
+  const liveFiles = [await live.backup({ rules: [] }), ...(await live.archive("s"))];
+  return { store, dead, deadFiles, live, liveFiles };
 }
 
 it("restores the live cluster with a warning, but no point of the unreadable one", async () => {
-  const { store, dead, deadPieces, live } = await deadAndLive();
-  store.cold = deadPieces;
+  const { store, dead, deadFiles, live } = await deadAndLive();
+  store.cold = deadFiles;
   const warnings: string[] = [];
   const { state } = await readArchive(store, {}, { ...SILENT, warn: (line) => warnings.push(line) });
   expect([state.revision, warnings]).toEqual([live.state.revision, [expect.stringContaining(dead.cluster)]]);
@@ -38,8 +38,8 @@ it("restores the live cluster with a warning, but no point of the unreadable one
 });
 
 it("never replaces unreadable access rules with those of an older backup", async () => {
-  const { store, live, livePieces } = await deadAndLive();
-  store.cold = [livePieces[0]];
+  const { store, live, liveFiles } = await deadAndLive();
+  store.cold = [liveFiles[0]];
   const point = { cluster: live.cluster, revision: live.state.revision - 3 };
   await expect(readArchive(store, point)).rejects.toThrow("cold storage");
   await expect(readArchive(store, {})).rejects.toThrow(/several timelines.*cold storage/);
@@ -52,23 +52,23 @@ it("lists the candidates although their last segments are unreadable", async () 
 });
 
 it("prunes the live cluster, and keeps what an unreadable backup would replace", async () => {
-  const { store, deadPieces, live } = await deadAndLive();
+  const { store, deadFiles, live } = await deadAndLive();
   await live.choose();
   live.nowMs += 99 * HOUR_MS;
-  store.cold = deadPieces;
+  store.cold = deadFiles;
   expect(await live.keep(0)).toBe(2);
   store.cold = [];
   expect(await live.keep(0)).toBe(2);
 });
 
-it("verifies the pieces beyond an unreadable one of another timeline, and fails for one of its own", async () => {
-  const { store, dead, deadPieces, live } = await deadAndLive();
-  const path = dead.damage(deadPieces[0]);
-  store.cold = [deadPieces[3]];
+it("verifies the files beyond an unreadable one of another timeline, and fails for one of its own", async () => {
+  const { store, dead, deadFiles, live } = await deadAndLive();
+  const path = dead.damage(deadFiles[0]);
+  store.cold = [deadFiles[3]];
   const scrubber = new Scrubber();
   let nowMs = 0;
   const pass = async (own: ArchivedCluster): Promise<void> => {
-    for (const _ of deadPieces) await scrubber.step(store, deadPieces, own, (nowMs += HOUR_MS));
+    for (const _ of deadFiles) await scrubber.step(store, deadFiles, own, (nowMs += HOUR_MS));
   };
   await pass(live);
   expect(scrubber.warnings).toEqual([expect.stringContaining("cold storage")]);

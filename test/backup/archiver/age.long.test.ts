@@ -9,14 +9,14 @@ it("uploads nothing for a lease, and dates the next write without an archiver, a
     const archiver = site.start();
     const lease = await client.grantLease({ ttlMs: 600_000 });
     await site.roundTrip();
-    const before = site.pieces();
+    const before = site.files();
     const { applied } = await client.status();
     const renew = async (): Promise<number> => {
       await client.renewLease(lease.id);
       return (await client.status()).applied;
     };
     await expect.poll(renew, { interval: 250 }).toBeGreaterThan(applied + 50);
-    expect(site.pieces()).toEqual(before);
+    expect(site.files()).toEqual(before);
     expect((await site.status())?.unarchivedMs).toBe(0);
 
     await end(archiver, "SIGKILL");

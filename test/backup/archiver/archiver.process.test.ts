@@ -27,7 +27,7 @@ it("archives writes, stores the rest on SIGTERM, and resumes without a full back
     expect(output).toContain(` reaches revision ${last}. The oldest write that it lacks is`);
     const second = site.start();
     await site.roundTrip();
-    expect(site.pieces("backup")).toHaveLength(1);
+    expect(site.files("backup")).toHaveLength(1);
 
     // It does not stop on an archive that somebody has just taken away.
     renameSync(site.archive, `${site.archive}-moved`);

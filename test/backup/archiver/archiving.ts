@@ -4,7 +4,7 @@ import { expect, onTestFinished } from "vitest";
 import type { ArchiveStatus } from "../../../src/engine/cluster/types.ts";
 import { SynodClient } from "../../../src/client/client.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
-import { parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
+import { parseFileName, type ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import {
   type ClusterOptions,
   STEP_TIMEOUT_MS,
@@ -99,9 +99,9 @@ export class Archiving {
     expect(Buffer.from(state.get(Buffer.from("key"))?.value ?? []).toString()).toBe(String(this.#writes));
   }
 
-  pieces(kind?: Piece["kind"]): Piece[] {
-    const all = globSync("**", { cwd: this.archive }).flatMap((name) => parsePiece(name) ?? []);
-    return all.filter((piece) => piece.kind === (kind ?? piece.kind));
+  files(kind?: ArchiveFile["kind"]): ArchiveFile[] {
+    const all = globSync("**", { cwd: this.archive }).flatMap((name) => parseFileName(name) ?? []);
+    return all.filter((file) => file.kind === (kind ?? file.kind));
   }
 }
 

@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { DEFAULT_SEGMENT_BYTES, DEFAULT_SNAPSHOT_BYTES } from "../../../src/base/defaults.ts";
-import { parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
+import { parseFileName, type ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import { peakMib } from "../../harness/program.ts";
 import { MINIO } from "../files/s3-server.ts";
 import { type Archiving, end, withArchiving } from "./archiving.ts";
@@ -14,13 +14,13 @@ async function longestWaitMs(
   site: Archiving,
   bytes: number,
   work: () => Promise<void>,
-  pieces = () => site.pieces(),
+  files = () => site.files(),
 ): Promise<number> {
   let waiting: { revision: number; atMs: number }[] = [];
   let longestMs = 0;
   const timer = setInterval(() => {
     longestMs = Math.max(longestMs, performance.now() - (waiting[0]?.atMs ?? Infinity));
-    const archived = Math.max(...pieces().map(({ revision }) => revision));
+    const archived = Math.max(...files().map(({ revision }) => revision));
     waiting = waiting.filter(({ revision }) => revision > archived);
   }, 50);
   const done = new AbortController();
@@ -36,8 +36,8 @@ async function longestWaitMs(
 }
 
 async function untilMoreSegments(site: Archiving): Promise<void> {
-  const before = site.pieces("segment").length;
-  await expect.poll(() => site.pieces("segment").length).toBeGreaterThan(before + 2);
+  const before = site.files("segment").length;
+  await expect.poll(() => site.files("segment").length).toBeGreaterThan(before + 2);
 }
 
 function peaksMib({ cluster }: Archiving): number[] {
@@ -59,27 +59,27 @@ it.for(["kill", "pause"] as const)(
       await annotate(`${waitMs} ms`);
       expect(waitMs).toBeLessThan(5_000);
       await site.roundTrip();
-      expect(site.pieces("backup")).toHaveLength(1);
+      expect(site.files("backup")).toHaveLength(1);
     }),
 );
 
 it.skipIf(!MINIO)("stays within five seconds in a bucket, through merges, a full backup and a kill", ({ annotate }) =>
   withArchiving({ nodes: 3, ...REAL_SIZES }, async (site) => {
     const { answered } = await site.useBucket();
-    const pieces = (wanted: string): Piece[] =>
-      answered.flatMap(({ method, path, status }) => (method === wanted && status < 300 && parsePiece(path)) || []);
+    const files = (wanted: string): ArchiveFile[] =>
+      answered.flatMap(({ method, path, status }) => (method === wanted && status < 300 && parseFileName(path)) || []);
     const { name, url } = await site.cluster.leader();
     for (let key = 0; key < 20; key++) await site.write(MIB, `large/${key}`);
     const archiver = site.start(["--retention", "30s"], {}, [...new Set([url, ...site.cluster.urls])]);
     await site.roundTrip();
     const work = async (): Promise<void> => {
-      await expect.poll(() => pieces("DELETE").length).toBeGreaterThan(0);
+      await expect.poll(() => files("DELETE").length).toBeGreaterThan(0);
       expect(archiver.output).not.toContain("expired");
       await site.cluster.kill(name);
       archiver.output = "";
       await archiver.says(/the last one is old[^]*Saved/);
     };
-    const waitMs = await longestWaitMs(site, 1_000, work, () => pieces("PUT"));
+    const waitMs = await longestWaitMs(site, 1_000, work, () => files("PUT"));
     await annotate(`${waitMs} ms; archiver ${peakMib(archiver.child.pid ?? null)} MiB`);
     expect(waitMs).toBeLessThan(5_000);
     await site.roundTrip();
@@ -107,7 +107,7 @@ it("keeps a member within 512 MiB, and archives, beside 300 readers that never r
   withArchiving(REAL_SIZES, async (site) => {
     site.start();
     await site.roundTrip();
-    const { slot, revision, checksum } = site.pieces()[0] ?? {};
+    const { slot, revision, checksum } = site.files()[0] ?? {};
     for (let write = 0; write < 8; write++) await site.write(MIB);
     const { port, hostname, host } = new URL(site.cluster.urls.join());
     for (let reader = 0; reader < 300; reader++) {

@@ -6,7 +6,7 @@ import { createCa, issueServerCertificate } from "../../../src/security/certific
 import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { sha256 } from "../../../src/security/access/access-file.ts";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
-import { byEnd } from "../../../src/backup/archive/piece.ts";
+import { byEnd } from "../../../src/backup/archive/archive-file.ts";
 import { BackupDirectory } from "../../../src/backup/files/backup-directory.ts";
 import { metric, put } from "../../harness/process/http.ts";
 import { synod } from "../../harness/process/separate-members.ts";
@@ -26,7 +26,7 @@ it("finds the log on the members' disks after many snapshots", () =>
     await site.cluster.kill((await site.cluster.leader()).name);
     site.start();
     await site.roundTrip();
-    expect(site.pieces("backup")).toHaveLength(1);
+    expect(site.files("backup")).toHaveLength(1);
   }));
 
 it("bounds the log and its memory while the archive is absent, and then shows a gap", () =>
@@ -64,7 +64,7 @@ it("fills an archive again that was emptied while the cluster was idle", () =>
     const archiver = site.start();
     await site.roundTrip();
     await rm(site.archive, { recursive: true });
-    await archiver.says(/lost pieces[^]*Saved/);
+    await archiver.says(/lost files[^]*Saved/);
     await site.expectEnd(2);
     await site.roundTrip();
   }));
@@ -86,7 +86,7 @@ it.skipIf(!mountable("tmpfs")).for(Object.entries(SHORTAGES))(
       try {
         await site.write(100_000);
         const first = site.start(["--retention", "8s"]);
-        while (site.pieces("backup").length < 3) await site.roundTrip();
+        while (site.files("backup").length < 3) await site.roundTrip();
         await end(first);
         await exhaust(disk);
         await site.write();
@@ -132,17 +132,17 @@ it.for([0, -1])("reports that segment %i was cut, and takes a full backup (F151)
   withArchiving({}, async (site) => {
     const archiver = site.start();
     for (let trip = 0; trip < 3; trip++) await site.roundTrip();
-    const { name = "", bytes = 0 } = site.pieces("segment").sort(byEnd).at(index) ?? {};
+    const { name = "", bytes = 0 } = site.files("segment").sort(byEnd).at(index) ?? {};
     await truncate(join(site.archive, name), bytes - 1);
     const output = expect.stringContaining(`${name} is damaged`);
     expect(await synod(["backup", "list", site.archive])).toEqual({ code: 1, output });
-    await archiver.says(/lost pieces[^]*Saved/);
+    await archiver.says(/lost files[^]*Saved/);
     await site.until(({ warning, revision }) => warning && revision === 4);
     expect(await synod(["status", "--endpoint", site.cluster.urls.join()])).toMatchObject({ output });
     const member = [`--data=${site.archive}.restored`, "--name=a", "--address=a:1"];
     expect((await synod(["backup", "restore", site.archive, ...member])).output).toMatch(/Created .* at revision 4 /);
     await site.roundTrip();
-    expect(site.pieces("backup")).toHaveLength(2);
+    expect(site.files("backup")).toHaveLength(2);
   }),
 );
 

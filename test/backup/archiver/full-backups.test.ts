@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
 import { digestOfRules } from "../../../src/api/backup-format.ts";
-import type { Piece } from "../../../src/backup/archive/piece.ts";
+import type { ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import { backupReason } from "../../../src/backup/archiver/full-backups.ts";
 import { ArchivedCluster, START_MS } from "../archive/archived-cluster.ts";
 
 const [GIB, DAY_MS] = [1024 ** 3, 86_400_000];
 
-it.each<[string, Partial<Piece>, { retentionMs?: number; bytes?: number; rules?: string }, boolean]>([
+it.each<[string, Partial<ArchiveFile>, { retentionMs?: number; bytes?: number; rules?: string }, boolean]>([
   ["an idle year", { revision: 1, latestMs: START_MS + 365 * DAY_MS }, {}, false],
   ["a recent write", {}, {}, false],
   ["a write and a day", { latestMs: START_MS + DAY_MS }, {}, true],
@@ -21,6 +21,6 @@ it.each<[string, Partial<Piece>, { retentionMs?: number; bytes?: number; rules?:
   await a.archive("Bs");
   const [, timeline] = await a.listed();
   Object.assign(timeline.end, end);
-  const backup = Object.assign(timeline.pieces[0] as Piece, { bytes });
+  const backup = Object.assign(timeline.files[0] as ArchiveFile, { bytes });
   expect(backupReason({ backup, rules }, timeline, retentionMs) !== null).toBe(isDue);
 });

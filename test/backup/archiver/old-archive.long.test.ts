@@ -9,7 +9,7 @@ import { type LogEntry, writeEntry } from "../../../src/api/archiving.ts";
 import { openStore } from "../../../src/backup/archive/backup-location.ts";
 import { type Timeline, readCatalog } from "../../../src/backup/archive/catalog.ts";
 import { MERGED_BYTES, mergeSegments } from "../../../src/backup/archive/merge.ts";
-import { isBackup, isSegment, logBytesOf, type Piece } from "../../../src/backup/archive/piece.ts";
+import { isBackup, isSegment, logBytesOf, type ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import { addSegment, readSegment } from "../../../src/backup/archive/segment.ts";
 import type { BackupStore } from "../../../src/backup/files/backup-store.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
@@ -69,7 +69,7 @@ async function sampleRhythm(second: readonly LogEntry[]) {
   const { store, cluster, timelineNumber } = sample;
   await sample.backup();
   for (let seconds = 0, mostFiles = 0; ;) {
-    const add = (): Promise<Piece> => {
+    const add = (): Promise<ArchiveFile> => {
       const afterSlot = seconds++ * second.length;
       return addSegment(store, {
         cluster,
@@ -81,34 +81,34 @@ async function sampleRhythm(second: readonly LogEntry[]) {
     };
     await Promise.all(Array.from({ length: DAYS }, add));
     const [, timeline] = await sample.listed();
-    mostFiles = Math.max(mostFiles, timeline.pieces.length);
+    mostFiles = Math.max(mostFiles, timeline.files.length);
     expect(mostFiles).toBeLessThan(100);
     await mergeSegments(store, timeline);
-    if (logBytesOf(timeline.pieces) <= MERGED_BYTES) continue;
-    const first = (await sample.listed())[1].pieces.find(isSegment) as Piece;
+    if (logBytesOf(timeline.files) <= MERGED_BYTES) continue;
+    const first = (await sample.listed())[1].files.find(isSegment) as ArchiveFile;
     return { mostFiles, fileSeconds: first.slot / second.length };
   }
 }
 
 /** Adds a full backup and a log for each day. Returns the parts of one file, which wait for the largest merge. */
-async function addPast(store: BackupStore, first: Piece, second: readonly LogEntry[], fileSeconds: number) {
+async function addPast(store: BackupStore, first: ArchiveFile, second: readonly LogEntry[], fileSeconds: number) {
   const { cluster, timelineNumber, checksum } = first;
   const past = new ArchivedCluster(store);
   const log = new ByteWriter();
   for (const entry of repeated(second, fileSeconds - 1, 0)) writeEntry(log, entry);
   let slot = first.slot - DAYS * DAY_SECONDS * second.length;
-  const add = (entries: readonly LogEntry[]): Promise<Piece> => {
+  const add = (entries: readonly LogEntry[]): Promise<ArchiveFile> => {
     const place = { cluster, timelineNumber, backupSlot: past.state.slot, afterSlot: slot };
     slot = entries.at(-1)?.slot ?? slot;
     return addSegment(store, { ...place, entries });
   };
   // One entry carries the bytes of thousands, which saves most of the test's time.
-  const addMerged = (seconds: number): Promise<Piece> => {
+  const addMerged = (seconds: number): Promise<ArchiveFile> => {
     const commands = [log.view().subarray(0, (log.length * seconds) / fileSeconds)];
     const value = encodeValue({ kind: "commands", origin: ZERO_BALLOT, commands });
     return add([{ slot: slot + seconds * second.length, revision: 1, checksum, value }]);
   };
-  let parts: Piece[] = [];
+  let parts: ArchiveFile[] = [];
   for (let day = DAYS; day > 0; day--) {
     past.nowMs = first.savedMs - day * DAY_SECONDS * 1_000;
     past.state.applySlot(slot, [stampCommand(past.nowMs)]);
@@ -140,7 +140,7 @@ it.for(["directory", "bucket"])(
       const timeline = (await readCatalog(store)).timelines[0] as Timeline;
       const second = await readSegment(store, timeline.end);
       const { fileSeconds, mostFiles } = await (rhythm ??= sampleRhythm(second));
-      const parts = await addPast(store, timeline.pieces.find(isBackup) as Piece, second, fileSeconds);
+      const parts = await addPast(store, timeline.files.find(isBackup) as ArchiveFile, second, fileSeconds);
       const lastPart = parts.at(-1)?.name ?? "";
 
       await site.write();

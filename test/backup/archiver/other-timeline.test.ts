@@ -1,7 +1,7 @@
 // The address of a cluster may lead to another cluster, or to a fork, between any two calls of an archiver.
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { parsePiece } from "../../../src/backup/archive/piece.ts";
+import { parseFileName } from "../../../src/backup/archive/archive-file.ts";
 import { Archiver } from "../../../src/backup/archiver/archiver.ts";
 import type { ArchiveOptions } from "../../../src/backup/archiver/full-backups.ts";
 import { bootstrappedAt } from "../../../src/engine/storage/directory/origin.ts";
@@ -60,8 +60,8 @@ class Site {
 
   /** The timeline of each full backup. For example, `a.1` is timeline 1 of cluster `a`. */
   async backups(): Promise<string[]> {
-    const pieces = (await namesIn(this.store)).flatMap((name) => parsePiece(name) ?? []);
-    return pieces
+    const files = (await namesIn(this.store)).flatMap((name) => parseFileName(name) ?? []);
+    return files
       .filter(({ kind }) => kind === "backup")
       .map(({ cluster, timelineNumber }) => `${cluster[0]}.${timelineNumber}`);
   }

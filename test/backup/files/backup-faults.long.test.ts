@@ -2,7 +2,7 @@ import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/backup/archive/backup-location.ts";
-import { backupName } from "../../../src/backup/archive/piece.ts";
+import { backupName } from "../../../src/backup/archive/archive-file.ts";
 import { STORE } from "../../../src/store/store-state.ts";
 import { checkBackup } from "../../../src/backup/restore/checked-backup.ts";
 import { Program, Scratch } from "../../harness/program.ts";

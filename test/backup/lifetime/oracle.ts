@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readArchive } from "../../../src/backup/archive/backup-location.ts";
 import { readCatalog } from "../../../src/backup/archive/catalog.ts";
 import type { Point } from "../../../src/backup/archive/choose-point.ts";
-import { idOf, isBackup, type Piece } from "../../../src/backup/archive/piece.ts";
+import { idOf, isBackup, type ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import type { ReadBackup } from "../../../src/backup/files/backup-reader.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
@@ -18,8 +18,8 @@ export interface Line {
   end: Moment;
   /** The states that were reported as archived, from the oldest on. */
   promised: Moment[];
-  readonly backups: Piece[];
-  readonly damaged: Piece[];
+  readonly backups: ArchiveFile[];
+  readonly damaged: ArchiveFile[];
   /** The ends that a person saw when choosing this timeline. */
   readonly shown: Moment[];
   /** The clusters that a person has put in its place. */
@@ -56,15 +56,15 @@ export class Oracle {
     return [...this.lines.values()].map(({ end }) => end);
   }
 
-  stored(piece: Piece): Line {
-    const [id, end] = [idOf(piece), this.#truth.find(piece)];
+  stored(file: ArchiveFile): Line {
+    const [id, end] = [idOf(file), this.#truth.find(file)];
     if (id !== this.chosen && end.revision > (this.lines.get(id)?.end.revision ?? 0)) this.chosen = undefined;
     const empty = { promised: [], backups: [], damaged: [], shown: [], replacedBy: new Set<string>(), isMixed: false };
     const line: Line = this.lines.get(id) ?? { id, end, ...empty };
     this.lines.set(id, line);
     line.isMixed ||= !pastOf(end).includes(line.end) && !pastOf(line.end).includes(end);
     if (end.slot > line.end.slot) line.end = end;
-    if (isBackup(piece)) line.backups.push(piece);
+    if (isBackup(file)) line.backups.push(file);
     return line;
   }
 
@@ -202,7 +202,7 @@ function lastChange(end: Moment): Moment {
 /** Damage costs the states from its file to the next intact full backup. */
 function isWhole({ isMixed, damaged, backups }: Line, { slot }: Moment): boolean {
   const intact = backups.filter((backup) => backup.slot <= slot && !damaged.some(({ name }) => name === backup.name));
-  const isSpared = (piece: Piece): boolean =>
-    slot < (isBackup(piece) ? piece.slot : piece.afterSlot + 1) || intact.some((backup) => backup.slot >= piece.slot);
+  const isSpared = (file: ArchiveFile): boolean =>
+    slot < (isBackup(file) ? file.slot : file.afterSlot + 1) || intact.some((backup) => backup.slot >= file.slot);
   return !isMixed && damaged.every(isSpared);
 }

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { readCatalog } from "../../../src/backup/archive/catalog.ts";
 import { chooseTimeline, recordChoice } from "../../../src/backup/archive/choose-timeline.ts";
 import type { Point } from "../../../src/backup/archive/choose-point.ts";
-import { idOf, isBackup, parsePiece, type Piece } from "../../../src/backup/archive/piece.ts";
+import { idOf, isBackup, parseFileName, type ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import { comparedIn, writeSuccessor } from "../../../src/backup/restore/recover.ts";
 import { restoreBackup, type RestoreOptions } from "../../../src/backup/restore/restore-backup.ts";
 import { readDirectory } from "../../../src/engine/member/disk/read-directory.ts";
@@ -96,16 +96,16 @@ export function setClock({ random, wrongClocks, sites, processes }: World): void
 /** Cuts a file short, or changes a byte. */
 export async function damage(world: World): Promise<void> {
   const { archive } = world.random.pick(world.processes);
-  const piece = world.random.pickIfAny(await piecesIn(archive));
-  if (piece === undefined) return;
-  const path = archive.oracle.store.locate(piece.name);
+  const file = world.random.pickIfAny(await filesIn(archive));
+  if (file === undefined) return;
+  const path = archive.oracle.store.locate(file.name);
   const bytes = readFileSync(path);
   const at = world.random.below(bytes.length);
   const isCut = bytes.length === 0 || world.random.chance(0.5);
-  await archive.oracle.store.put(piece.name, isCut ? bytes.subarray(0, at) : bytes.with(at, (bytes[at] ?? 0) ^ 1));
-  world.say(`${piece.name} is ${isCut ? "cut" : "changed"} at byte ${at}`);
-  const line = archive.oracle.lines.get(idOf(piece)) as Line;
-  line.damaged.push(piece);
+  await archive.oracle.store.put(file.name, isCut ? bytes.subarray(0, at) : bytes.with(at, (bytes[at] ?? 0) ^ 1));
+  world.say(`${file.name} is ${isCut ? "cut" : "changed"} at byte ${at}`);
+  const line = archive.oracle.lines.get(idOf(file)) as Line;
+  line.damaged.push(file);
   archive.touched.add(line);
 }
 
@@ -219,13 +219,13 @@ export async function settle(world: World): Promise<void> {
 async function completePasses(world: World): Promise<void> {
   let least = 2;
   for (const archive of world.archives) {
-    const [names, pieces] = [await namesIn(archive.oracle.store), await piecesIn(archive)];
+    const [names, files] = [await namesIn(archive.oracle.store), await filesIn(archive)];
     const damaged = [...archive.oracle.lines.values()].flatMap((line) => line.damaged);
-    const isHidden = ({ name, bytes }: Piece): boolean =>
+    const isHidden = ({ name, bytes }: ArchiveFile): boolean =>
       names.includes(name) &&
       !names.includes(`${name}.damaged`) &&
       readFileSync(archive.oracle.store.locate(name)).length === bytes;
-    if (damaged.some(isHidden)) least += pieces.filter(isBackup).length + pieces.length / 16;
+    if (damaged.some(isHidden)) least += files.filter(isBackup).length + files.length / 16;
   }
   for (let passes = 0, quiet = 0; passes < least || quiet < 2; passes++) {
     assert(passes < least + 20, "The archivers never come to rest.");
@@ -262,8 +262,8 @@ async function checkPruned({ truth }: World, { site, archive, name, retentionMs 
   const { record, state } = site.cluster;
   const id = `${record.cluster}.${state.archive.marks.find((mark) => mark.name === archive.name)?.timelineNumber}`;
   const { damaged = [], isMixed } = archive.oracle.lines.get(id) ?? {};
-  const old = (await piecesIn(archive))
-    .filter((piece) => isBackup(piece) && idOf(piece) === id && !damaged.some((each) => each.name === piece.name))
+  const old = (await filesIn(archive))
+    .filter((file) => isBackup(file) && idOf(file) === id && !damaged.some((each) => each.name === file.name))
     .filter(({ savedMs }) => truth.nowMs - savedMs > retentionMs + PASS_MS);
   assert(old.length <= 1 || isMixed, `${name} keeps ${old.length} expired backups of ${id}.`);
 }
@@ -284,8 +284,8 @@ async function runChoose(world: World, archive: Archive, id: string, operations 
   person.outage = "killed";
 }
 
-async function piecesIn({ oracle }: Archive): Promise<Piece[]> {
-  return (await namesIn(oracle.store)).flatMap((name) => parsePiece(name) ?? []);
+async function filesIn({ oracle }: Archive): Promise<ArchiveFile[]> {
+  return (await namesIn(oracle.store)).flatMap((name) => parseFileName(name) ?? []);
 }
 
 export function install(world: World): void {

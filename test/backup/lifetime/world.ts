@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { idOf, parsePiece } from "../../../src/backup/archive/piece.ts";
+import { idOf, parseFileName } from "../../../src/backup/archive/archive-file.ts";
 import { Archiver } from "../../../src/backup/archiver/archiver.ts";
 import type { ArchiveOptions } from "../../../src/backup/archiver/full-backups.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
@@ -119,17 +119,17 @@ export class World {
     }
   }
 
-  /** Each operation of this store waits for its turn, and the oracle hears of each new piece. */
+  /** Each operation of this store waits for its turn, and the oracle hears of each new file. */
   storeFor({ name, oracle, touched }: Archive, user: Pick<Process, "name" | "outage">): GatedDirectory {
     return oracle.store.behind(async (kind, file, operation) => {
       await this.#turn(user, kind);
       const result = operation();
       if (kind === "list" || kind === "read") return result;
       this.say(`${user.name} ${kind}s ${name}/${file}`);
-      const piece = parsePiece(file);
-      if (piece !== null && kind === "write") {
-        const { id, isMixed } = oracle.stored(piece);
-        assert(!isMixed || this.mayMix.has(piece.cluster), `Two timelines have met in ${id}.`);
+      const parsed = parseFileName(file);
+      if (parsed !== null && kind === "write") {
+        const { id, isMixed } = oracle.stored(parsed);
+        assert(!isMixed || this.mayMix.has(parsed.cluster), `Two timelines have met in ${id}.`);
       }
       for (const line of oracle.lines.values()) if (file.includes(line.id)) touched.add(line);
       if (this.random.chance(0.3)) await this.#turn(user, "answer");

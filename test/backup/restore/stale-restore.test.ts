@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Piece } from "../../../src/backup/archive/piece.ts";
+import type { ArchiveFile } from "../../../src/backup/archive/archive-file.ts";
 import { refuseStaleRestore } from "../../../src/backup/restore/stale-restore.ts";
 import { ArchivedCluster, hour } from "../archive/archived-cluster.ts";
 
@@ -33,7 +33,7 @@ it.each([
   ],
   [
     "has written on, and the successor's header is lost",
-    async (source: ArchivedCluster, backup?: Piece) => {
+    async (source: ArchivedCluster, backup?: ArchiveFile) => {
       await source.archive("s");
       source.damage(backup, 0);
     },

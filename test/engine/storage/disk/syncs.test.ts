@@ -81,7 +81,7 @@ const WRITERS: Record<string, (path: string, bytes: Uint8Array) => Promise<void>
     await clientFiles.makeDirectory(path);
     await saveKeys(join(path, "file"), keys());
   },
-  "a piece of an archive": async (path, bytes) => {
+  "a file of an archive": async (path, bytes) => {
     const backups = new BackupDirectory(path);
     await backups.stage();
     await backups.put("log/file", bytes);

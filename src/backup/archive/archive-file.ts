@@ -17,7 +17,7 @@ export interface TimelineId {
  *     PREFIX-….backup     the prefix has the cluster, the timeline and the slot of this full backup
  *     PREFIX/….segment    the log after it
  */
-export interface Piece extends Position, TimelineId {
+export interface ArchiveFile extends Position, TimelineId {
   readonly name: string;
   readonly kind: "backup" | "segment";
   /** A segment has the slots after this one. For a full backup, the archive had reached this slot before. */
@@ -60,19 +60,26 @@ export function prefixOf(backup: TimelineId & Pick<Position, "slot">): string {
 }
 
 /** The name without a directory. `digest` is a SHA-256 in hex. */
-export function fileName(piece: Omit<Piece, "name">, digest: string): string {
-  const numbers = NUMBERS.map((field) => piece[field]).join("-");
-  return `${prefixOf(piece)}-${numbers}-${digest.slice(0, DIGEST_DIGITS)}.${piece.kind}`;
+export function fileName(file: Omit<ArchiveFile, "name">, digest: string): string {
+  const numbers = NUMBERS.map((field) => file[field]).join("-");
+  return `${prefixOf(file)}-${numbers}-${digest.slice(0, DIGEST_DIGITS)}.${file.kind}`;
 }
 
 /** Null for any other file. */
-export function parsePiece(name: string): Piece | null {
+export function parseFileName(name: string): ArchiveFile | null {
   const [, cluster, timelineNumber, slot, numbers, kind] = NAME.exec(name) ?? [];
   if (numbers === undefined) return null;
   const values = numbers.split("-");
   const fields = Object.fromEntries(NUMBERS.map((field, at) => [field, Number(values[at])]));
-  const piece = { name, kind, cluster, timelineNumber: Number(timelineNumber), slot: Number(slot), ...fields } as Piece;
-  return piece.revision > MAX_RESTORED_COUNTER || piece.latestMs > LAST_TIME_MS ? null : piece;
+  const file = {
+    name,
+    kind,
+    cluster,
+    timelineNumber: Number(timelineNumber),
+    slot: Number(slot),
+    ...fields,
+  } as ArchiveFile;
+  return file.revision > MAX_RESTORED_COUNTER || file.latestMs > LAST_TIME_MS ? null : file;
 }
 
 interface HashedBackup {
@@ -82,7 +89,7 @@ interface HashedBackup {
 
 export function backupName(
   { facts, digest }: HashedBackup,
-  about: Pick<Piece, "timelineNumber" | "afterSlot" | "savedMs" | "bytes">,
+  about: Pick<ArchiveFile, "timelineNumber" | "afterSlot" | "savedMs" | "bytes">,
 ): string {
   const atMs = facts.loggedAtMs || Date.parse(facts.origin.at);
   return fileName({ ...about, ...facts, kind: "backup", earliestMs: atMs, latestMs: atMs, logBytes: 0 }, digest);
@@ -90,41 +97,41 @@ export function backupName(
 
 /** Throws `SYNOD_ERR_BAD_BACKUP` if the name belongs to another backup. A mix-up would restore another point. */
 export function requireOwnName(name: string, backup: HashedBackup): void {
-  const piece = parsePiece(name);
-  if (piece === null || backupName(backup, piece) === name) return;
+  const file = parseFileName(name);
+  if (file === null || backupName(backup, file) === name) return;
   throw new SynodError(
     "SYNOD_ERR_BAD_BACKUP",
     "This file has the name of another backup. To use it anyway, give it a name such as mine.backup.",
   );
 }
 
-export function isBackup({ kind }: Piece): boolean {
+export function isBackup({ kind }: ArchiveFile): boolean {
   return kind === "backup";
 }
 
-export function isSegment({ kind }: Piece): boolean {
+export function isSegment({ kind }: ArchiveFile): boolean {
   return kind === "segment";
 }
 
-/** The piece covers the states from this slot to its own. */
-export function firstSlot(piece: Piece): number {
-  return isBackup(piece) ? piece.slot : piece.afterSlot;
+/** The file covers the states from this slot to its own. */
+export function firstSlot(file: ArchiveFile): number {
+  return isBackup(file) ? file.slot : file.afterSlot;
 }
 
-/** Of two pieces that begin together, the longer comes first. */
-export function byBeginning(a: Piece, b: Piece): number {
+/** Of two files that begin together, the longer comes first. */
+export function byBeginning(a: ArchiveFile, b: ArchiveFile): number {
   return firstSlot(a) - firstSlot(b) || b.slot - a.slot;
 }
 
-export function byEnd(a: Piece, b: Piece): number {
+export function byEnd(a: ArchiveFile, b: ArchiveFile): number {
   return a.slot - b.slot || a.savedMs - b.savedMs || a.checksum - b.checksum;
 }
 
-export function logBytesOf(pieces: readonly Piece[]): number {
-  return pieces.reduce((sum, { logBytes }) => sum + logBytes, 0);
+export function logBytesOf(files: readonly ArchiveFile[]): number {
+  return files.reduce((sum, { logBytes }) => sum + logBytes, 0);
 }
 
 /** In ISO 8601. */
-export function timeOf({ latestMs }: Pick<Piece, "latestMs">): string {
+export function timeOf({ latestMs }: Pick<ArchiveFile, "latestMs">): string {
   return new Date(latestMs).toISOString();
 }
