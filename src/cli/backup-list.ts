@@ -87,10 +87,10 @@ function titleOf({ id, facts }: Timeline): string {
   return `Cluster ${id}, ${facts?.origin.how ?? "of unknown origin"}${source}`;
 }
 
-function rowsOf({ chains }: Timeline): string[][] {
+function rowsOf({ ranges }: Timeline): string[][] {
   const rows: string[][] = [];
   let last: ArchiveFile | undefined;
-  for (const { start, end, files, missing } of chains) {
+  for (const { start, end, files, missing } of ranges) {
     // A quiet cluster's full backup may be ahead of its log. That gap has no revision.
     if (last !== undefined && (missing !== null || last.revision !== start?.revision))
       rows.push(["none", timeOf(last), timeOf(start ?? end), missing === null ? "gap: never archived" : "missing"]);

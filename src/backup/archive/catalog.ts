@@ -3,7 +3,7 @@ import type { BackupFacts } from "../../api/backup-format.ts";
 import { asSentence, type SynodError } from "../../base/errors/synod-error.ts";
 import { readFactsOnly } from "../files/backup-reader.ts";
 import { type BackupStore, isMissing, isUnreadable, type Listing } from "../files/backup-store.ts";
-import { type Chain, findContradiction, linkChains } from "./chain.ts";
+import { type ContiguousRange, findContradiction, splitIntoRanges } from "./contiguous-range.ts";
 import { DAMAGED, orDamage } from "./damage.ts";
 import {
   type TimelineId,
@@ -29,7 +29,7 @@ export interface Timeline extends TimelineId {
   /** A message for each file that is known to be damaged, by its name. */
   readonly damage: ReadonlyMap<string, string>;
   /** The other files. */
-  readonly chains: readonly Chain[];
+  readonly ranges: readonly ContiguousRange[];
   /** The header of its newest full backup that has an intact one. Null if there is none, or with `unreadable`. */
   readonly facts: BackupFacts | null;
   /** Why the store has not delivered that header, for example because the file is in cold storage. */
@@ -83,8 +83,8 @@ async function listBelow(store: BackupStore, top: Listing): Promise<Catalog> {
     for (const [timelineNumber, files] of byNumber) {
       const id = byNumber.size > 1 ? idOf({ cluster, timelineNumber }) : cluster;
       const found = await examine(store, files, listing);
-      const chains = linkChains(files.filter(({ name }) => !found.damage.has(name)));
-      timelines.push({ id, cluster, timelineNumber, files, end: files.at(-1) as ArchiveFile, chains, ...found });
+      const ranges = splitIntoRanges(files.filter(({ name }) => !found.damage.has(name)));
+      timelines.push({ id, cluster, timelineNumber, files, end: files.at(-1) as ArchiveFile, ranges, ...found });
     }
   }
   const depth = ({ facts }: Timeline): number => facts?.origin.ancestors.length ?? 0;
@@ -155,16 +155,16 @@ export function timelineOf({ timelines }: Catalog, id: TimelineId): Timeline | u
 }
 
 /** By slot. */
-export function intactFiles({ chains }: Timeline): ArchiveFile[] {
-  return chains.flatMap(({ files }) => files);
+export function intactFiles({ ranges }: Timeline): ArchiveFile[] {
+  return ranges.flatMap(({ files }) => files);
 }
 
 /** One message for each file that is known to be damaged, missing or contradicted without a replay. */
-export function problemsOf({ id, chains, damage }: Timeline): string[] {
-  const contradiction = findContradiction(chains)?.map(({ name }) => name);
+export function problemsOf({ id, ranges, damage }: Timeline): string[] {
+  const contradiction = findContradiction(ranges)?.map(({ name }) => name);
   return [
     ...damage.values(),
-    ...chains.flatMap(({ missing }) => (missing === null ? [] : [`The archive lacks ${missing} of cluster ${id}.`])),
+    ...ranges.flatMap(({ missing }) => (missing === null ? [] : [`The archive lacks ${missing} of cluster ${id}.`])),
     ...(contradiction === undefined ? [] : [`${contradiction.join(" contradicts ")}.`]),
   ];
 }

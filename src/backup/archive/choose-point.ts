@@ -2,7 +2,7 @@ import type { BackupFacts } from "../../api/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { type Catalog, requireFacts, type Timeline, intactFiles, problemsOf } from "./catalog.ts";
-import type { Chain } from "./chain.ts";
+import type { ContiguousRange } from "./contiguous-range.ts";
 import { chooseTimeline, noRestorePoint } from "./choose-timeline.ts";
 import { orDamage } from "./damage.ts";
 import { idOf, isSegment, type ArchiveFile, timeOf } from "./archive-file.ts";
@@ -80,20 +80,20 @@ function lineageOf({ timelines }: Catalog, newest: Timeline): Map<Timeline, numb
 
 async function findGoal(catalog: Catalog, timeline: Timeline, { revision, timeMs }: Point): Promise<Goal | null> {
   if (revision !== undefined) {
-    const chain = timeline.chains.findLast(
+    const range = timeline.ranges.findLast(
       ({ start, end }) => start && start.revision <= revision && revision <= end.revision,
     );
-    const last = chain?.files.find((file) => file.revision > revision) ?? chain?.end;
+    const last = range?.files.find((file) => file.revision > revision) ?? range?.end;
     return last ? { revision, leastSlot: 0, lastSlot: last.slot } : null;
   }
   const moment = timeMs === undefined ? timeline.end : await momentAt(catalog, timeline, timeMs);
-  if (moment === null || chainWith(timeline, moment) === undefined) return null;
+  if (moment === null || rangeWith(timeline, moment) === undefined) return null;
   return { revision: moment.revision, leastSlot: moment.slot, lastSlot: moment.slot };
 }
 
-/** The chain that can restore the slot. */
-export function chainWith({ chains }: Timeline, { slot }: Pick<Moment, "slot">): Chain | undefined {
-  return chains.find(({ start, end }) => start && start.slot <= slot && slot <= end.slot);
+/** The range that can restore the slot. */
+export function rangeWith({ ranges }: Timeline, { slot }: Pick<Moment, "slot">): ContiguousRange | undefined {
+  return ranges.find(({ start, end }) => start && start.slot <= slot && slot <= end.slot);
 }
 
 /**
@@ -118,7 +118,7 @@ async function momentAt({ store }: Catalog, timeline: Timeline, timeMs: number):
     );
   const next = moments.find(({ slot }) => slot > last.slot);
   const isFollowed =
-    next && (next.revision === last.revision || chainWith(timeline, next) === chainWith(timeline, last));
+    next && (next.revision === last.revision || rangeWith(timeline, next) === rangeWith(timeline, last));
   return isFollowed || last.latestMs === timeMs ? last : null;
 }
 
@@ -137,7 +137,7 @@ async function unreachable(catalog: Catalog, lineage: readonly Timeline[], point
   const distance = (edge: ArchiveFile): number =>
     timeMs === undefined ? edge.revision - revision : edge.latestMs - timeMs;
   const edges = lineage
-    .flatMap(({ chains }) => chains.flatMap(({ start, end }) => (start === undefined ? [] : [start, end])))
+    .flatMap(({ ranges }) => ranges.flatMap(({ start, end }) => (start === undefined ? [] : [start, end])))
     .sort((a, b) => distance(a) - distance(b));
   const nearest = [edges.findLast((edge) => distance(edge) <= 0), edges.find((edge) => distance(edge) > 0)]
     .filter((edge) => edge !== undefined)

@@ -7,7 +7,7 @@ import type { StoreState } from "../../store/store-state.ts";
 import { type ReadBackup, readParts } from "../files/backup-reader.ts";
 import type { BackupStore } from "../files/backup-store.ts";
 import { type Catalog, timelineOf, intactFiles, relisting } from "./catalog.ts";
-import { chainWith, type ChosenPoint } from "./choose-point.ts";
+import { rangeWith, type ChosenPoint } from "./choose-point.ts";
 import { orDamage } from "./damage.ts";
 import { byBeginning, idOf, isBackup, isSegment, type ArchiveFile, requireOwnName, timeOf } from "./archive-file.ts";
 import { commandsOf, prefetch } from "./segment.ts";
@@ -69,7 +69,7 @@ async function readBase(
   { timeline, lastSlot, revision }: ChosenPoint,
   narrator: Narrator,
 ): Promise<ReadBackup> {
-  const { files = [] } = chainWith(timeline, { slot: lastSlot }) ?? {};
+  const { files = [] } = rangeWith(timeline, { slot: lastSlot }) ?? {};
   const bases = files.filter((file) => isBackup(file) && file.slot <= lastSlot && file.revision <= revision);
   const damage: string[] = [];
   for (const base of bases.slice(-MAX_BASES).reverse()) {

@@ -22,7 +22,7 @@ import { isBackup, LOG_DIRECTORY, type ArchiveFile } from "../archive/archive-fi
 import { oldBackups, prune } from "../archive/prune.ts";
 import { type ArchiveOptions, FullBackups } from "./full-backups.ts";
 import { continues } from "./members.ts";
-import { type OpenChain, openChain } from "./open-chain.ts";
+import { type TimelineWriter, openTimeline } from "./timeline-writer.ts";
 import { removeLeftovers } from "./scratch.ts";
 
 /** One segment a second leaves four of the promised five seconds for an election and an upload. */
@@ -48,9 +48,9 @@ const REPORTED = [COPY, SAVE, TIDY];
 
 type Verdict = Pick<ArchiveReport, "choose" | "warning">;
 
-/** A listing of the whole archive, and what it means for a chain. */
+/** A listing of the whole archive, and what it means for a writer. */
 interface Inspection {
-  readonly chain: OpenChain;
+  readonly writer: TimelineWriter;
   readonly catalog: Catalog;
   readonly verdict: Verdict;
   readonly untilMs: number;
@@ -70,7 +70,7 @@ export class Archiver {
   /** The last error of each task that fails, and since when it does. */
   readonly #failures = new Map<string, { readonly text: string; readonly sinceMs: number }>();
   #cluster: string | null = null;
-  #chain: OpenChain | null = null;
+  #writer: TimelineWriter | null = null;
   #inspection: Inspection | null = null;
   #untidy: Inspection | null = null;
   /** When the log was last read, and when the last copy ended if it succeeded. */
@@ -114,16 +114,16 @@ export class Archiver {
   }
 
   async #finish(saving: Promise<void>): Promise<void> {
-    while ((await this.copy()) === "behind" || this.#chain === null);
-    const chain = this.#chain;
-    await chain.flush(this.#options.store);
+    while ((await this.copy()) === "behind" || this.#writer === null);
+    const writer = this.#writer;
+    await writer.flush(this.#options.store);
     // Somebody may have just moved the archive, and nobody looks at it after this.
-    await this.#inspect(chain);
-    if (chain.backup === null) await saving;
-    if (chain !== this.#chain) return this.#finish(saving);
-    if (chain.backup === null) await this.#backups.take(chain).then(() => this.#inspect(chain));
-    await chain.flush(this.#options.store);
-    this.#options.say(`Stopped. The archive reaches revision ${chain.progress.archived?.revision}.`);
+    await this.#inspect(writer);
+    if (writer.backup === null) await saving;
+    if (writer !== this.#writer) return this.#finish(saving);
+    if (writer.backup === null) await this.#backups.take(writer).then(() => this.#inspect(writer));
+    await writer.flush(this.#options.store);
+    this.#options.say(`Stopped. The archive reaches revision ${writer.progress.archived?.revision}.`);
   }
 
   /** Starts `step` every `everyMs`, at once if it is "behind", and after a growing pause if it fails. */
@@ -152,12 +152,12 @@ export class Archiver {
   /** Reads up to the end of the log, or for one segment. It stores those entries even if the cluster is gone. */
   async copy(): Promise<"behind" | "done"> {
     const { store, clock } = this.#options;
-    const chain = this.#chain;
+    const writer = this.#writer;
     const wasAway = clock.nowMs() - this.#copiedMs >= LASTING_MS;
     this.#copiedMs = -Infinity;
-    const outcome = await (chain === null
+    const outcome = await (writer === null
       ? this.#open()
-      : this.#read(chain, wasAway).finally(() => chain === this.#chain && chain.isDue && chain.flush(store)));
+      : this.#read(writer, wasAway).finally(() => writer === this.#writer && writer.isDue && writer.flush(store)));
     this.#copiedMs = clock.nowMs();
     return outcome;
   }
@@ -167,40 +167,40 @@ export class Archiver {
     const { members, archive, store, say } = this.#options;
     const now = await members.read();
     this.#cluster = now.cluster;
-    const chain = await openChain(this.#options, now);
-    say(`Archiving cluster ${chain.cluster} to ${archive}, after revision ${chain.stored.revision}.`);
-    await Promise.resolve(chain.isDue && chain.flush(store)).finally(() => (this.#chain = chain));
+    const writer = await openTimeline(this.#options, now);
+    say(`Archiving cluster ${writer.cluster} to ${archive}, after revision ${writer.stored.revision}.`);
+    await Promise.resolve(writer.isDue && writer.flush(store)).finally(() => (this.#writer = writer));
     return "behind";
   }
 
-  async #read(chain: OpenChain, wasAway: boolean): Promise<"behind" | "done"> {
+  async #read(writer: TimelineWriter, wasAway: boolean): Promise<"behind" | "done"> {
     const { members, store, clock } = this.#options;
-    for (const untilMs = clock.nowMs() + SEGMENT_MS; !chain.isFull && clock.nowMs() < untilMs; wasAway = false) {
-      const page = await members.read(chain);
-      if (!continues(page, chain.cluster)) return this.#close(chain, page);
+    for (const untilMs = clock.nowMs() + SEGMENT_MS; !writer.isFull && clock.nowMs() < untilMs; wasAway = false) {
+      const page = await members.read(writer);
+      if (!continues(page, writer.cluster)) return this.#close(writer, page);
       // Meanwhile, another archiver may have stored entries that the cluster has lost since.
-      if (wasAway) await this.#leaveIfForked(chain, (await newestFiles(store, await store.list(), chain)).at(-1));
+      if (wasAway) await this.#leaveIfForked(writer, (await newestFiles(store, await store.list(), writer)).at(-1));
       this.#readMs = clock.nowMs();
-      chain.take(page);
-      if (page.outcome === "complete") return chain === this.#chain ? "done" : "behind";
+      writer.take(page);
+      if (page.outcome === "complete") return writer === this.#writer ? "done" : "behind";
     }
     return "behind";
   }
 
-  async #close(chain: OpenChain, { cluster }: LogPage): Promise<"behind"> {
-    if (cluster !== chain.cluster && this.#options.clock.nowMs() - this.#readMs < LASTING_MS)
+  async #close(writer: TimelineWriter, { cluster }: LogPage): Promise<"behind"> {
+    if (cluster !== writer.cluster && this.#options.clock.nowMs() - this.#readMs < LASTING_MS)
       throw new SynodError("SYNOD_ERR_OTHER_CLUSTER", `Only members of another cluster answer: ${cluster}.`);
     // Another archiver may already store a different future. Only writes are worth the risk of contradicting it.
-    if (chain.isDue) await chain.flush(this.#options.store);
-    this.#chain = null;
+    if (writer.isDue) await writer.flush(this.#options.store);
+    this.#writer = null;
     return "behind";
   }
 
   /** Somebody else has stored `end`. If the cluster was never there, its next entries need a timeline of their own. */
-  async #leaveIfForked(chain: OpenChain, end: ArchiveFile | undefined): Promise<void> {
-    const { stored } = chain;
+  async #leaveIfForked(writer: TimelineWriter, end: ArchiveFile | undefined): Promise<void> {
+    const { stored } = writer;
     if (end === undefined || end.slot < stored.slot || end.checksum === stored.checksum) return;
-    if ((await this.#isForeign(end)) && chain === this.#chain) this.#chain = null;
+    if ((await this.#isForeign(end)) && writer === this.#writer) this.#writer = null;
   }
 
   /** Whether the file's cluster says that it was never in that state. */
@@ -209,31 +209,34 @@ export class Archiver {
     return page.cluster === end.cluster && page.outcome === "forked";
   }
 
-  /** Inspects the archive when that is due, and takes a full backup if the chain needs one. */
+  /** Inspects the archive when that is due, and takes a full backup if the timeline needs one. */
   async save(): Promise<void> {
-    const [chain, last] = [this.#chain, this.#inspection];
-    if (chain === null) return;
-    const isRecent = last?.chain === chain && this.#options.clock.nowMs() < last.untilMs && !this.#failures.has(SAVE);
-    const { catalog } = isRecent ? last : await this.#inspect(chain);
+    const [writer, last] = [this.#writer, this.#inspection];
+    if (writer === null) return;
+    const isRecent = last?.writer === writer && this.#options.clock.nowMs() < last.untilMs && !this.#failures.has(SAVE);
+    const { catalog } = isRecent ? last : await this.#inspect(writer);
     const isStuck = this.#failures.get(COPY)?.text.startsWith("SYNOD_ERR_NO_SPACE") === true;
-    if (chain === this.#chain && (await this.#backups.takeIfDue(chain, timelineOf(catalog, chain), isStuck)))
-      await this.#inspect(chain);
+    if (writer === this.#writer && (await this.#backups.takeIfDue(writer, timelineOf(catalog, writer), isStuck)))
+      await this.#inspect(writer);
   }
 
-  async #inspect(chain: OpenChain): Promise<Inspection> {
+  async #inspect(writer: TimelineWriter): Promise<Inspection> {
     const { store, say, clock, retentionMs } = this.#options;
-    const { stored, backup } = chain;
+    const { stored, backup } = writer;
     await store.stage("");
     const catalog = await readCatalog(store);
-    const own = timelineOf(catalog, chain);
+    const own = timelineOf(catalog, writer);
     // A restore of this cluster needs the header of its newest full backup, so an unreadable one is a failure.
     if (own?.unreadable !== undefined) throw own.unreadable;
-    await this.#leaveIfForked(chain, own?.end);
+    await this.#leaveIfForked(writer, own?.end);
     // A copy of the cluster may have put its own full backup into this timeline.
     const newest = own?.files.findLast(isBackup);
-    const isNew = newest && (newest.name !== backup?.name || this.#inspection?.chain !== chain);
-    chain.compare(isNew && (await this.#isForeign(newest)) ? undefined : own, Math.max(stored.slot, backup?.slot ?? 0));
-    if (backup !== null && chain.backup === null)
+    const isNew = newest && (newest.name !== backup?.name || this.#inspection?.writer !== writer);
+    writer.compare(
+      isNew && (await this.#isForeign(newest)) ? undefined : own,
+      Math.max(stored.slot, backup?.slot ?? 0),
+    );
+    if (backup !== null && writer.backup === null)
       say("The archive has lost files, so its end needs a new full backup.");
     const verdict = judge(catalog, own, this.#scrubber.warnings, this.#options);
     const { choose, warning } = this.#inspection?.verdict ?? {};
@@ -242,18 +245,18 @@ export class Archiver {
     if (verdict.warning && verdict.warning !== warning) say(verdict.warning);
     const directories = catalog.names.filter((name) => LOG_DIRECTORY.test(name)).length;
     const pauseMs = Math.min(retentionMs / 4, Math.max(INSPECT_MS.least, directories * INSPECT_MS.perDirectory));
-    return (this.#untidy = this.#inspection = { chain, catalog, verdict, untilMs: clock.nowMs() + pauseMs });
+    return (this.#untidy = this.#inspection = { writer, catalog, verdict, untilMs: clock.nowMs() + pauseMs });
   }
 
   /** Works once on each inspection. Pruning comes first, because the rest may need room. */
   async tidy(): Promise<void> {
     const { store, members, name, retentionMs, say, clock } = this.#options;
     const inspection = this.#untidy;
-    if (inspection?.chain !== this.#chain) return;
-    const { chain } = inspection;
-    const leaderMs = async () => (await members.report(chain.cluster, { name, askTime: true })).leaderMs;
+    if (inspection?.writer !== this.#writer) return;
+    const { writer } = inspection;
+    const leaderMs = async () => (await members.report(writer.cluster, { name, askTime: true })).leaderMs;
     await relisting(inspection.catalog, async (catalog) => {
-      const own = timelineOf(catalog, chain);
+      const own = timelineOf(catalog, writer);
       if (own === undefined) return;
       const deleted = await prune(catalog, own, { retentionMs, nowMs: clock.wallMs(), leaderMs });
       if (deleted > 0) say(`Deleted ${count(deleted, "expired file")}.`);
@@ -272,8 +275,8 @@ export class Archiver {
       (failure) => failure !== undefined && atMs - failure.sinceMs >= LASTING_MS,
     );
     // A restart must not clear the last error before it has seen the archive.
-    const verdict = this.#inspection?.chain === this.#chain && { ...this.#inspection.verdict, error: "" };
-    const report = { name, ...this.#chain?.progress, ...verdict, ...(lasting && { error: reportable(lasting.text) }) };
+    const verdict = this.#inspection?.writer === this.#writer && { ...this.#inspection.verdict, error: "" };
+    const report = { name, ...this.#writer?.progress, ...verdict, ...(lasting && { error: reportable(lasting.text) }) };
     const text = JSON.stringify([this.#cluster, report]);
     if (this.#cluster === null || (text === this.#reported.text && atMs - this.#reported.atMs < REPORT_MS)) return;
     await members.report(this.#cluster, report);

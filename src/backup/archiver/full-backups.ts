@@ -11,7 +11,7 @@ import { saveChecked } from "../restore/checked-backup.ts";
 import type { CheckedBackup } from "../restore/verify-backup.ts";
 import type { checkInChild } from "./check-in-child.ts";
 import type { Members } from "./members.ts";
-import type { OpenChain } from "./open-chain.ts";
+import type { TimelineWriter } from "./timeline-writer.ts";
 import { makeScratch, removeScratch } from "./scratch.ts";
 
 /** A restore replays no more than this, unless the state itself is large. */
@@ -37,11 +37,11 @@ export interface ArchiveOptions {
 }
 
 /**
- * Why the chain needs a full backup now, or null. The leaders' times count, so two archivers agree. But a log without
- * room gets no older, and only a later backup lets it expire. Then `stuckAtMs` is the archiver's time.
+ * Why the timeline needs a full backup now, or null. The leaders' times count, so two archivers agree. But a log
+ * without room gets no older, and only a later backup lets it expire. Then `stuckAtMs` is the archiver's time.
  */
 export function backupReason(
-  { backup, rules }: Pick<OpenChain, "backup" | "rules">,
+  { backup, rules }: Pick<TimelineWriter, "backup" | "rules">,
   timeline: Timeline | undefined,
   retentionMs: number,
   stuckAtMs?: number,
@@ -72,30 +72,30 @@ export class FullBackups {
   }
 
   /** Returns whether it has taken one. */
-  async takeIfDue(chain: OpenChain, timeline: Timeline | undefined, isStuck: boolean): Promise<boolean> {
+  async takeIfDue(writer: TimelineWriter, timeline: Timeline | undefined, isStuck: boolean): Promise<boolean> {
     const { retentionMs, say, clock } = this.#options;
-    const reason = backupReason(chain, timeline, retentionMs, isStuck ? clock.wallMs() : undefined);
+    const reason = backupReason(writer, timeline, retentionMs, isStuck ? clock.wallMs() : undefined);
     if (reason === null || clock.nowMs() < this.#notBeforeMs) return false;
     say(`Taking a full backup, because ${reason}.`);
-    const isRoutine = chain.backup !== null && digestOfRules(timeline?.facts?.rules) === chain.rules;
-    await this.take(chain);
+    const isRoutine = writer.backup !== null && digestOfRules(timeline?.facts?.rules) === writer.rules;
+    await this.take(writer);
     this.#inARow = isRoutine || clock.nowMs() - this.#notBeforeMs > SPACING.mostMs ? 1 : this.#inARow + 1;
     this.#notBeforeMs = clock.nowMs() + backOffMs(SPACING, this.#inARow, 0);
     return true;
   }
 
-  async take(chain: OpenChain): Promise<void> {
+  async take(writer: TimelineWriter): Promise<void> {
     const { store, say, members, name, clock } = this.#options;
     // With a new entry, slots order the backups of an idle cluster too. One that cannot write still needs its backup.
-    await members.report(chain.cluster, { name, askTime: true }).catch(() => {});
-    const about = { timelineNumber: chain.timelineNumber, afterSlot: chain.archivedSlot, bytes: 0 };
+    await members.report(writer.cluster, { name, askTime: true }).catch(() => {});
+    const about = { timelineNumber: writer.timelineNumber, afterSlot: writer.archivedSlot, bytes: 0 };
     const scratch = await makeScratch(this.#options.scratch);
     const { facts } = await saveChecked(
       {
         parts: this.#download(about),
         store,
         scratch,
-        check: (file, directory) => this.#check(chain, file, directory),
+        check: (file, directory) => this.#check(writer, file, directory),
         nameFor: (checked) => backupName(checked, { ...about, savedMs: Math.max(0, Math.round(clock.wallMs())) }),
       },
       SILENT.progress,
@@ -111,11 +111,11 @@ export class FullBackups {
     }
   }
 
-  /** The backup must not enter the chain if the cluster was replaced, or went back in time, just before it. */
-  async #check(chain: OpenChain, file: string, scratch: string): Promise<CheckedBackup> {
+  /** The backup must not enter the timeline if the cluster was replaced, or went back in time, just before it. */
+  async #check(writer: TimelineWriter, file: string, scratch: string): Promise<CheckedBackup> {
     const checked = await this.#options.check(file, scratch, this.#signal);
-    const { cluster, outcome } = await this.#options.members.read(chain);
-    if (checked.facts.cluster === chain.cluster && cluster === chain.cluster && outcome !== "forked") return checked;
+    const { cluster, outcome } = await this.#options.members.read(writer);
+    if (checked.facts.cluster === writer.cluster && cluster === writer.cluster && outcome !== "forked") return checked;
     throw new SynodError("SYNOD_ERR_OTHER_CLUSTER", "The cluster changed during a full backup, which was discarded.");
   }
 }

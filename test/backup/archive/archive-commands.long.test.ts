@@ -27,7 +27,7 @@ async function stateIn(directory: string) {
   return readDirectory(fileSystem, directory, STORE);
 }
 
-it("lists chains and gaps, checks a time, and fails for a lost file", async () => {
+it("lists ranges and gaps, checks a time, and fails for a lost file", async () => {
   const a = new ArchivedCluster();
   const [, lost] = await a.archive("Bss-Bs");
   const run = (command: string, ...flags: string[]) => synod(["backup", command, a.store.locate(""), ...flags]);

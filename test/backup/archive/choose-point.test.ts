@@ -23,7 +23,7 @@ describe("the points of one cluster", () => {
     [hour(2.5), /revision 5 .* and revision 7 /],
     [hour(99), /restore: revision 9 /],
     [{ revision: 10 }, /restore: revision 9 /],
-  ])("refuses %j outside the chains, and names the nearest", async (point, nearest) => {
+  ])("refuses %j outside the ranges, and names the nearest", async (point, nearest) => {
     await expect((await archived("-Bs-Bs")).read(point)).rejects.toMatchObject(refusal(nearest));
   });
 

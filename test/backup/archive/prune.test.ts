@@ -10,7 +10,7 @@ const TWELVE_HOURS = "BssBssBssBss";
 async function oldest(a: ArchivedCluster): Promise<number> {
   const { timelines } = await readCatalog(a.store);
   expect(timelines.flatMap(problemsOf)).toEqual([]);
-  const first = timelines.find(({ cluster }) => cluster === a.cluster)?.chains[0]?.start?.revision ?? 0;
+  const first = timelines.find(({ cluster }) => cluster === a.cluster)?.ranges[0]?.start?.revision ?? 0;
   for (let revision = first; revision <= a.state.revision; revision++) await a.read({ revision, cluster: a.cluster });
   return first;
 }

@@ -7,10 +7,10 @@ import { type Archiving, end, withArchiving } from "./archiving.ts";
 
 const NODE_OPTIONS = `--import=${new URL("kill-hook.ts", import.meta.url).href}`;
 
-async function expectOneChain({ archive }: Archiving): Promise<void> {
+async function expectOneRange({ archive }: Archiving): Promise<void> {
   const { timelines } = await readCatalog(await openStore(archive));
   expect(timelines.flatMap(problemsOf)).toEqual([]);
-  expect(timelines.map(({ chains }) => chains.length)).toEqual([1]);
+  expect(timelines.map(({ ranges }) => ranges.length)).toEqual([1]);
 }
 
 for (const kind of ["directory", "bucket"]) {
@@ -31,7 +31,7 @@ for (const kind of ["directory", "bucket"]) {
           const last = await site.write();
           expect(await end(next)).toBe(0);
           await site.expectEnd(last);
-          await expectOneChain(site);
+          await expectOneRange(site);
           expect((await readdir(site.cluster.directory)).filter((name) => name.startsWith("synod-archiver"))).toEqual(
             [],
           );
@@ -50,7 +50,7 @@ for (const kind of ["directory", "bucket"]) {
           await site.roundTrip();
         }
         expect(await end(other)).toBe(0);
-        await expectOneChain(site);
+        await expectOneRange(site);
         for (let revision = 2; revision <= 10; revision++)
           expect((await readBackup(site.archive, { revision })).state.get(Buffer.from("key"))?.version).toBe(
             revision - 1,

@@ -111,10 +111,10 @@ export class Oracle {
   async checkPoints(line: Line, samples: number): Promise<void> {
     const catalog = await readCatalog(this.store);
     const owed = this.owed(line);
-    const { chains = [] } = catalog.timelines.find((each) => idOf(each) === line.id) ?? {};
+    const { ranges = [] } = catalog.timelines.find((each) => idOf(each) === line.id) ?? {};
     for (const moment of owed)
       if (
-        !chains.some(({ start, end }) => start && start.revision <= moment.revision && moment.revision <= end.revision)
+        !ranges.some(({ start, end }) => start && start.revision <= moment.revision && moment.revision <= end.revision)
       )
         await this.checkRevision(line, moment);
     for (let done = 0; done < Math.min(samples, owed.length); done++) {

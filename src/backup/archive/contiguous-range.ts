@@ -1,18 +1,18 @@
 import { byBeginning, byEnd, firstSlot, isBackup, type ArchiveFile } from "./archive-file.ts";
 
 /** Files that cover a range of slots without a hole. */
-export interface Chain {
+export interface ContiguousRange {
   /** Sorted by slot. */
   readonly files: readonly ArchiveFile[];
   /** The oldest full backup. Every revision from it to `end` can be restored. Without one, none can. */
   readonly start: ArchiveFile | undefined;
   readonly end: ArchiveFile;
-  /** Says what the archive has lost before this chain. Null if it never had those slots, or retention removed them. */
+  /** Says what the archive has lost before this range. Null if it never had those slots, or retention removed them. */
   readonly missing: string | null;
 }
 
-/** Splits the files of one timeline into chains. The oldest comes first. */
-export function linkChains(files: readonly ArchiveFile[]): Chain[] {
+/** Splits the files of one timeline into ranges. The oldest comes first. */
+export function splitIntoRanges(files: readonly ArchiveFile[]): ContiguousRange[] {
   const groups: { readonly from: number; to: number; readonly files: ArchiveFile[] }[] = [];
   for (const file of files.toSorted(byBeginning)) {
     let group = groups.at(-1);
@@ -38,9 +38,9 @@ function findMissing(previous: number | undefined, from: number, start: ArchiveF
 }
 
 /** Two files whose names cannot belong to one timeline. A replay finds the contradictions that names do not show. */
-export function findContradiction(chains: readonly Chain[]): readonly [ArchiveFile, ArchiveFile] | null {
+export function findContradiction(ranges: readonly ContiguousRange[]): readonly [ArchiveFile, ArchiveFile] | null {
   let last: ArchiveFile | undefined;
-  for (const file of chains.flatMap(({ files }) => files)) {
+  for (const file of ranges.flatMap(({ files }) => files)) {
     if (last && (last.slot === file.slot ? last.checksum !== file.checksum : last.revision > file.revision))
       return [last, file];
     last = file;

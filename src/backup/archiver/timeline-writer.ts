@@ -2,7 +2,7 @@ import type { ArchiveReport, LogEntry, LogPage } from "../../api/archiving.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Position } from "../../store/position.ts";
 import { type Timeline, newestFiles } from "../archive/catalog.ts";
-import { chainWith } from "../archive/choose-point.ts";
+import { rangeWith } from "../archive/choose-point.ts";
 import { isBackup, isSegment, type ArchiveFile } from "../archive/archive-file.ts";
 import { addSegment } from "../archive/segment.ts";
 import type { BackupStore } from "../files/backup-store.ts";
@@ -27,7 +27,7 @@ interface Opening {
  * Goes on in the timeline whose end the cluster has passed through. If no member has kept that log, it goes on after a
  * gap in the timeline that was last reported to the cluster. Otherwise it begins a timeline. `now` is any recent page.
  */
-export async function openChain({ store, members, name, say }: Opening, now: LogPage): Promise<OpenChain> {
+export async function openTimeline({ store, members, name, say }: Opening, now: LogPage): Promise<TimelineWriter> {
   const { cluster } = now;
   // This creates a missing directory.
   await store.stage("");
@@ -48,21 +48,27 @@ export async function openChain({ store, members, name, say }: Opening, now: Log
       const logged = files.findLast(isSegment) ?? files.at(-2) ?? end;
       const earlier = logged.slot < end.slot && (await members.read({ cluster, end: logged }));
       const [from, next] = earlier && continues(earlier, cluster) ? [logged, earlier] : [end, page];
-      return new OpenChain(timelineNumber, next, Math.min(mark?.slot ?? 0, end.slot), from, files.findLast(isBackup));
+      return new TimelineWriter(
+        timelineNumber,
+        next,
+        Math.min(mark?.slot ?? 0, end.slot),
+        from,
+        files.findLast(isBackup),
+      );
     }
     if (page.outcome === "gap" && timelineNumber === reported) gap = { end, page };
   }
   if (gap !== undefined) {
     say(`The archive has a gap after revision ${gap.end.revision}, because no member has kept that log.`);
-    return new OpenChain(reported, gap.page, gap.end.slot);
+    return new TimelineWriter(reported, gap.page, gap.end.slot);
   }
   if (highest > 0)
     say(`The cluster went back in time, or has a copy. Its timeline goes on as ${cluster}.${highest + 1}.`);
-  return new OpenChain(highest + 1, now, 0);
+  return new TimelineWriter(highest + 1, now, 0);
 }
 
 /** The unbroken run of files that an archiver extends, and the entries that wait to be added. */
-export class OpenChain {
+export class TimelineWriter {
   readonly cluster: string;
   readonly timelineNumber: number;
   /** The newest full backup. Null while the end cannot be restored. */
@@ -83,7 +89,7 @@ export class OpenChain {
   /** Whether the cluster's record of the archive no longer holds. After a mere gap, it does. */
   #disowned: boolean;
 
-  /** `page` follows `from`. Without that, the chain begins at the end of the page. */
+  /** `page` follows `from`. Without that, the writer begins at the end of the page. */
   constructor(timelineNumber: number, page: LogPage, earlierSlot: number, from?: ArchiveFile, backup?: ArchiveFile) {
     this.cluster = page.cluster;
     this.timelineNumber = timelineNumber;
@@ -145,7 +151,7 @@ export class OpenChain {
   compare(timeline: Timeline | undefined, slot: number): void {
     const backup = timeline?.files.findLast(isBackup);
     const isSound =
-      timeline && backup && timeline.end.slot >= slot && chainWith(timeline, timeline.end)?.files.includes(backup);
+      timeline && backup && timeline.end.slot >= slot && rangeWith(timeline, timeline.end)?.files.includes(backup);
     if (!isSound && this.backup !== null) this.#disowned = true;
     this.#earlierSlot = this.archivedSlot;
     if (this.backup === null) this.#base = backup;
