@@ -1,7 +1,7 @@
 import { type SynodClient, SynodError } from "synod";
 import { FLOOD, LARGE_STORE_PREFIX, type Operation, VALUE_BYTES } from "../workloads.ts";
 import type { RecordedWrites } from "./recorded-writes.ts";
-import { KeyDraw, keyName, randomText, stampedValue } from "./payload.ts";
+import { KeyDraw, keyName, randomText, numberedValue } from "./payload.ts";
 
 /** Makes one call, and rejects if it fails. */
 export type Caller = () => Promise<unknown>;
@@ -32,7 +32,7 @@ export const CALLERS: Readonly<Record<Operation, CreateCaller>> = {
 
   /** Changes a key of its own if it is as this caller left it. Otherwise reads it, to succeed the next time. */
   transaction(client, index) {
-    const [key, value] = [`t${String(index).padStart(7, "0")}`, stampedValue(index)];
+    const [key, value] = [`t${String(index).padStart(7, "0")}`, numberedValue(index)];
     let modRevision = 0;
     return async () => {
       const { revision, results } = await client.transaction({
@@ -57,10 +57,10 @@ export const CALLERS: Readonly<Record<Operation, CreateCaller>> = {
 };
 
 async function put(client: SynodClient, key: number, recordedWrites: RecordedWrites): Promise<void> {
-  const stamp = recordedWrites.nextStamp();
+  const serial = recordedWrites.nextSerial();
   try {
-    const { revision } = await client.put(keyName(key), stampedValue(stamp));
-    recordedWrites.acknowledged(key, stamp, revision);
+    const { revision } = await client.put(keyName(key), numberedValue(serial));
+    recordedWrites.acknowledged(key, serial, revision);
   } catch (error) {
     if (error instanceof SynodError && error.outcomeUnknown) recordedWrites.unknown();
     throw error;

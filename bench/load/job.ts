@@ -81,7 +81,7 @@ export interface RecordedWrite {
   readonly key: string;
   readonly revision: number;
   /** The number at the beginning of the value. */
-  readonly stamp: number;
+  readonly serial: number;
 }
 
 export interface RecordedWritesResult {

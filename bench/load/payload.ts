@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { KEY_SPACE, VALUE_BYTES } from "../workloads.ts";
 
-const STAMP_DIGITS = 12;
-const FILLER = randomText(VALUE_BYTES - STAMP_DIGITS);
+const SERIAL_DIGITS = 12;
+const FILLER = randomText(VALUE_BYTES - SERIAL_DIGITS);
 
 /** The name of a key, always 8 characters. */
 export function keyName(index: number): string {
@@ -14,12 +14,12 @@ export function randomText(length: number): string {
 }
 
 /** A value that starts with a number, by which the benchmark recognizes the write. */
-export function stampedValue(stamp: number): string {
-  return String(stamp).padStart(STAMP_DIGITS, "0") + FILLER;
+export function numberedValue(serial: number): string {
+  return String(serial).padStart(SERIAL_DIGITS, "0") + FILLER;
 }
 
-export function stampOf(value: string): number {
-  return Number(value.slice(0, STAMP_DIGITS));
+export function serialOf(value: string): number {
+  return Number(value.slice(0, SERIAL_DIGITS));
 }
 
 /** Draws random keys with xorshift32: fast, evenly distributed, and the same sequence in every run. */

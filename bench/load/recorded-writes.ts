@@ -5,22 +5,22 @@ import { keyName } from "./payload.ts";
 /** The acknowledged write with the highest revision of each key. Afterwards every member must have these values. */
 export class RecordedWrites {
   readonly #revisions = new Float64Array(KEY_SPACE);
-  readonly #stamps = new Float64Array(KEY_SPACE);
+  readonly #serials = new Float64Array(KEY_SPACE);
   #acknowledged = 0;
   #unknown = 0;
-  #lastStamp = 0;
+  #lastSerial = 0;
 
   /** A unique number for the next value. */
-  nextStamp(): number {
-    this.#lastStamp += 1;
-    return this.#lastStamp;
+  nextSerial(): number {
+    this.#lastSerial += 1;
+    return this.#lastSerial;
   }
 
-  acknowledged(key: number, stamp: number, revision: number): void {
+  acknowledged(key: number, serial: number, revision: number): void {
     this.#acknowledged += 1;
     if (revision <= (this.#revisions[key] as number)) return;
     this.#revisions[key] = revision;
-    this.#stamps[key] = stamp;
+    this.#serials[key] = serial;
   }
 
   /** Counts a failed write that may still have been executed. */
@@ -32,7 +32,7 @@ export class RecordedWrites {
     const entries = [];
     for (let key = 0; key < KEY_SPACE; key++) {
       const revision = this.#revisions[key] as number;
-      if (revision > 0) entries.push({ key: keyName(key), revision, stamp: this.#stamps[key] as number });
+      if (revision > 0) entries.push({ key: keyName(key), revision, serial: this.#serials[key] as number });
     }
     return { entries, acknowledged: this.#acknowledged, unknown: this.#unknown };
   }

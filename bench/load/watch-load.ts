@@ -2,7 +2,7 @@ import type { SynodClient, Watch } from "synod";
 import { inTurn } from "./clients.ts";
 import type { WatchLoad, WatchResult } from "./job.ts";
 import { Latencies } from "./latencies.ts";
-import { stampedValue, stampOf } from "./payload.ts";
+import { numberedValue, serialOf } from "./payload.ts";
 
 /** The maximum number of puts in flight. */
 const MAX_PENDING = 1_000;
@@ -16,7 +16,7 @@ export async function runWatchLoad(clients: readonly SynodClient[], load: WatchL
   let missing = load.puts * load.watchersOfEach;
   const listen = async (watch: Watch): Promise<void> => {
     for await (const { value } of watch) {
-      lastMs[stampOf(value as string)] = performance.now();
+      lastMs[serialOf(value as string)] = performance.now();
       missing -= 1;
       if (missing === 0) for (const each of watches) each.close();
     }
@@ -52,7 +52,7 @@ async function putAll(
   const sendDue = (): void => {
     const due = Math.min(puts, ((performance.now() - startedMs) / 1_000) * putsPerSecond, answered + MAX_PENDING);
     for (; sent < due; sent++)
-      inTurn(clients, sent).put(inTurn(keys, sent), stampedValue(sent)).then(count, all.reject);
+      inTurn(clients, sent).put(inTurn(keys, sent), numberedValue(sent)).then(count, all.reject);
   };
   const timer = setInterval(sendDue, 1);
   await all.promise.finally(() => clearInterval(timer));

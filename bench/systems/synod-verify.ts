@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Entry, SynodClient } from "synod";
 import { withClients } from "../load/clients.ts";
 import type { RecordedWritesResult } from "../load/job.ts";
-import { stampOf } from "../load/payload.ts";
+import { serialOf } from "../load/payload.ts";
 import { waitFor } from "./wait.ts";
 
 const CATCH_UP_MS = 10_000;
@@ -45,12 +45,12 @@ function requireSame(one: Contents, other: Contents): void {
 function checkRecordedWrites({ items }: Contents, { entries, unknown }: RecordedWritesResult): void {
   const held = new Map(items.map((item) => [item.key, item]));
   let later = 0;
-  for (const { key, revision, stamp } of entries) {
+  for (const { key, revision, serial } of entries) {
     const item = held.get(key);
     if (item === undefined || item.modRevision < revision)
       throw new Error(`the acknowledged write of ${key} at revision ${revision} is lost`);
     if (item.modRevision > revision) later += 1;
-    else if (stampOf(item.value) !== stamp)
+    else if (serialOf(item.value) !== serial)
       throw new Error(`${key} does not have the value that was acknowledged at revision ${revision}`);
   }
   if (later > unknown)

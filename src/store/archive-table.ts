@@ -71,8 +71,8 @@ export class ArchiveTable implements StateTable {
   }
 
   /**
-   * Call this after each command. The time of a complete archive follows the stamps, so it stops at the stamp of the
-   * first write that the archive lacks. A time in the future would hide that write's age.
+   * Call this after each command. The time of a complete archive follows the timestamps, so it stops at the timestamp
+   * of the first write that the archive lacks. A time in the future would hide that write's age.
    */
   noteTime(revision: number, loggedAtMs: number): void {
     for (const mark of this.marks)

@@ -48,7 +48,7 @@ export const COMMANDS = {
   openSession: { ...ENGINE_COMMANDS.openSession, since: 1, result: "sessionOpened", metric: "session" },
   closeSession: { ...ENGINE_COMMANDS.closeSession, since: 1, result: "sessionClosed", metric: "session" },
   advanceTime: { ...ENGINE_COMMANDS.advanceTime, since: 1, result: "timeAdvanced", metric: "time" },
-  stamp: { ...ENGINE_COMMANDS.stamp, since: 1, result: "stamped", metric: null },
+  timestamp: { ...ENGINE_COMMANDS.timestamp, since: 1, result: "timestamped", metric: null },
   transaction: {
     code: 6,
     since: 1,

@@ -123,7 +123,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: type("delete"), ...write }),
   fc.constant({ type: "openSession" } as const),
   fc.record({ type: type("closeSession"), session: integer }),
-  fc.record({ type: type("stamp"), wallMs: fc.integer({ min: 0, max: Date.UTC(9999) }) }),
+  fc.record({ type: type("timestamp"), wallMs: fc.integer({ min: 0, max: Date.UTC(9999) }) }),
   fc.record({ type: type("advanceTime"), timeMs: integer, ballot: fc.uint8Array({ minLength: 23, maxLength: 23 }) }),
   fc.record({ type: type("transaction"), transaction, retry: retryToken }),
   fc.record({ type: type("grantLease"), id: lease, ttlMs: integer, nonce: integer, retry: retryToken }),
@@ -165,7 +165,7 @@ export const result: fc.Arbitrary<Result> = fc.oneof(
   fc.record({ type: type("deleted"), revision: integer, deleted: fc.constantFrom(0 as const, 1 as const) }),
   fc.record({ type: type("sessionOpened"), session: integer }),
   fc.constant({ type: "sessionClosed" } as const),
-  fc.constant({ type: "stamped" } as const),
+  fc.constant({ type: "timestamped" } as const),
   fc.constant({ type: "timeAdvanced" } as const),
   fc.record({
     type: type("transaction"),

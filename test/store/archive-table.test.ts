@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
 import { ByteReader } from "../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
-import { stampCommand } from "../../src/engine/state/commands.ts";
+import { timestampCommand } from "../../src/engine/state/commands.ts";
 import { type ArchiveMark, ArchiveTable, MAX_ARCHIVES, NO_MARK } from "../../src/store/archive-table.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { Machine, put } from "./helpers.ts";
 
-it("keeps the stamp of the first write that an archive lacks", () => {
+it("keeps the timestamp of the first write that an archive lacks", () => {
   const { state } = new Machine();
   const report = (mark: Partial<ArchiveMark>) =>
     encodeCommand({
@@ -14,7 +14,7 @@ it("keeps the stamp of the first write that an archive lacks", () => {
       mark: { ...NO_MARK, name: "a", version: state.archive.version + 1, ...mark },
     });
   const sinceAfter = (wallMs: number, command: Uint8Array) => {
-    state.applySlot(state.slot + 1, [stampCommand(wallMs), command]);
+    state.applySlot(state.slot + 1, [timestampCommand(wallMs), command]);
     return state.archive.marks[0]?.sinceMs;
   };
   sinceAfter(10, report({}));

@@ -20,7 +20,7 @@ function oldCluster(): Machine {
     machine.apply(withCaller(root, encodeCommand({ type: "changeUsers", change })));
   }
   for (const command of [
-    { type: "stamp", wallMs: NOW_MS - 1 },
+    { type: "timestamp", wallMs: NOW_MS - 1 },
     { type: "advanceTime", timeMs: 1_000, ballot: new Uint8Array(23).fill(9) },
     { type: "openSession" },
     { type: "setForkAlarm", fork: { id: "1".repeat(32), name: "a" }, raised: true },

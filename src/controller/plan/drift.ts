@@ -21,11 +21,11 @@ export interface Drift {
 export function driftOf(desired: KubernetesObject, live: KubernetesObject): Drift {
   const curable: Difference[] = [];
   const imposed: Difference[] = [];
-  const current = stampOf(live) === stampOf(desired);
+  const current = appliedFingerprintOf(live) === appliedFingerprintOf(desired);
   for (const difference of differences(desired, live)) {
     const owners = ownersOf(live, difference.steps);
     const ours = owners.some(({ manager, operation }) => manager === MANAGER && operation === "Apply");
-    const dropped = stampOf(live) === undefined && difference.path.startsWith("metadata.annotations");
+    const dropped = appliedFingerprintOf(live) === undefined && difference.path.startsWith("metadata.annotations");
     if (ours && (current || dropped)) imposed.push(difference);
     else curable.push(difference);
   }
@@ -33,7 +33,7 @@ export function driftOf(desired: KubernetesObject, live: KubernetesObject): Drif
 }
 
 /** The fingerprint of the desired state that the controller last applied. */
-export function stampOf({ metadata }: KubernetesObject): string | undefined {
+export function appliedFingerprintOf({ metadata }: KubernetesObject): string | undefined {
   return metadata?.annotations?.[DESIRED_ANNOTATION];
 }
 

@@ -5,7 +5,7 @@ import { sameQuantity } from "../manifests/quantity.ts";
 import type { Difference } from "../manifests/subset.ts";
 import { namesOf, POD_RETRY_ANNOTATION } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
-import { type Drift, driftOf, problemsOfDrift, stampOf } from "./drift.ts";
+import { type Drift, driftOf, problemsOfDrift, appliedFingerprintOf } from "./drift.ts";
 import { needsFinishedJob, planRestore } from "./restore.ts";
 import { statefulSetReplicas } from "./replicas.ts";
 import { type Situation, ordinalsBelow, unreadyMs } from "./situation.ts";
@@ -113,7 +113,8 @@ function compareWithLive(situation: Situation, desired: KubernetesObject): Compa
 function applyIfChanged({ desired, state, live, drift }: Comparison): Action[] {
   if (state === "terminating" || state === "taken") return [];
   // The fields of a job cannot change, so a changed spec needs a new job.
-  if (desired.kind === "Job" && live !== null) return stampOf(live) === stampOf(desired) ? [] : deletionOf(live);
+  if (desired.kind === "Job" && live !== null)
+    return appliedFingerprintOf(live) === appliedFingerprintOf(desired) ? [] : deletionOf(live);
   if (drift?.curable.length === 0) return [];
   if (desired.kind === "StatefulSet" && drift?.curable.some(isImmutable) === true) return recreate(desired, live);
   // Drift does not show a field that is no longer desired.

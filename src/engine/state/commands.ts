@@ -22,7 +22,7 @@ export type EngineCommand =
   /** Raises or clears a fork alarm. The alarm blocks no requests, because the side that raised it has a quorum. */
   | { readonly type: "setForkAlarm"; readonly fork: Fork; readonly raised: boolean }
   /** The first command of every entry: the wall clock of the leader that proposed it. See `loggedAtMs`. */
-  | { readonly type: "stamp"; readonly wallMs: number };
+  | { readonly type: "timestamp"; readonly wallMs: number };
 
 /** Keep the rows in the order of their codes, because `ROWS` is indexed by code. */
 export const ENGINE_COMMANDS = {
@@ -31,13 +31,13 @@ export const ENGINE_COMMANDS = {
   advanceTime: { code: 242, growsState: false, repeatable: "never", sender: "leader" },
   upgradeStateVersion: { code: 243, growsState: false, repeatable: "always", sender: "leader" },
   setForkAlarm: { code: 244, growsState: false, repeatable: "never", sender: "member" },
-  stamp: { code: 245, growsState: false, repeatable: "never", sender: "leader" },
+  timestamp: { code: 245, growsState: false, repeatable: "never", sender: "leader" },
 } as const;
 
 const ROWS = Object.values(ENGINE_COMMANDS);
 const BALLOT_BYTES = 23;
-/** The start of 9999, so that every stamp is a date with a year of four digits. */
-const MAX_STAMP_MS = 253_370_764_800_000;
+/** The start of 9999, so that every timestamp is a date with a year of four digits. */
+const MAX_TIMESTAMP_MS = 253_370_764_800_000;
 
 export function isEngineCode(code = 0): code is (typeof ROWS)[number]["code"] {
   return code >= FIRST_ENGINE_CODE && code < FIRST_ENGINE_CODE + ROWS.length;
@@ -60,7 +60,7 @@ export function writeEngineCommand(writer: ByteWriter, command: EngineCommand): 
       return writer.u53(command.version);
     case "setForkAlarm":
       return writeFork(writer, command.fork).u8(command.raised ? 1 : 0);
-    case "stamp":
+    case "timestamp":
       return writer.u53(command.wallMs);
   }
 }
@@ -85,26 +85,26 @@ function readFields(reader: ByteReader, code: number): EngineCommand {
       return { type: "upgradeStateVersion", version: reader.u53() };
     case ENGINE_COMMANDS.setForkAlarm.code:
       return { type: "setForkAlarm", fork: readFork(reader), raised: reader.boolean() };
-    case ENGINE_COMMANDS.stamp.code:
-      return { type: "stamp", wallMs: toStampMs(reader.u53()) };
+    case ENGINE_COMMANDS.timestamp.code:
+      return { type: "timestamp", wallMs: toTimestampMs(reader.u53()) };
     default:
       throw new DecodeError(`unknown command code ${code}`);
   }
 }
 
 /** Clamps a wall clock reading to the valid range, so that a badly set clock cannot stop writes. */
-export function toStampMs(wallMs: number): number {
-  return wallMs > 0 ? Math.min(Math.floor(wallMs), MAX_STAMP_MS) : 0;
+export function toTimestampMs(wallMs: number): number {
+  return wallMs > 0 ? Math.min(Math.floor(wallMs), MAX_TIMESTAMP_MS) : 0;
 }
 
-export function stampCommand(wallMs: number): Uint8Array {
-  return encodeEngineCommand({ type: "stamp", wallMs: toStampMs(wallMs) });
+export function timestampCommand(wallMs: number): Uint8Array {
+  return encodeEngineCommand({ type: "timestamp", wallMs: toTimestampMs(wallMs) });
 }
 
-/** The stamp of the entry with these commands, or null if it has none. Throws `DecodeError` for a malformed one. */
+/** The timestamp of the entry with these commands, or null if it has none. Throws `DecodeError` for a malformed one. */
 export function loggedAtOf([first]: readonly Uint8Array[]): number | null {
-  const command = first?.[0] === ENGINE_COMMANDS.stamp.code ? decodeEngineCommand(first) : null;
-  return command?.type === "stamp" ? command.wallMs : null;
+  const command = first?.[0] === ENGINE_COMMANDS.timestamp.code ? decodeEngineCommand(first) : null;
+  return command?.type === "timestamp" ? command.wallMs : null;
 }
 
 export function writeFork(writer: ByteWriter, { id, name }: Fork): ByteWriter {

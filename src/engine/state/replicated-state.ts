@@ -2,7 +2,7 @@ import { assert } from "../../base/codec/assert.ts";
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { Digest, mix, mixInteger } from "../../base/codec/digest.ts";
 import type { Result, StateMachine, Steps } from "../state-machine.ts";
-import { decodeEngineCommand, type Fork, isEngineCode, type SessionToken, toStampMs } from "./commands.ts";
+import { decodeEngineCommand, type Fork, isEngineCode, type SessionToken, toTimestampMs } from "./commands.ts";
 import { ForkTable } from "./fork-table.ts";
 import { continueAfter } from "./new-cluster-numbers.ts";
 import { type EngineResult, mixAnyResult } from "./results.ts";
@@ -34,7 +34,7 @@ export interface StateMemory {
 }
 
 const SESSION_CLOSED: EngineResult = Object.freeze({ type: "sessionClosed" });
-const STAMPED: EngineResult = Object.freeze({ type: "stamped" });
+const TIMESTAMPED: EngineResult = Object.freeze({ type: "timestamped" });
 const TIME_ADVANCED: EngineResult = Object.freeze({ type: "timeAdvanced" });
 
 /**
@@ -142,7 +142,7 @@ export abstract class ReplicatedState<R extends Result = Result> {
   beginNewCluster(nowMs: number): void {
     this.#forks.clear();
     this.#timeBallot = new Uint8Array();
-    this.#loggedAtMs = toStampMs(nowMs);
+    this.#loggedAtMs = toTimestampMs(nowMs);
     this.#sessions.restart((next) => continueAfter(next, nowMs));
   }
 
@@ -193,9 +193,9 @@ export abstract class ReplicatedState<R extends Result = Result> {
         return this.#upgradeVersion(command.version);
       case "setForkAlarm":
         return this.#forks.set(command.fork, command.raised) ?? this.machine.results.refusal("SYNOD_ERR_BUSY");
-      case "stamp":
+      case "timestamp":
         this.#loggedAtMs = command.wallMs;
-        return STAMPED;
+        return TIMESTAMPED;
     }
   }
 

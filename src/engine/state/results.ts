@@ -9,7 +9,7 @@ export type EngineResult =
   | { readonly type: "sessionOpened"; readonly session: number }
   | { readonly type: "sessionClosed" }
   | { readonly type: "timeAdvanced" }
-  | { readonly type: "stamped" }
+  | { readonly type: "timestamped" }
   | { readonly type: "stateVersionUpgraded"; readonly version: number }
   | { readonly type: "forkAlarmSet"; readonly changed: boolean };
 
@@ -19,14 +19,14 @@ const CODES = {
   timeAdvanced: 242,
   stateVersionUpgraded: 243,
   forkAlarmSet: 244,
-  stamped: 245,
+  timestamped: 245,
 };
 
 /** This runs for every command, and comparisons are faster than a lookup. */
 function isEngineResult(result: Result): result is EngineResult {
   const { type } = result;
   const ofSession = type === "sessionOpened" || type === "sessionClosed";
-  const ofTime = type === "stamped" || type === "timeAdvanced";
+  const ofTime = type === "timestamped" || type === "timeAdvanced";
   return ofSession || ofTime || type === "stateVersionUpgraded" || type === "forkAlarmSet";
 }
 
@@ -46,7 +46,7 @@ export function readAnyResult<R extends Result>(own: ResultRules<R>, reader: Byt
   if (code === CODES.sessionOpened) return { type: "sessionOpened", session: reader.u53() };
   if (code === CODES.sessionClosed) return { type: "sessionClosed" };
   if (code === CODES.timeAdvanced) return { type: "timeAdvanced" };
-  if (code === CODES.stamped) return { type: "stamped" };
+  if (code === CODES.timestamped) return { type: "timestamped" };
   if (code === CODES.stateVersionUpgraded) return { type: "stateVersionUpgraded", version: reader.u32() };
   if (code === CODES.forkAlarmSet) return { type: "forkAlarmSet", changed: reader.boolean() };
   throw new DecodeError(`unknown result type ${code}`);

@@ -2,7 +2,7 @@ import { DecodeError, type ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { PendingBytes } from "../../base/codec/pending-bytes.ts";
 import type { MachineIdentity } from "../state-machine.ts";
-import { toStampMs } from "./commands.ts";
+import { toTimestampMs } from "./commands.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";
 
 /**
@@ -10,7 +10,7 @@ import type { FrozenTable, StateTable } from "./state-table.ts";
  * The stream has one header, the records of each table, and one end record. Chunk boundaries can fall anywhere.
  *
  *     header   kind u8, magic u32, version u32, slot u53, log time u53, checksum u32, the ballot
- *              of log time, the last stamp u53, then the counters of the tables
+ *              of log time, the last timestamp u53, then the counters of the tables
  *     end      kind u8, the number of records of each table u53
  */
 export const HEADER = 1;
@@ -53,7 +53,7 @@ export function readPosition(reader: ByteReader, { versions }: MachineIdentity):
   if (version < versions.first || version > versions.newest)
     throw new DecodeError(`the state has version ${version}, which this release does not know`);
   const numbers = { slot: reader.u53(), logTimeMs: reader.u53(), checksum: reader.u32() };
-  return { version, ...numbers, timeBallot: reader.bytes().slice(), loggedAtMs: toStampMs(reader.u53()) };
+  return { version, ...numbers, timeBallot: reader.bytes().slice(), loggedAtMs: toTimestampMs(reader.u53()) };
 }
 
 export function writeEnd(writer: ByteWriter, tables: readonly FrozenTable[]): void {

@@ -31,14 +31,14 @@ export class WatchGuard {
   }
 
   /** Changes whenever anybody's permissions may have changed. */
-  get stamp(): number {
+  get generation(): number {
     const { enabled, revision } = this.#member.auth.users;
     return enabled ? revision : 0;
   }
 
   #sweep(): void {
-    if (this.stamp === this.#sweptAt || this.#isSweeping) return;
-    this.#sweptAt = this.stamp;
+    if (this.generation === this.#sweptAt || this.#isSweeping) return;
+    this.#sweptAt = this.generation;
     this.#isSweeping = true;
     const watches = this.open.values();
     this.#lane.repeat(() => {
@@ -63,7 +63,7 @@ class GuardedWatch implements Watch, WatchReader {
     this.#identity = identity;
     this.#request = request;
     this.#reader = reader;
-    this.#allowedAt = guard.stamp;
+    this.#allowedAt = guard.generation;
     this.#watch = service.watch(request, this);
     guard.open.add(this);
   }
@@ -102,9 +102,10 @@ class GuardedWatch implements Watch, WatchReader {
   }
 
   #isAllowed(): boolean {
-    const { stamp } = this.#guard;
-    if (stamp !== this.#allowedAt && this.#identity.checkRange(this.#request) === null) this.#allowedAt = stamp;
-    return stamp === this.#allowedAt;
+    const { generation } = this.#guard;
+    if (generation !== this.#allowedAt && this.#identity.checkRange(this.#request) === null)
+      this.#allowedAt = generation;
+    return generation === this.#allowedAt;
   }
 
   #revoke(): void {

@@ -38,8 +38,8 @@ export class EventOrder {
 }
 
 /**
- * A member sends its messages first, and stamps its events afterwards. So a follower's stamp can be older than that of
- * the win. Such a cause moves before its effect, and takes the effect's time.
+ * A member sends its messages first, and timestamps its events afterwards. So a follower's timestamp can be older than
+ * that of the win. Such a cause moves before its effect, and takes the effect's time.
  */
 function causesFirst(events: readonly ServiceEvent[]): ServiceEvent[] {
   const waiting = new Set(events.toSorted((a, b) => a.timeMs - b.timeMs));

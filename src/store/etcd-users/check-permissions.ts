@@ -59,7 +59,7 @@ function mayRun(permissions: UserPermissions, command: Command, leased: LeasedKe
     case "openSession":
     case "closeSession":
     case "advanceTime":
-    case "stamp":
+    case "timestamp":
     case "renewLeases":
     case "upgradeStateVersion":
       return false;

@@ -7,7 +7,7 @@ import { type Timeline, timelineOf, problemsOf, readCatalog } from "../../../src
 import { recordChoice } from "../../../src/backup/archive/choose-timeline.ts";
 import { mergeSegments } from "../../../src/backup/archive/merge.ts";
 import { prune } from "../../../src/backup/archive/prune.ts";
-import { stampCommand } from "../../../src/engine/state/commands.ts";
+import { timestampCommand } from "../../../src/engine/state/commands.ts";
 import { SILENT } from "../../../src/base/text/progress.ts";
 import { bootstrappedAt, type Origin } from "../../../src/engine/storage/directory/origin.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
@@ -60,7 +60,7 @@ export class ArchivedCluster {
 
   /** Applies the commands in one slot, at the time of the next file. */
   apply(...own: Uint8Array[]): this {
-    const commands = [stampCommand(this.nowMs + HOUR_MS), ...own];
+    const commands = [timestampCommand(this.nowMs + HOUR_MS), ...own];
     const slot = this.state.slot + 1;
     this.state.applySlot(slot, commands);
     const { revision, checksum } = this.state;

@@ -13,7 +13,7 @@ import { isBackup, isSegment, logBytesOf, type ArchiveFile } from "../../../src/
 import { addSegment, readSegment } from "../../../src/backup/archive/segment.ts";
 import type { BackupStore } from "../../../src/backup/files/backup-store.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
-import { stampCommand } from "../../../src/engine/state/commands.ts";
+import { timestampCommand } from "../../../src/engine/state/commands.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { synod } from "../../harness/process/separate-members.ts";
@@ -38,7 +38,7 @@ const HOOK = `
 async function skipSlots({ cluster }: Archiving): Promise<void> {
   const { name, url } = await cluster.leader();
   const source = new ArchivedCluster();
-  source.state.applySlot(10 * DAYS * DAY_SECONDS, [stampCommand(0)]);
+  source.state.applySlot(10 * DAYS * DAY_SECONDS, [timestampCommand(0)]);
   await source.write().backup();
   await cluster.stop(name);
   await rm(cluster.dataDir(name), { recursive: true });
@@ -111,7 +111,7 @@ async function addPast(store: BackupStore, first: ArchiveFile, second: readonly 
   let parts: ArchiveFile[] = [];
   for (let day = DAYS; day > 0; day--) {
     past.nowMs = first.savedMs - day * DAY_SECONDS * 1_000;
-    past.state.applySlot(slot, [stampCommand(past.nowMs)]);
+    past.state.applySlot(slot, [timestampCommand(past.nowMs)]);
     await past.backup({ cluster, checksum });
     const unmerged = day === 1 ? fileSeconds : 0;
     parts = await Promise.all(split(unmerged, 100).map((seconds) => add(repeated(second, seconds, slot))));

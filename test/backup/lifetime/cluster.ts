@@ -4,7 +4,7 @@ import { backedUp } from "../../../src/controller/plan/backups.ts";
 import type { Verdict } from "../../../src/controller/plan/step.ts";
 import { ARCHIVE_NAME } from "../../../src/controller/resource/names.ts";
 import { RecentPositions } from "../../../src/engine/member/apply/recent-positions.ts";
-import { stampCommand } from "../../../src/engine/state/commands.ts";
+import { timestampCommand } from "../../../src/engine/state/commands.ts";
 import type { Origin } from "../../../src/engine/storage/directory/origin.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
@@ -22,7 +22,7 @@ export interface Moment extends Position {
   readonly commands: readonly Uint8Array[];
   readonly keys: string;
   readonly trueMs: number;
-  readonly stampMs: number;
+  readonly timestampMs: number;
 }
 
 /** The true past of all clusters. */
@@ -128,7 +128,7 @@ export class Cluster {
   #note(parent: Moment | undefined, commands: readonly Uint8Array[]): Moment {
     const { slot, revision, checksum } = this.state;
     const position = { cluster: this.record.cluster, slot, revision, checksum };
-    const times = { trueMs: this.#truth.nowMs, stampMs: this.wallMs() };
+    const times = { trueMs: this.#truth.nowMs, timestampMs: this.wallMs() };
     const moment = { ...position, ...times, parent, commands, keys: keysOf(this.state) };
     this.#truth.moments.push(moment);
     return moment;
@@ -138,7 +138,7 @@ export class Cluster {
 
   write(command: Uint8Array, done?: () => void): void {
     this.#truth.nowMs += 2;
-    const commands = [stampCommand(this.wallMs()), command];
+    const commands = [timestampCommand(this.wallMs()), command];
     this.#apply(commands);
     this.now = this.#note(this.now, commands);
     done?.();

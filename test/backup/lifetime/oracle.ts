@@ -120,7 +120,7 @@ export class Oracle {
     for (let done = 0; done < Math.min(samples, owed.length); done++) {
       await this.checkRevision(line, this.#random.pick(owed));
       const near = this.#random.pick(this.#random.chance(0.7) ? owed : pastOf(line.end));
-      await this.checkTime(line, near.stampMs + this.#random.pick([-1, 0, 1, 500]));
+      await this.checkTime(line, near.timestampMs + this.#random.pick([-1, 0, 1, 500]));
     }
   }
 
@@ -139,19 +139,19 @@ export class Oracle {
     const before = this.owed(line);
     const found = await this.restore({ cluster: line.id, timeMs }, store);
     const owed = this.owed(line).filter((at) => before.includes(at));
-    const endsAfter = ({ parent, stampMs }: Moment): boolean =>
-      !!parent && parent.stampMs <= timeMs && timeMs < stampMs;
+    const endsAfter = ({ parent, timestampMs }: Moment): boolean =>
+      !!parent && parent.timestampMs <= timeMs && timeMs < timestampMs;
     if (typeof found === "string") {
       const isCovered = owed.some(
-        (at) => at.stampMs === timeMs || (endsAfter(at) && owed.includes(at.parent as Moment)),
+        (at) => at.timestampMs === timeMs || (endsAfter(at) && owed.includes(at.parent as Moment)),
       );
-      const wasRight = pastOf(line.end).every((at) => at.cluster !== line.end.cluster || at.stampMs === at.trueMs);
+      const wasRight = pastOf(line.end).every((at) => at.cluster !== line.end.cluster || at.timestampMs === at.trueMs);
       return assert(!isCovered || !wasRight, `The time ${timeMs} of ${line.id} is lost. ${found}`);
     }
-    const { cluster, revision, stampMs, keys } = found.moment;
+    const { cluster, revision, timestampMs, keys } = found.moment;
     const own = this.#truth.moments.filter((at) => at.cluster === cluster);
-    const isExact = stampMs === timeMs || own.some((at) => endsAfter(at) && at.parent?.keys === keys);
-    const lacksWrite = owed.some((at) => at.cluster === cluster && at.revision > revision && at.stampMs <= timeMs);
+    const isExact = timestampMs === timeMs || own.some((at) => endsAfter(at) && at.parent?.keys === keys);
+    const lacksWrite = owed.some((at) => at.cluster === cluster && at.revision > revision && at.timestampMs <= timeMs);
     assert(line.isMixed || (isExact && !lacksWrite), `The time ${timeMs} of ${line.id} is not revision ${revision}.`);
   }
 

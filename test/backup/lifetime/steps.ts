@@ -118,7 +118,7 @@ export async function readingDrill(world: World): Promise<void> {
   if (line === undefined || moment === undefined) return;
   const store = world.storeFor(archive, { name: "a drill", outage: null });
   world.turns.start(line, "revision", () => oracle.checkRevision(line, moment, store));
-  world.turns.start(line, "time", () => oracle.checkTime(line, moment.stampMs + 1, store));
+  world.turns.start(line, "time", () => oracle.checkTime(line, moment.timestampMs + 1, store));
   world.turns.start(line, "end", () => oracle.checkEnd(line, store));
   await world.turns.run(world.random.below(30));
   await work(world);
@@ -144,7 +144,7 @@ export async function restoreAnyPoint(world: World): Promise<void> {
   const moment = line && random.pickIfAny(archive.oracle.owed(line));
   const point = {
     cluster: line?.id,
-    ...random.pick([{}, { revision: moment?.revision }, { timeMs: moment?.stampMs }]),
+    ...random.pick([{}, { revision: moment?.revision }, { timeMs: moment?.timestampMs }]),
   };
   const cluster = await restored(world, archive, point, random.chance(0.5) ? site.cluster.record.cluster : undefined);
   if (cluster) replace(world, site, cluster);

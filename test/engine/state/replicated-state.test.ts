@@ -3,7 +3,7 @@ import {
   encodeEngineCommand,
   ENGINE_COMMANDS,
   loggedAtOf,
-  stampCommand,
+  timestampCommand,
   withEngineCommands,
 } from "../../../src/engine/state/commands.ts";
 import { StateRestorer } from "../../../src/engine/state/restorer.ts";
@@ -29,18 +29,21 @@ it.each([
   [-1, 0],
   [NaN, 0],
   [2 ** 60, Date.UTC(9999)],
-])("records a wall clock of %d as %d, also in a snapshot and a new cluster, and keeps log time", (wallMs, stampMs) => {
-  const [state, bootstrapped, restorer] = [machine.create(), machine.create(), new StateRestorer(machine)];
-  state.apply(1, stampCommand(1_000));
-  state.apply(2, stampCommand(wallMs));
-  for (const chunk of state.snapshot().chunks()) restorer.push(chunk);
-  bootstrapped.beginNewCluster(wallMs);
-  for (const each of [state, restorer.finish(), bootstrapped])
-    expect([each.loggedAtMs, each.logTimeMs]).toEqual([stampMs, 0]);
-  expect(loggedAtOf([stampCommand(wallMs)])).toBe(stampMs);
-});
+])(
+  "records a wall clock of %d as %d, also in a snapshot and a new cluster, and keeps log time",
+  (wallMs, timestampMs) => {
+    const [state, bootstrapped, restorer] = [machine.create(), machine.create(), new StateRestorer(machine)];
+    state.apply(1, timestampCommand(1_000));
+    state.apply(2, timestampCommand(wallMs));
+    for (const chunk of state.snapshot().chunks()) restorer.push(chunk);
+    bootstrapped.beginNewCluster(wallMs);
+    for (const each of [state, restorer.finish(), bootstrapped])
+      expect([each.loggedAtMs, each.logTimeMs]).toEqual([timestampMs, 0]);
+    expect(loggedAtOf([timestampCommand(wallMs)])).toBe(timestampMs);
+  },
+);
 
-it("finds no stamp in an entry without one", () => {
+it("finds no timestamp in an entry without one", () => {
   expect([[], [encodeEngineCommand({ type: "openSession" })]].map(loggedAtOf)).toEqual([null, null]);
 });
 
@@ -49,7 +52,7 @@ it.each([0, 3])("knows the commands that only a leader makes, after a prefix of 
   const found = Object.entries(ENGINE_COMMANDS).filter(([, { code }]) =>
     isLeaderOnly(Uint8Array.of(...new Uint8Array(length), code)),
   );
-  expect(found.map(([type]) => type)).toEqual(["advanceTime", "upgradeStateVersion", "stamp"]);
+  expect(found.map(([type]) => type)).toEqual(["advanceTime", "upgradeStateVersion", "timestamp"]);
 });
 
 it("lets no confined sender close the session of another", () => {

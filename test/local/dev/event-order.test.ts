@@ -10,7 +10,7 @@ const EVENTS = readFileSync(new URL("../../page/elections.jsonl", import.meta.ur
   .split("\n")
   .map((line) => JSON.parse(line) as ServiceEvent);
 
-it.each(["n1", "n2", "n3"])("an election is told in order although %s stamps its events late", (slow) => {
+it.each(["n1", "n2", "n3"])("an election is told in order although %s timestamps its events late", (slow) => {
   const told: ServiceEvent[] = [];
   const order = new EventOrder((events) => told.push(...events));
   for (const event of EVENTS) order.add({ ...event, timeMs: event.timeMs + (event.memberName === slow ? 200 : 0) });

@@ -100,7 +100,7 @@ describe("a client connection", () => {
     ["a command that is none", Uint8Array.of(99), "SYNOD_ERR_BAD_REQUEST"],
     ["a key that is too large", put("x".repeat(8193)), "SYNOD_ERR_KEY_LENGTH"],
     ["a value that is too large", put("a", new Uint8Array(1536 * 1024 + 1)), "SYNOD_ERR_VALUE_TOO_LARGE"],
-    ["a forged stamp", encodeCommand({ type: "stamp", wallMs: 1 }), "SYNOD_ERR_BAD_REQUEST"],
+    ["a forged timestamp", encodeCommand({ type: "timestamp", wallMs: 1 }), "SYNOD_ERR_BAD_REQUEST"],
     [
       "the leader's own command",
       encodeCommand({ type: "advanceTime", timeMs: 1, ballot: TIME_BALLOT }),

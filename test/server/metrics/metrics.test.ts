@@ -105,7 +105,12 @@ describe("a member's metrics", () => {
 
   it("count commands by kind, and records and bytes of the log", async () => {
     const { metrics, store, lines } = metricsOf();
-    store.commandsApplied([{ type: "stamped" }, { type: "written" }, { type: "written" }, { type: "sessionOpened" }]);
+    store.commandsApplied([
+      { type: "timestamped" },
+      { type: "written" },
+      { type: "written" },
+      { type: "sessionOpened" },
+    ]);
     metrics.synced({ seconds: 0.001, records: 3, bytes: 512 });
     metrics.synced({ seconds: 0.001, records: 1, bytes: 100 });
     expect(await lines()).toEqual(

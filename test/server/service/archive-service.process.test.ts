@@ -5,7 +5,7 @@ import { metric } from "../../harness/process/http.ts";
 import { synod } from "../../harness/process/separate-members.ts";
 import { withArchiving } from "../../backup/archiver/archiving.ts";
 
-it("judges each archive by its own reports, and dates a write by its stamp", () =>
+it("judges each archive by its own reports, and dates a write by its timestamp", () =>
   withArchiving({}, async (site) => {
     const { url } = await site.cluster.leader();
     const report = async (body: ArchiveReport) =>

@@ -18,10 +18,10 @@ function leading(batchCommands = 100): WriteWorld {
   return world;
 }
 
-/** The commands of each proposal, without the stamp and log time. */
+/** The commands of each proposal, without the timestamp and log time. */
 const sent = ({ sent: batches }: WriteWorld): unknown[][] =>
   batches.map(({ commands }) =>
-    commands.map(decodeCommand).filter(({ type }) => type !== "stamp" && type !== "advanceTime"),
+    commands.map(decodeCommand).filter(({ type }) => type !== "timestamp" && type !== "advanceTime"),
   );
 
 describe("the renewals of one turn", () => {

@@ -61,7 +61,7 @@ const PEER_HEADSTART_MS = 500;
 const PACED_SHARE = 3 / 4;
 /** How many urgent writes a member accepts beyond `maxWrites`. */
 const URGENT_RESERVE = bound("renewalReserve", 4_096);
-/** An upper bound for the bytes that a proposal and its stamp add to each command, even when it holds only one. */
+/** An upper bound for the bytes that a proposal and its timestamp add to each command, even when it holds only one. */
 export const PROPOSAL_OVERHEAD_BYTES = 64;
 /** More specific than the error's default message, which also covers disks. */
 const NO_MEMORY =

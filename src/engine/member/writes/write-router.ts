@@ -6,7 +6,7 @@ import { busyAtLimit } from "../../../base/limit-errors.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { ProposalFailure } from "../../../paxos/interface.ts";
 import type { Result } from "../../state-machine.ts";
-import { encodeEngineCommand, stampCommand } from "../../state/commands.ts";
+import { encodeEngineCommand, timestampCommand } from "../../state/commands.ts";
 import type { Context } from "../context.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import type { SpaceGuard } from "../quota/space-guard.ts";
@@ -154,7 +154,7 @@ export class WriteRouter {
       assert(2 * command.length <= LOG_TIME_BYTES, "log time commands fit the space reserved for them");
       return command;
     });
-    return [stampCommand(clock.wallMs()), ...advances];
+    return [timestampCommand(clock.wallMs()), ...advances];
   }
 
   /** Returns true if more writes can be sent in the next turn. If the link is full, the next tick tries again. */

@@ -28,8 +28,8 @@ describe("a proposal that grants or renews a lease", () => {
     world.submit(command);
     world.router.route();
     expect(sentTypes(world)).toEqual([
-      ["stamp", "advanceTime", "put"],
-      ["stamp", "advanceTime", type],
+      ["timestamp", "advanceTime", "put"],
+      ["timestamp", "advanceTime", type],
     ]);
     expect(decodeCommand(world.sent[1]?.commands[1] as Uint8Array)).toEqual({
       type: "advanceTime",

@@ -67,7 +67,7 @@ const CASES: Record<CommandType, Case> = {
     command: () => ({ type: "closeSession", session: 1 }),
     meanwhile: (machine) => machine.openSession(),
   },
-  stamp: { command: () => ({ type: "stamp", wallMs: 100 }), meanwhile: () => {} },
+  timestamp: { command: () => ({ type: "timestamp", wallMs: 100 }), meanwhile: () => {} },
   advanceTime: {
     command: () => ({ type: "advanceTime", timeMs: 100, ballot: TIME_BALLOT }),
     meanwhile: (machine) => machine.advanceTo(200),

@@ -131,9 +131,9 @@ export class WriteWorld {
     return answers;
   }
 
-  /** `results` are those of the commands after the stamp. */
+  /** `results` are those of the commands after the timestamp. */
   applied(id: number, results: readonly Result[]): void {
-    this.router.applied(id, [{ type: "stamped" }, ...results]);
+    this.router.applied(id, [{ type: "timestamped" }, ...results]);
   }
 
   /** Answers the first writes of a forwarded batch. */
@@ -156,7 +156,7 @@ export class WriteWorld {
   }
 }
 
-/** The commands without the stamp and log time, which the router adds itself. */
+/** The commands without the timestamp and log time, which the router adds itself. */
 export function writesIn(commands: readonly Uint8Array[]): Uint8Array[] {
   return commands.filter((command) => keyOf(command) !== null);
 }
