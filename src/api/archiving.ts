@@ -1,7 +1,7 @@
 // The messages between members and archivers.
 import { ByteReader } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
-import type { ArchiveMark } from "../store/archive-table.ts";
+import type { ArchiveWatermark } from "../store/archive-table.ts";
 import type { Position } from "../store/position.ts";
 
 export const MAX_REPORTED_CHARS = 1_000;
@@ -30,18 +30,18 @@ export interface LogPage {
   /** The last slot that changed etcd's users. */
   readonly usersSlot: number;
   /** The end that was last reported for each archive. */
-  readonly marks: readonly { readonly name: string; readonly timelineNumber: number; readonly slot: number }[];
+  readonly watermarks: readonly { readonly name: string; readonly timelineNumber: number; readonly slot: number }[];
   /** Changes when the access rules do. */
   readonly rules: string;
   /** The chosen entries that have commands. */
   readonly entries: readonly LogEntry[];
 }
 
-/** The body of `POST /v1/archive`. A missing field keeps its value. `ArchiveMark` explains the fields. */
+/** The body of `POST /v1/archive`. A missing field keeps its value. `ArchiveWatermark` explains the fields. */
 export interface ArchiveReport {
   readonly name: string;
   readonly neededAbove?: number;
-  readonly archived?: Pick<ArchiveMark, "timelineNumber" | "slot" | "revision" | "sinceMs">;
+  readonly archived?: Pick<ArchiveWatermark, "timelineNumber" | "slot" | "revision" | "sinceMs">;
   readonly error?: string;
   readonly choose?: string;
   readonly warning?: string;

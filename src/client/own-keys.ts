@@ -1,11 +1,11 @@
 import { badRequest } from "../base/input/checks.ts";
 import { isOneKey, type KeyRange } from "../store/key-range.ts";
-import { type DataRange, isOwnKey, OWN_MARK } from "../store/own-keys.ts";
+import { type DataRange, isOwnKey, OWN_SUFFIX } from "../store/own-keys.ts";
 import type { OwnKeysOption } from "./options.ts";
 
 /** Marks a key as one of synod's own. The result must have a form that `isOwnKey` knows. */
 export function ownKey(text: string): string {
-  return text + OWN_MARK;
+  return text + OWN_SUFFIX;
 }
 
 /** Leaves synod's own keys out of a range, unless the caller asks for them or names one key. */
@@ -17,6 +17,6 @@ export function visible(range: KeyRange, { ownKeys }: OwnKeysOption): DataRange 
 export function writable(key: Uint8Array, { ownKeys }: OwnKeysOption = {}): Uint8Array {
   if (ownKeys === true || !isOwnKey(key)) return key;
   throw badRequest(
-    `This key looks like one of synod's own, so lists and watches would leave it out. Choose a key that does not end with ${OWN_MARK}.`,
+    `This key looks like one of synod's own, so lists and watches would leave it out. Choose a key that does not end with ${OWN_SUFFIX}.`,
   );
 }

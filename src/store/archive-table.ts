@@ -5,10 +5,10 @@ import type { FrozenTable, StateTable } from "../engine/state/state-table.ts";
 export const MAX_ARCHIVES = 8;
 
 /** The last report about one archive. It is replicated, so it outlives the archiver and any member. */
-export interface ArchiveMark {
+export interface ArchiveWatermark {
   /** A command with the empty name forgets all archives. */
   readonly name: string;
-  /** Higher than every version that the author of this mark has seen. */
+  /** Higher than every version that the author of this watermark has seen. */
   readonly version: number;
   /** The archiver still needs the log above this slot. */
   readonly neededAbove: number;
@@ -26,7 +26,7 @@ export interface ArchiveMark {
   readonly warning: string;
 }
 
-export const NO_MARK: ArchiveMark = {
+export const NO_WATERMARK: ArchiveWatermark = {
   name: "",
   version: 0,
   neededAbove: 0,
@@ -42,32 +42,32 @@ export const NO_MARK: ArchiveMark = {
 export class ArchiveTable implements StateTable {
   readonly recordKind = 21;
   readonly size = 0;
-  marks: readonly ArchiveMark[] = [];
+  watermarks: readonly ArchiveWatermark[] = [];
   /** The last slot that changed etcd's users. Such a write has no revision. */
   usersSlot = 0;
-  /** Marks up to this version are forgotten. */
+  /** Watermarks up to this version are forgotten. */
   #forgotten = 0;
 
   get version(): number {
-    return Math.max(this.#forgotten, ...this.marks.map(({ version }) => version));
+    return Math.max(this.#forgotten, ...this.watermarks.map(({ version }) => version));
   }
 
   /** A command that comes late or twice does nothing. */
-  swap(mark: ArchiveMark): void {
-    const old = this.marks.find(({ name }) => name === mark.name);
-    if (mark.version <= (old?.version ?? this.#forgotten)) return;
-    if (mark.name === "") {
-      this.#forgotten = mark.version;
-      this.marks = this.marks.filter(({ version }) => version > mark.version);
+  swap(watermark: ArchiveWatermark): void {
+    const old = this.watermarks.find(({ name }) => name === watermark.name);
+    if (watermark.version <= (old?.version ?? this.#forgotten)) return;
+    if (watermark.name === "") {
+      this.#forgotten = watermark.version;
+      this.watermarks = this.watermarks.filter(({ version }) => version > watermark.version);
     } else if (old !== undefined) {
-      const sinceMs = Math.max(mark.sinceMs, mark.slot >= old.slot ? old.sinceMs : 0);
-      this.marks = this.marks.with(this.marks.indexOf(old), { ...mark, sinceMs });
-    } else if (this.marks.length < MAX_ARCHIVES) this.marks = [...this.marks, mark];
+      const sinceMs = Math.max(watermark.sinceMs, watermark.slot >= old.slot ? old.sinceMs : 0);
+      this.watermarks = this.watermarks.with(this.watermarks.indexOf(old), { ...watermark, sinceMs });
+    } else if (this.watermarks.length < MAX_ARCHIVES) this.watermarks = [...this.watermarks, watermark];
   }
 
   /** Whether the archive has every write of the store, which is at `revision`. An empty store has revision 1. */
-  isComplete(mark: ArchiveMark, revision: number): boolean {
-    return revision <= Math.max(1, mark.revision) && this.usersSlot <= mark.slot;
+  isComplete(watermark: ArchiveWatermark, revision: number): boolean {
+    return revision <= Math.max(1, watermark.revision) && this.usersSlot <= watermark.slot;
   }
 
   /**
@@ -75,21 +75,24 @@ export class ArchiveTable implements StateTable {
    * of the first write that the archive lacks. A time in the future would hide that write's age.
    */
   noteTime(revision: number, loggedAtMs: number): void {
-    for (const mark of this.marks)
-      if (mark.sinceMs > loggedAtMs || (mark.sinceMs < loggedAtMs && this.isComplete(mark, revision)))
-        this.marks = this.marks.with(this.marks.indexOf(mark), { ...mark, sinceMs: loggedAtMs });
+    for (const watermark of this.watermarks)
+      if (watermark.sinceMs > loggedAtMs || (watermark.sinceMs < loggedAtMs && this.isComplete(watermark, revision)))
+        this.watermarks = this.watermarks.with(this.watermarks.indexOf(watermark), {
+          ...watermark,
+          sinceMs: loggedAtMs,
+        });
   }
 
   freeze(): FrozenTable {
-    const [{ marks, usersSlot }, forgotten] = [this, this.#forgotten];
+    const [{ watermarks, usersSlot }, forgotten] = [this, this.#forgotten];
     const writeCounters = (writer: ByteWriter): void =>
-      void marks.reduce(writeMark, writer.u32(marks.length)).u53(forgotten).u53(usersSlot);
+      void watermarks.reduce(writeWatermark, writer.u32(watermarks.length)).u53(forgotten).u53(usersSlot);
     return { size: 0, writeCounters, *writeRecords() {} };
   }
 
   readCounters(reader: ByteReader): void {
-    this.marks = reader.list(1, () => readMark(reader));
-    if (this.marks.length > MAX_ARCHIVES) throw new DecodeError("too many archives");
+    this.watermarks = reader.list(1, () => readWatermark(reader));
+    if (this.watermarks.length > MAX_ARCHIVES) throw new DecodeError("too many archives");
     this.#forgotten = reader.u53();
     this.usersSlot = reader.u53();
   }
@@ -99,19 +102,19 @@ export class ArchiveTable implements StateTable {
   }
 }
 
-export function writeMark(writer: ByteWriter, mark: ArchiveMark): ByteWriter {
-  writer.text(mark.name).u53(mark.version).u53(mark.neededAbove);
-  writer.u53(mark.timelineNumber).u53(mark.slot).u53(mark.revision).u53(mark.sinceMs);
-  return writer.text(mark.error).text(mark.choose).text(mark.warning);
+export function writeWatermark(writer: ByteWriter, watermark: ArchiveWatermark): ByteWriter {
+  writer.text(watermark.name).u53(watermark.version).u53(watermark.neededAbove);
+  writer.u53(watermark.timelineNumber).u53(watermark.slot).u53(watermark.revision).u53(watermark.sinceMs);
+  return writer.text(watermark.error).text(watermark.choose).text(watermark.warning);
 }
 
-function readMark(reader: ByteReader): ArchiveMark {
+function readWatermark(reader: ByteReader): ArchiveWatermark {
   const head = { name: reader.text(), version: reader.u53(), neededAbove: reader.u53() };
   const end = { timelineNumber: reader.u53(), slot: reader.u53(), revision: reader.u53(), sinceMs: reader.u53() };
   return { ...head, ...end, error: reader.text(), choose: reader.text(), warning: reader.text() };
 }
 
-/** Decodes a `markArchive` command. Throws `DecodeError`. */
-export function markOf(command: Uint8Array): ArchiveMark {
-  return readWhole(command.subarray(1), readMark);
+/** Decodes a `setArchiveWatermark` command. Throws `DecodeError`. */
+export function watermarkOf(command: Uint8Array): ArchiveWatermark {
+  return readWhole(command.subarray(1), readWatermark);
 }

@@ -8,7 +8,7 @@ import { keyToText } from "./key.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
 import { attributesOf } from "./attributes-table.ts";
-import { markOf } from "./archive-table.ts";
+import { watermarkOf } from "./archive-table.ts";
 
 /** The size of a lease's id. */
 const LEASE_BYTES = 8;
@@ -31,7 +31,7 @@ export const UNCONDITIONAL = -1;
  *     compact            type u8, retry u8, retry fields, revision u53
  *     setAlarm           type u8, kind u8, member i64, raised u8
  *     swapAttributes         type u8, body as in attributes-table.ts
- *     markArchive        type u8, body as in archive-table.ts
+ *     setArchiveWatermark        type u8, body as in archive-table.ts
  *     changeUsers        type u8, body as in etcd-users/user-change.ts
  *
  * Two requests are the same request if their bodies are equal; the retry fields do not count.
@@ -96,8 +96,8 @@ export class CommandFields {
         this.bodyStart = this.#parseRetry(bytes);
         this.revision = u53(bytes, this.bodyStart);
         return end(bytes, this.bodyStart + 8);
-      case COMMANDS.markArchive.code:
-        return void markOf(bytes);
+      case COMMANDS.setArchiveWatermark.code:
+        return void watermarkOf(bytes);
       case COMMANDS.swapAttributes.code:
         return void attributesOf(bytes);
       case COMMANDS.changeUsers.code:

@@ -140,7 +140,7 @@ export const COMMANDS = {
     sender: "etcdPort",
     metric: "attributes",
   },
-  markArchive: {
+  setArchiveWatermark: {
     code: 21,
     since: 1,
     result: "archiveMarked",

@@ -19,7 +19,7 @@ import { checkTransaction, checkTtl } from "./transactions/check.ts";
 import { readTransaction, writeTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
 import { readUserChange, type UserChange, writeUserChange } from "./etcd-users/user-change.ts";
-import { type ArchiveMark, markOf, writeMark } from "./archive-table.ts";
+import { type ArchiveWatermark, watermarkOf, writeWatermark } from "./archive-table.ts";
 
 /** How the state machine recognizes a repeated write (rule 22, exactly once). */
 export type RetryToken =
@@ -68,8 +68,8 @@ export type Command =
   | { readonly type: "setAlarm"; readonly alarm: Alarm; readonly raised: boolean }
   /** Deletes the history before `revision`. */
   | { readonly type: "compact"; readonly revision: number; readonly retry: RetryToken }
-  /** Replaces the archiver's mark, if this is its next version. */
-  | { readonly type: "markArchive"; readonly mark: ArchiveMark }
+  /** Replaces the archiver's watermark, if this is its next version. */
+  | { readonly type: "setArchiveWatermark"; readonly watermark: ArchiveWatermark }
   /** Replaces the table of member attributes, if this is its next version. */
   | { readonly type: "swapAttributes"; readonly attributes: VersionedAttributes }
   | { readonly type: "changeUsers"; readonly change: UserChange }
@@ -96,7 +96,7 @@ export function encodeCommand(command: Command): Uint8Array {
     command.type === "transaction" ||
     command.type === "renewLeases" ||
     command.type === "changeUsers" ||
-    command.type === "markArchive" ||
+    command.type === "setArchiveWatermark" ||
     command.type === "swapAttributes"
   )
     return encodeOfAnySize(command);
@@ -161,8 +161,8 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
       return writeAlarm(writer.u8(COMMANDS.setAlarm.code), command.alarm).u8(command.raised ? 1 : 0);
     case "compact":
       return writeRetry(writer.u8(COMMANDS.compact.code), command.retry).u53(command.revision);
-    case "markArchive":
-      return writeMark(writer.u8(COMMANDS.markArchive.code), command.mark);
+    case "setArchiveWatermark":
+      return writeWatermark(writer.u8(COMMANDS.setArchiveWatermark.code), command.watermark);
     case "swapAttributes":
       return writeAttributes(writer.u8(COMMANDS.swapAttributes.code), command.attributes);
     case "changeUsers":
@@ -229,8 +229,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
       return { type: "setAlarm", ...alarmChangeOf(bytes) };
     case COMMANDS.compact.code:
       return { type: "compact", revision: fields.revision, retry: retryOf(fields, bytes) };
-    case COMMANDS.markArchive.code:
-      return { type: "markArchive", mark: markOf(bytes) };
+    case COMMANDS.setArchiveWatermark.code:
+      return { type: "setArchiveWatermark", watermark: watermarkOf(bytes) };
     case COMMANDS.swapAttributes.code:
       return { type: "swapAttributes", attributes: attributesOf(bytes) };
     case COMMANDS.changeUsers.code:

@@ -1,11 +1,11 @@
 import { isOneKey, type KeyRange } from "./key-range.ts";
 import { byteStringOf } from "./key.ts";
 
-/** The keys of locks and scheduled jobs end with this mark. */
-export const OWN_MARK = "~synod";
+/** The keys of locks and scheduled jobs end with this suffix. */
+export const OWN_SUFFIX = "~synod";
 
 /**
- * The end of a contender's key, or of the record of a scheduled job. Any other key is data, even with the mark. The
+ * The end of a contender's key, or of the record of a scheduled job. Any other key is data, even with the suffix. The
  * effect of commands depends on this pattern, so a change needs a new state version.
  */
 const OWN_ENDING = /(\/[0-9a-f]{1,16}(-\d{1,9})?|\.last-tick)~synod$/;
@@ -18,14 +18,14 @@ export interface DataRange extends KeyRange {
 
 /** Whether synod's client keeps this key for itself. Only the key can tell, because a deletion has no record. */
 export function isOwnKey(key: Uint8Array): boolean {
-  return markEndsAt(key, key.length) && OWN_ENDING.test(byteStringOf(key.subarray(-LONGEST_ENDING)));
+  return suffixEndsAt(key, key.length) && OWN_ENDING.test(byteStringOf(key.subarray(-LONGEST_ENDING)));
 }
 
 /** A quick test that rules out almost all keys. */
-export function markEndsAt(bytes: Uint8Array, end: number): boolean {
-  const start = end - OWN_MARK.length;
+export function suffixEndsAt(bytes: Uint8Array, end: number): boolean {
+  const start = end - OWN_SUFFIX.length;
   if (start <= 0) return false;
-  for (let at = 0; at < OWN_MARK.length; at++) if (bytes[start + at] !== OWN_MARK.charCodeAt(at)) return false;
+  for (let at = 0; at < OWN_SUFFIX.length; at++) if (bytes[start + at] !== OWN_SUFFIX.charCodeAt(at)) return false;
   return true;
 }
 

@@ -46,7 +46,7 @@ import { CALLER_CODE, callerOf, withoutCaller } from "./etcd-users/caller.ts";
 import { applyUserRules, isReadOnly } from "./etcd-users/check-permissions.ts";
 import type { TokenTable } from "./etcd-users/token-table.ts";
 import type { Users } from "./etcd-users/user-table.ts";
-import { type ArchiveTable, markOf } from "./archive-table.ts";
+import { type ArchiveTable, watermarkOf } from "./archive-table.ts";
 
 /** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
 const LOG_BYTES_PER_SCANNED_KEY = 4;
@@ -129,7 +129,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     return this.#tables.attributes;
   }
 
-  get archive(): Readonly<Pick<ArchiveTable, "marks" | "version" | "usersSlot" | "isComplete">> {
+  get archive(): Readonly<Pick<ArchiveTable, "watermarks" | "version" | "usersSlot" | "isComplete">> {
     return this.#tables.archive;
   }
 
@@ -298,8 +298,8 @@ export class StoreState extends ReplicatedState<StoreResult> {
         this.#tables.attributes.swap(attributesOf(command));
         this.mixIntoChecksum(this.attributes.version);
         return { type: "attributesOffered" };
-      case COMMANDS.markArchive.code:
-        this.#tables.archive.swap(markOf(command));
+      case COMMANDS.setArchiveWatermark.code:
+        this.#tables.archive.swap(watermarkOf(command));
         return { type: "archiveMarked" };
       case COMMANDS.changeUsers.code:
         // Only a command with a caller can change users.
@@ -482,7 +482,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
     this.#tables.leases.inherit(this.logTimeMs, nowMs);
     this.#tables.alarms.clear();
     this.#tables.attributes.clear();
-    this.#tables.archive.marks = [];
+    this.#tables.archive.watermarks = [];
     this.#tables.tokens.clear();
     this.#store.restartAt(continueAfter(this.#store.revision, nowMs));
     super.beginNewCluster(nowMs);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { StateTables } from "../../src/store/all-tables.ts";
-import { NO_MARK } from "../../src/store/archive-table.ts";
+import { NO_WATERMARK } from "../../src/store/archive-table.ts";
 import { type Command, encodeCommand } from "../../src/store/commands.ts";
 import { withCaller } from "../../src/store/etcd-users/caller.ts";
 import type { StoreState } from "../../src/store/store-state.ts";
@@ -26,7 +26,7 @@ function oldCluster(): Machine {
     { type: "setForkAlarm", fork: { id: "1".repeat(32), name: "a" }, raised: true },
     { type: "setAlarm", alarm: { kind: "NOSPACE", member: 1n }, raised: true },
     { type: "swapAttributes", attributes: { version: 1, entries: [entry] } },
-    { type: "markArchive", mark: { ...NO_MARK, name: "archive", version: 1 } },
+    { type: "setArchiveWatermark", watermark: { ...NO_WATERMARK, name: "archive", version: 1 } },
   ] satisfies Command[])
     machine.apply(encodeCommand(command));
   machine.apply(put("key", "value", withKey("once")));
@@ -64,7 +64,7 @@ const PARTS: Record<Part, ["keeps" | "forgets" | "sets", (state: StoreState) => 
   tokens: ["forgets", (state) => state.tokens.get("token")],
   alarms: ["forgets", (state) => state.alarms],
   attributes: ["forgets", (state) => state.attributes.entries],
-  archive: ["forgets", (state) => state.archive.marks],
+  archive: ["forgets", (state) => state.archive.watermarks],
 };
 
 test.each(Object.entries(PARTS).map(([part, [fate, read]]) => [fate, part, read] as const))(

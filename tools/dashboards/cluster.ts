@@ -1,7 +1,7 @@
 import { dashboard } from "./dashboard.ts";
 import { AT_REST, problemsNow, QUORUM, quorumNow, rolesOverTime } from "./health.ts";
 import { bars, figure, heat, lines, meter, type State, states, table } from "./panel.ts";
-import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, incidents, OF, rate, WRITES } from "./queries.ts";
+import { CLUSTER_VARIABLES, counted, ELECTION_ANNOTATIONS, incidents, OF, rate, WRITES } from "./queries.ts";
 
 const quantile = (q: number, metric: string, by: string): string =>
   `histogram_quantile(${q}, sum by (${by}) (${rate(`${metric}_bucket`)}))`;
@@ -379,7 +379,7 @@ export const CLUSTER_DASHBOARD = dashboard({
   title: "Synod / Cluster",
   description: "A Paxos cluster: its latency, throughput and the health of its members.",
   variables: CLUSTER_VARIABLES,
-  annotations: [ELECTION_MARKS],
+  annotations: [ELECTION_ANNOTATIONS],
   sections: [
     overview,
     where,

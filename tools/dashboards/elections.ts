@@ -1,7 +1,7 @@
 import { dashboard } from "./dashboard.ts";
 import { LEADER_ROUND, problemsNow, QUORUM, quorumNow, quorumOverTime, rolesOverTime } from "./health.ts";
 import { bars, figure, lines, nameplate, steps } from "./panel.ts";
-import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, OF, rate, WRITES } from "./queries.ts";
+import { CLUSTER_VARIABLES, counted, ELECTION_ANNOTATIONS, OF, rate, WRITES } from "./queries.ts";
 import { ELECTIONS, LONGEST_PAUSE, RECENT_PAUSE } from "./time-range.ts";
 
 const now = {
@@ -77,6 +77,6 @@ export const ELECTIONS_DASHBOARD = dashboard({
   refresh: "5s",
   from: "now-10m",
   variables: CLUSTER_VARIABLES,
-  annotations: [ELECTION_MARKS],
+  annotations: [ELECTION_ANNOTATIONS],
   sections: [now, overTime, protocol],
 });

@@ -51,7 +51,7 @@ export function incidents(metric: string, by: string, labels = OF): Query {
 export const elections = (extreme: "min" | "max", range: string): string =>
   `${extreme} by (cluster_id) (${extreme}_over_time(synod_leader_changes_total{${OF}}${range}))`;
 
-export const ELECTION_MARKS = {
+export const ELECTION_ANNOTATIONS = {
   name: "Election",
   expr: `${elections("max", "[$__interval]")} > ${elections("max", "[1h] offset $__interval")}`,
   text: "A leader was elected.",

@@ -115,14 +115,14 @@ export const LIFETIMES: readonly Plant[] = [
     ],
   },
   {
-    name: "mark-of-the-log-is-ignored",
+    name: "sync-watermark-is-ignored",
     rule: "14",
-    mistake: "A log may end below the mark of its synced end.",
+    mistake: "A log may end below its sync watermark.",
     patches: [
       {
         file: "engine/storage/recovery/recover-wal.ts",
-        replace: "checkMark(last, tail, mark);",
-        by: "checkMark(last, tail, 0 * mark);",
+        replace: "checkWatermark(last, tail, watermark);",
+        by: "checkWatermark(last, tail, 0 * watermark);",
       },
     ],
   },

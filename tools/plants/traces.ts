@@ -226,7 +226,7 @@ export const TRACES: readonly Trace[] = [
     trace: "A power cut leaves the later pages of a batch, but not the earlier ones.",
     plants: ["torn-batch-is-corrupt"],
   },
-  { rule: "14", trace: "The end of a log is zeroed after a clean stop.", plants: ["mark-of-the-log-is-ignored"] },
+  { rule: "14", trace: "The end of a log is zeroed after a clean stop.", plants: ["sync-watermark-is-ignored"] },
   { rule: "14", trace: "A bit flips in a file of a running member.", plants: ["damage-fences-a-running-member"] },
   { rule: "15", trace: "A sync fails, and the member carries on.", plants: ["failed-sync-is-ignored"] },
   {

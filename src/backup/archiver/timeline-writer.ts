@@ -34,8 +34,8 @@ export async function openTimeline({ store, members, name, say }: Opening, now: 
   const top = await store.list();
   const numbers = [...top.keys()].flatMap((file) => Number(file.match(`^${cluster}\\.(\\d{1,6})-`)?.[1]) || []);
   const highest = Math.max(0, ...numbers);
-  const mark = now.marks.find((each) => each.name === name);
-  const reported = mark?.timelineNumber || highest;
+  const watermark = now.watermarks.find((each) => each.name === name);
+  const reported = watermark?.timelineNumber || highest;
   let gap: { readonly end: ArchiveFile; readonly page: LogPage } | undefined;
   for (const timelineNumber of new Set([reported, ...numbers.sort((a, b) => b - a)])) {
     const files = await newestFiles(store, top, { cluster, timelineNumber });
@@ -51,7 +51,7 @@ export async function openTimeline({ store, members, name, say }: Opening, now: 
       return new TimelineWriter(
         timelineNumber,
         next,
-        Math.min(mark?.slot ?? 0, end.slot),
+        Math.min(watermark?.slot ?? 0, end.slot),
         from,
         files.findLast(isBackup),
       );

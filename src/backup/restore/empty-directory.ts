@@ -69,7 +69,7 @@ async function hasData(fileSystem: FileSystem, directory: string, paths: readonl
   const owner = await readIdentity(fileSystem, directory);
   if (owner === null || typeof (await readProgress(fileSystem, directory))?.cluster === "string") return true;
   const log = { fileSystem, directory: join(directory, LOG_DIRECTORY), memberId: owner.identity.id };
-  return (await readLog(log, { snapshot: null, bootstrapped: false, mark: 0 })).nextRecord > 1;
+  return (await readLog(log, { snapshot: null, bootstrapped: false, watermark: 0 })).nextRecord > 1;
 }
 
 /** Throws `SYNOD_ERR_DIRECTORY_LOCKED` while another process has the directory. */

@@ -98,7 +98,7 @@ async function prepare(options: RecoverOptions, old: DirectoryContents): Promise
     slot,
     revision: state.revision,
     keys: state instanceof StoreState ? state.counts.keys : null,
-    archived: state instanceof StoreState && state.archive.marks.length > 0,
+    archived: state instanceof StoreState && state.archive.watermarks.length > 0,
     knownChosen,
     missing,
     fence,

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { commandEnvironment } from "./environment.ts";
 import { exitCodeOf, onStopSignal, onUserSignal } from "./signals.ts";
 import { statOf } from "./process-stat.ts";
-import { findProcesses, isInForeground, markVariable, type Terminal } from "./terminal.ts";
+import { findProcesses, isInForeground, runIdVariable, type Terminal } from "./terminal.ts";
 
 /** A poll of local processes. It only delays the news that they have ended. */
 const POLL_MS = 50;
@@ -20,7 +20,7 @@ const NOT_FOUND = 127;
 export class ProcessGroup {
   #child: ChildProcess | undefined;
   readonly #terminal: Terminal | null;
-  /** The result of the last search. It keeps track of a process without the mark when its parent dies. */
+  /** The result of the last search. It keeps track of a process without the run id when its parent dies. */
   #found: readonly number[] = [];
   /** The exit code of the command, as a shell would report it. Other processes in the group may still be running. */
   readonly exitCode: Promise<number>;
@@ -33,7 +33,7 @@ export class ProcessGroup {
   ) {
     this.#terminal = terminal;
     const [program = "", ...args] = command;
-    const env = { ...commandEnvironment(), ...additions, ...(terminal && markVariable(terminal)) };
+    const env = { ...commandEnvironment(), ...additions, ...(terminal && runIdVariable(terminal)) };
     this.exitCode = new Promise<number>((resolve, reject) => {
       this.#child = spawn(program, args, { env, detached: terminal === null, stdio: "inherit" });
       this.#child.once("exit", (code, signal) => resolve(code ?? exitCodeOf(signal ?? "SIGKILL")));

@@ -9,14 +9,14 @@ import { statOf } from "./process-stat.ts";
  */
 export interface Terminal {
   /** A random part of the variable SYNOD_RUN_ID, which the command's processes inherit. */
-  readonly mark: string;
+  readonly runId: string;
   /** The id of synod's session. It is empty on systems other than Linux. */
   readonly session: string;
 }
 
 /**
  * A shell function, because the watchdog needs it when synod is dead. It prints the living processes of a command:
- * $group, those of $session that are in $pids or have $mark, and all their descendants.
+ * $group, those of $session that are in $pids or have $runId, and all their descendants.
  *
  * The name of a program can imitate a line of /proc/PID/stat. So the pid comes from the file's name, and the last line
  * counts.
@@ -24,12 +24,12 @@ export interface Terminal {
 export const FIND_PROCESSES = String.raw`
 find_processes() {
   if [ -n "$session" ]; then
-    grep -l "$mark" /proc/[0-9]*/environ
+    grep -l "$runId" /proc/[0-9]*/environ
     grep -a '' /proc/[0-9]*/stat
   else
     ps -A -E -ww -o pid= -o state= -o ppid= -o tty= -o command=
-  fi | awk -v command="$group" -v pids="$(echo $pids)" -v mark="$mark" -v session="$session" '
-    session == "" { state[$1] = $2; parent[$1] = $3; near[$1] = $4 != "??"; marked[$1] = index($0, mark); next }
+  fi | awk -v command="$group" -v pids="$(echo $pids)" -v runId="$runId" -v session="$session" '
+    session == "" { state[$1] = $2; parent[$1] = $3; near[$1] = $4 != "??"; marked[$1] = index($0, runId); next }
     { split($0, path, "/"); pid = path[3] }
     path[4] == "environ" { marked[pid] = 1; next }
     { sub(/.*\) /, ""); state[pid] = $1; parent[pid] = $2; near[pid] = $4 == session }
@@ -52,23 +52,27 @@ export function findTerminal(): Terminal | null {
   } catch {
     return null;
   }
-  const terminal = { mark: randomUUID(), session: String(statOf("self")?.session ?? "") };
+  const terminal = { runId: randomUUID(), session: String(statOf("self")?.session ?? "") };
   return findProcesses(terminal, process.pid, [])?.includes(process.pid) === true ? terminal : null;
 }
 
-/** The variable keeps the mark of an outer synod, whose lock covers this command too. */
-export function markVariable({ mark }: Terminal): Record<string, string> {
-  return { SYNOD_RUN_ID: `${process.env["SYNOD_RUN_ID"] ?? ""} ${mark}`.trim() };
+/** The variable keeps the run id of an outer synod, whose lock covers this command too. */
+export function runIdVariable({ runId }: Terminal): Record<string, string> {
+  return { SYNOD_RUN_ID: `${process.env["SYNOD_RUN_ID"] ?? ""} ${runId}`.trim() };
 }
 
 /** Runs `FIND_PROCESSES`. Returns null if that fails. */
-export function findProcesses({ mark, session }: Terminal, command: number, known: readonly number[]): number[] | null {
-  const script = `mark=$1 session=$2 group=$3 pids=$4 ${FIND_PROCESSES}; find_processes`;
+export function findProcesses(
+  { runId, session }: Terminal,
+  command: number,
+  known: readonly number[],
+): number[] | null {
+  const script = `runId=$1 session=$2 group=$3 pids=$4 ${FIND_PROCESSES}; find_processes`;
   // Away from the terminal, the search survives Ctrl-C and does not find itself.
   const options = { encoding: "utf8", detached: true } as const;
   const { status, stdout } = spawnSync(
     "/bin/sh",
-    ["-c", script, "sh", mark, session, String(command), known.join(" ")],
+    ["-c", script, "sh", runId, session, String(command), known.join(" ")],
     options,
   );
   return status === 0 ? (stdout.match(/\d+/g) ?? []).map(Number) : null;

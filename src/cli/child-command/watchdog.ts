@@ -18,10 +18,10 @@ import { FIND_PROCESSES, type Terminal } from "./terminal.ts";
  */
 const SCRIPT = `
 trap '' PIPE USR1 USR2
-id=$1 mark=$2 session=$3 timer= group= pids=
+id=$1 runId=$2 session=$3 timer= group= pids=
 ${FIND_PROCESSES}
 signal() {
-  if [ -n "$mark" ]; then
+  if [ -n "$runId" ]; then
     for round in 1 2 3 4 5; do
       pids=$(find_processes)
       kill -s "$1" $pids
@@ -61,7 +61,7 @@ export class Watchdog {
     // It runs in its own group, so a signal to synod's group does not reach it.
     this.#shell = spawn(
       "/bin/sh",
-      ["-c", SCRIPT, "synod-watchdog", id, terminal?.mark ?? "", terminal?.session ?? ""],
+      ["-c", SCRIPT, "synod-watchdog", id, terminal?.runId ?? "", terminal?.session ?? ""],
       {
         detached: true,
         stdio: ["pipe", "pipe", "ignore"],

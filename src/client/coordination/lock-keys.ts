@@ -5,7 +5,7 @@ import { ownKey } from "../own-keys.ts";
 
 /**
  * The lock that a key holds or waits for; null for any other key. A contender's key is the name, a slash and the id of
- * its own lease. Ours end with synod's mark. etcd's clients write that id with a sign, and some in decimal. Without
+ * its own lease. Ours end with synod's suffix. etcd's clients write that id with a sign, and some in decimal. Without
  * `lease`, as for a guard, the form of the key decides.
  */
 export function lockNameOf(key: Uint8Array | string, lease?: LeaseId): string | null {

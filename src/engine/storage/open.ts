@@ -36,10 +36,10 @@ export interface StorageOptions {
   /** Maximum bytes of records in a batch; a larger record gets a batch of its own. Default 1 MiB. */
   readonly maxBatchBytes?: number;
   /**
-   * How long the log must be idle, in milliseconds, before it writes a mark: an empty batch which proves that the last
-   * one was synced. At most 100 (rule 14, corrupt disk); default 50.
+   * How long the log must be idle, in milliseconds, before it writes an end marker: an empty batch which proves that
+   * the last one was synced. At most 100 (rule 14, corrupt disk); default 50.
    */
-  readonly markAfterMs?: number;
+  readonly endMarkerAfterMs?: number;
   readonly timers?: Timers;
   /** Creates the member id of a new directory; 128 random bits by default. */
   readonly drawMemberId?: () => MemberId;
@@ -58,7 +58,7 @@ export interface OpenStorage {
 }
 
 const MAX_BATCH_BYTES = bound("logBatchBytes", 1024 * 1024);
-const DEFAULTS = { segmentBytes: DEFAULT_SEGMENT_BYTES, markAfterMs: 50, timers: systemClock };
+const DEFAULTS = { segmentBytes: DEFAULT_SEGMENT_BYTES, endMarkerAfterMs: 50, timers: systemClock };
 
 /**
  * Opens the data directory of a member, or creates it. When this resolves, everything that was read is durable, and the
@@ -131,7 +131,7 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
     const { log, state, aboveSnapshot, segments } = await openLog(open, snapshots, owner.identity.id, {
       snapshot: snapshots.newest,
       bootstrapped: bootstrap !== null,
-      mark: progress?.batch ?? 0,
+      watermark: progress?.batch ?? 0,
     });
     await snapshots.removeOlder();
     if (snapshots.newest !== null) await segments.truncate(snapshots.newest.slot, log.syncedSegment);

@@ -1,9 +1,9 @@
 import type { Timers } from "../../base/time/clock.ts";
 
-/** A mark follows this many bytes. It is also the smallest frame of bulk data: 26 ms at 20 Mbit/s. */
-const MARK_BYTES = 64 * 1024;
-/** Two marks, so that a full window always waits for a confirmation. */
-const MIN_BYTES = 2 * MARK_BYTES;
+/** A ping follows this many bytes. It is also the smallest frame of bulk data: 26 ms at 20 Mbit/s. */
+const BYTES_PER_PING = 64 * 1024;
+/** Two pings, so that a full window always waits for a confirmation. */
+const MIN_BYTES = 2 * BYTES_PER_PING;
 const MAX_BYTES = 32 * 1024 * 1024;
 /** The window holds what the link delivers in two idle round trips plus this time, but at most in `MAX_HORIZON_MS`. */
 const SLACK_MS = 50;
@@ -16,13 +16,13 @@ const MAX_GROWTH = 4;
 /** How long the measurements of the window and of the idle round trip stay valid. */
 const WINDOW_LIFE_MS = 1_000;
 const IDLE_ROUND_TRIP_LIFE_MS = 5_000;
-/** A peer that reads but confirms nothing gets no more marks than this. They cover the largest window. */
-const MAX_MARKS = 2 * (MAX_BYTES / MARK_BYTES);
+/** A peer that reads but confirms nothing gets no more pings than this. They cover the largest window. */
+const MAX_PINGS = 2 * (MAX_BYTES / BYTES_PER_PING);
 
-interface Mark {
+interface Ping {
   /** The payload of the ping. */
   readonly text: string;
-  /** All bytes sent before the mark, and those of them that were unconfirmed then. */
+  /** All bytes sent before the ping, and those of them that were unconfirmed then. */
   readonly sentBytes: number;
   readonly inFlightBytes: number;
   readonly windowBytes: number;
@@ -36,9 +36,9 @@ interface Mark {
  */
 export class BulkWindow {
   readonly #clock: Pick<Timers, "nowMs">;
-  readonly #marks: Mark[] = [];
+  readonly #pings: Ping[] = [];
   #sentBytes = 0;
-  #markedBytes = 0;
+  #pingedBytes = 0;
   #confirmedBytes = 0;
   #bytes = MIN_BYTES;
   #measuredAtMs = -Infinity;
@@ -51,10 +51,10 @@ export class BulkWindow {
 
   /** How many bytes of bulk data the next frame may carry: 0, or at least 64 KiB. */
   get roomBytes(): number {
-    const isStale = this.#bytes > MIN_BYTES && this.#marks.length === 0 && this.#isOld(this.#clock.nowMs());
+    const isStale = this.#bytes > MIN_BYTES && this.#pings.length === 0 && this.#isOld(this.#clock.nowMs());
     if (isStale) this.#bytes = MIN_BYTES;
     const room = this.#bytes - (this.#sentBytes - this.#confirmedBytes);
-    return room > 0 ? Math.max(room, MARK_BYTES) : 0;
+    return room > 0 ? Math.max(room, BYTES_PER_PING) : 0;
   }
 
   #isOld(nowMs: number): boolean {
@@ -65,10 +65,10 @@ export class BulkWindow {
   sent(bytes: number): string | null {
     this.#sentBytes += bytes;
     const sentBytes = this.#sentBytes;
-    if (sentBytes - this.#markedBytes < MARK_BYTES || this.#marks.length >= MAX_MARKS) return null;
-    this.#markedBytes = sentBytes;
+    if (sentBytes - this.#pingedBytes < BYTES_PER_PING || this.#pings.length >= MAX_PINGS) return null;
+    this.#pingedBytes = sentBytes;
     const text = `@${sentBytes}`;
-    this.#marks.push({
+    this.#pings.push({
       text,
       sentBytes,
       inFlightBytes: sentBytes - this.#confirmedBytes,
@@ -78,21 +78,22 @@ export class BulkWindow {
     return text;
   }
 
-  /** A pong arrived. It also confirms earlier marks. Returns false if `text` is not a mark. */
+  /** A pong arrived. It also confirms earlier pings. Returns false if `text` belongs to none of these pings. */
   confirm(text: string): boolean {
-    const index = this.#marks.findIndex((mark) => mark.text === text);
-    const mark = this.#marks.splice(0, index + 1).at(-1);
-    if (mark === undefined) return false;
-    this.#confirmedBytes = mark.sentBytes;
-    this.#measure(mark);
+    const index = this.#pings.findIndex((ping) => ping.text === text);
+    const ping = this.#pings.splice(0, index + 1).at(-1);
+    if (ping === undefined) return false;
+    this.#confirmedBytes = ping.sentBytes;
+    this.#measure(ping);
     return true;
   }
 
-  #measure({ inFlightBytes, windowBytes, atMs }: Mark): void {
+  #measure({ inFlightBytes, windowBytes, atMs }: Ping): void {
     const nowMs = this.#clock.nowMs();
     const roundTripMs = Math.max(nowMs - atMs, 1);
     // If the round trip grows, the window shrinks until the link is nearly idle. That measures the new round trip.
-    const renews = inFlightBytes <= MIN_BYTES + MARK_BYTES && nowMs - this.#idleMeasuredAtMs > IDLE_ROUND_TRIP_LIFE_MS;
+    const renews =
+      inFlightBytes <= MIN_BYTES + BYTES_PER_PING && nowMs - this.#idleMeasuredAtMs > IDLE_ROUND_TRIP_LIFE_MS;
     if (renews || roundTripMs < this.#idleRoundTripMs) {
       this.#idleRoundTripMs = roundTripMs;
       this.#idleMeasuredAtMs = nowMs;

@@ -288,8 +288,8 @@ export class Connection {
     this.#counters.sentBytes += frame.messageBytes;
     this.#hasSent = true;
     this.#ws.send(frame.bytes, () => this.#written(frame));
-    const mark = this.#window.sent(frame.bytes.length);
-    if (mark !== null) this.#ws.ping(mark);
+    const ping = this.#window.sent(frame.bytes.length);
+    if (ping !== null) this.#ws.ping(ping);
   }
 
   /** Sends more bulk frames as the socket drains. */

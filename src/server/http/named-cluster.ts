@@ -26,11 +26,11 @@ export function handshakeHeaders(service: Service): string[] {
   return cluster === null ? [] : [`${CLUSTER_HEADER}: ${cluster}`, `${READY_HEADER}: ${service.health().ready}`];
 }
 
-export function mark(position: string | number, cluster: string | null): string {
+export function withClusterId(position: string | number, cluster: string | null): string {
   return cluster === null ? String(position) : `${position}.${cluster}`;
 }
 
-/** Reads the output of `mark`. `pattern` describes the text that `check` accepts. */
+/** Reads the output of `withClusterId`. `pattern` describes the text that `check` accepts. */
 export function marked<Position>(pattern: string, check: Check<Position>): Check<Marked<Position>> {
   return described({ type: "string", pattern: `^${pattern}(\\.[0-9a-f]{32})?$` }, (value, path) => {
     const [, position = value, cluster = null] = /^([^.]*)\.([0-9a-f]{32})$/.exec(value as string) ?? [];

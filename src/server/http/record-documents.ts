@@ -2,14 +2,14 @@ import { leaseToText } from "../../api/lease-text.ts";
 import { keyToText } from "../../store/key.ts";
 import { type KeyRecord, NO_LEASE, type RangeItem, type RangeResult } from "../../store/records.ts";
 import type { OperationResult, TransactionResult } from "../../store/transactions/transaction.ts";
-import { mark } from "./named-cluster.ts";
+import { withClusterId } from "./named-cluster.ts";
 
 /** `cursor` points to the next page. It has the last key in base64url, which needs no escaping in a URL. */
 export function rangeDocument({ revision, items, more, count }: RangeResult, cluster: string | null): object {
   const last = items.at(-1);
   const document = { revision, count, items: items.map(itemDocument), more };
   return more && last !== undefined
-    ? { ...document, cursor: mark(Buffer.from(last.key).toString("base64url"), cluster) }
+    ? { ...document, cursor: withClusterId(Buffer.from(last.key).toString("base64url"), cluster) }
     : document;
 }
 

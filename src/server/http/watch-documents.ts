@@ -1,6 +1,6 @@
 import { type ChangeBatch, type HistoryPosition, revisionsOf } from "../../store/watch-types.ts";
 import type { Change } from "../../store/records.ts";
-import { mark } from "./named-cluster.ts";
+import { withClusterId } from "./named-cluster.ts";
 import { keyDocument, recordDocument } from "./record-documents.ts";
 
 /** How a response to `GET /v1/watch` is written: one JSON document on each line, or server-sent events. */
@@ -53,7 +53,7 @@ function batchText(batch: ChangeBatch, style: WatchStyle): string {
 function documentText(document: object, { format, cluster }: WatchStyle, id: number | null): string {
   const json = JSON.stringify(document);
   if (format === "lines") return `${json}\n`;
-  return `${id === null ? "" : `id: ${mark(id, cluster)}\n`}event: changes\ndata: ${json}\n\n`;
+  return `${id === null ? "" : `id: ${withClusterId(id, cluster)}\n`}event: changes\ndata: ${json}\n\n`;
 }
 
 function changeDocument({ key, record, previous }: Change, withPrevious: boolean): object {

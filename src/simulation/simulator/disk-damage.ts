@@ -84,7 +84,7 @@ function flip(disk: SimulatedDisk, path: string, at: number, bit: number): void 
 }
 
 /**
- * Whether the sector belongs to the newest batch of the log, which no end mark covers yet. Zeros there look exactly
+ * Whether the sector belongs to the newest batch of the log, which no end marker covers yet. Zeros there look exactly
  * like a write that never happened. Nothing else on the disk could reveal the loss, so the disk is assumed not to lose
  * a sector that it reported as synced (rule 14, corrupt disk).
  */

@@ -54,7 +54,7 @@ function mayRun(permissions: UserPermissions, command: Command, leased: LeasedKe
     case "compact":
     case "setAlarm":
     case "setForkAlarm":
-    case "markArchive":
+    case "setArchiveWatermark":
     case "swapAttributes":
     case "openSession":
     case "closeSession":

@@ -1,5 +1,5 @@
 import { assert } from "../../base/codec/assert.ts";
-import { isOwnKey, markEndsAt } from "../own-keys.ts";
+import { isOwnKey, suffixEndsAt } from "../own-keys.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem } from "../records.ts";
 import { Column } from "./column.ts";
 import { headOf, type KeyNames } from "./key-tree.ts";
@@ -195,7 +195,7 @@ export class Versions implements KeyNames {
   /** Whether the key is one of synod's own. Every new key passes here, so other keys need no view. */
   hasOwnKey(at: number): boolean {
     const end = ((at & this.#mask) + HEADER) * 4 + this.keyLength(at);
-    return markEndsAt(this.#bytes(at), end) && isOwnKey(this.key(at));
+    return suffixEndsAt(this.#bytes(at), end) && isOwnKey(this.key(at));
   }
 
   keyLength(at: number): number {

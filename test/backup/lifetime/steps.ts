@@ -260,7 +260,7 @@ async function checkConditions(world: World): Promise<Process[]> {
 /** Retention needs only one full backup that is older than itself. */
 async function checkPruned({ truth }: World, { site, archive, name, retentionMs }: Process): Promise<void> {
   const { record, state } = site.cluster;
-  const id = `${record.cluster}.${state.archive.marks.find((mark) => mark.name === archive.name)?.timelineNumber}`;
+  const id = `${record.cluster}.${state.archive.watermarks.find((watermark) => watermark.name === archive.name)?.timelineNumber}`;
   const { damaged = [], isMixed } = archive.oracle.lines.get(id) ?? {};
   const old = (await filesIn(archive))
     .filter((file) => isBackup(file) && idOf(file) === id && !damaged.some((each) => each.name === file.name))

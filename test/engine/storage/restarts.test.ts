@@ -8,7 +8,7 @@ const SECTOR = 512;
 const BOTH = ["1:1:one", "2:1:two"];
 const CORRUPT = { code: "SYNOD_ERR_CORRUPT" };
 
-/** The header is in sector 0, and the slots are in sectors 1 and 2. The mark covers slot 1. */
+/** The header is in sector 0, and the slots are in sectors 1 and 2. The watermark covers slot 1. */
 async function running() {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);
@@ -23,7 +23,7 @@ async function restart(disk: SimulatedDisk): Promise<string[]> {
   return entriesOf((await Boot.start(disk)).recovered);
 }
 
-describe("the synced mark", () => {
+describe("the sync watermark", () => {
   it.each([
     ["a clean stop", 2],
     ["a crash", 1],

@@ -84,7 +84,7 @@ async function outcomeOf(original: SimulatedDisk, wrong = -1, spoil: Spoil = () 
   return { reads, result, files };
 }
 
-/** The directory of a member that crashed after it had synced slot `last`, which is above the synced mark. */
+/** The directory of a member that crashed after it had synced slot `last`, which is above the sync watermark. */
 async function crashedAfter(last: number): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);

@@ -24,7 +24,7 @@ export function callsOf(sync: Sync, dataDir: string): (kind: "datasync" | "syncD
     switch (sync) {
       case "log-batch":
         // Keep the first two syncs, of the blank segment and its header, so that the loss leaves no trace in the
-        // directory. The synced mark would be such a trace.
+        // directory. The sync watermark would be such a trace.
         if (file === "progress.json.tmp") return true;
         return /^log\/\d+\.log$/.test(file) && count(file) > 2;
       case "log-directory":

@@ -153,7 +153,10 @@ export class FakeService implements Service {
       rules: "",
       entries: [],
     };
-    return { readLog: async () => ({ ...page, marks: [], outcome: "gap" }), report: async () => ({ leaderMs: 0 }) };
+    return {
+      readLog: async () => ({ ...page, watermarks: [], outcome: "gap" }),
+      report: async () => ({ leaderMs: 0 }),
+    };
   }
 
   async backup(): Promise<Backup> {

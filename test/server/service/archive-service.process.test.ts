@@ -21,7 +21,7 @@ it("judges each archive by its own reports, and dates a write by its timestamp",
     const names = Array.from({ length: MAX_ARCHIVES }, (_, index) => `a${index}`);
     const first = await write();
     await Promise.all(names.map((name) => report({ name, archived: first })));
-    expect(new Set((await page()).marks)).toEqual(
+    expect(new Set((await page()).watermarks)).toEqual(
       new Set(names.map((name) => ({ name, timelineNumber: 2, slot: first.slot }))),
     );
     expect(await report({ name: "more" })).toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });

@@ -9,7 +9,7 @@ const SLOTS = 12;
 const DAMAGES = 3_000;
 const NOTICED = ["SYNOD_ERR_CORRUPT", "SYNOD_ERR_FENCED"];
 
-/** A member's disk after a power loss: every slot was durable, and no end mark covers the last batch. */
+/** A member's disk after a power loss: every slot was durable, and no end marker covers the last batch. */
 async function usedDisk(random: SeededRandom): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk, { segmentBytes: 4096 });

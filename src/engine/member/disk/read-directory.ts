@@ -64,12 +64,15 @@ export async function readDirectory<S extends ReplicatedState>(
   machine: StateMachine<S>,
 ): Promise<DirectoryContents<S>> {
   const reading: Reading = { fileSystem, directory, damage: [] };
-  const { identity, record, mark } = await readDocuments(reading, machine);
+  const { identity, record, watermark } = await readDocuments(reading, machine);
   const fence = await unlessDamaged(reading, readFence(fileSystem, directory));
   const { state, snapshot, newestSlot } = await readSnapshot(reading, machine);
-  const bootstrap = record ?? standInRecord(reading, snapshot?.cluster ?? mark?.cluster ?? null);
+  const bootstrap = record ?? standInRecord(reading, snapshot?.cluster ?? watermark?.cluster ?? null);
   const log = { fileSystem, directory: join(directory, LOG_DIRECTORY), memberId: identity.id };
-  const intact = await unlessDamaged(reading, readLog(log, { snapshot, bootstrapped: true, mark: mark?.batch ?? 0 }));
+  const intact = await unlessDamaged(
+    reading,
+    readLog(log, { snapshot, bootstrapped: true, watermark: watermark?.batch ?? 0 }),
+  );
   const { segments, summary, heldSlot, snapshotSlot } = await salvageLog(log);
   const [base, lostSlot] = [snapshot?.slot ?? 0, Math.max(newestSlot, snapshotSlot)];
   if (lostSlot > base && segments.find(base + 1, base + 1) === null)
@@ -112,7 +115,7 @@ async function readDocuments(reading: Reading, machine: MachineIdentity) {
   const record = await unlessDamaged(reading, loadBootstrap(fileSystem, directory));
   const progress = await readProgress(fileSystem, directory);
   const identity = owner?.identity ?? (progress === null ? null : { name: progress.name, id: progress.id });
-  if (identity !== null) return { identity, record, mark: progress?.id === identity.id ? progress : null };
+  if (identity !== null) return { identity, record, watermark: progress?.id === identity.id ? progress : null };
   if (record !== null || damage.length > 0) throw beyondSalvage(reading, "No file says which member this is");
   throw noMemberData(directory);
 }

@@ -9,7 +9,7 @@ type Needs = Pick<Context, "parts" | "machine" | "clock" | "core" | "applier" | 
 const RETRY_MS = 2_000;
 /**
  * This many WAL records count like `everyBytes` of log toward the next snapshot, however small they are. Each may be a
- * batch of its own, which a replay checks and decodes, and which takes two sectors with its mark.
+ * batch of its own, which a replay checks and decodes, and which takes two sectors with its end marker.
  */
 const EVERY_RECORDS = 16_384;
 

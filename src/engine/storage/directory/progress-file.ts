@@ -5,23 +5,25 @@ import { integer, orNull, shape, text } from "../../../base/input/checks.ts";
 import { readMemberId } from "./origin.ts";
 
 /** The synced end of a member's log. The names also stand in for damaged documents during a salvage. */
-export interface SyncedMark extends Identity {
+export interface SyncWatermark extends Identity {
   readonly cluster: string | null;
   /** The batch with this sequence number was synced. Later batches may have been synced too. */
   readonly batch: number;
 }
 
-export interface SavedProgress extends SyncedMark {
+export interface SavedProgress extends SyncWatermark {
   readonly peers: unknown;
   readonly confirmed: unknown;
 }
 
-const readMark = shape<SyncedMark>({ name: text, id: readMemberId, cluster: orNull(text), batch: integer });
+const readWatermark = shape<SyncWatermark>({ name: text, id: readMemberId, cluster: orNull(text), batch: integer });
 
 /** Null if the file is missing, damaged or unreadable. It holds only lower bounds, so a member can do without it. */
 export function readProgress(fileSystem: FileSystem, directory: string): Promise<SavedProgress | null> {
   return readSealed(fileSystem, join(directory, PROGRESS_FILE))
-    .then((saved) => saved && { ...readMark(saved, ""), peers: saved["peers"] ?? null, confirmed: saved["confirmed"] })
+    .then(
+      (saved) => saved && { ...readWatermark(saved, ""), peers: saved["peers"] ?? null, confirmed: saved["confirmed"] },
+    )
     .catch(() => null);
 }
 
@@ -31,7 +33,7 @@ export class ProgressFile implements Progress {
   confirmed: unknown;
   readonly #fileSystem: FileSystem;
   readonly #path: string;
-  readonly #mark: () => SyncedMark;
+  readonly #watermark: () => SyncWatermark;
   /** The document that this process last wrote, as JSON. */
   #saved: string | null = null;
   #writing: Promise<void> = Promise.resolve();
@@ -39,12 +41,12 @@ export class ProgressFile implements Progress {
   #queued = false;
   #closed = false;
 
-  constructor(fileSystem: FileSystem, directory: string, saved: SavedProgress | null, mark: () => SyncedMark) {
+  constructor(fileSystem: FileSystem, directory: string, saved: SavedProgress | null, watermark: () => SyncWatermark) {
     this.#fileSystem = fileSystem;
     this.#path = join(directory, PROGRESS_FILE);
     this.peers = saved?.peers ?? null;
     this.confirmed = saved?.confirmed;
-    this.#mark = mark;
+    this.#watermark = watermark;
   }
 
   get isSaved(): boolean {
@@ -72,7 +74,7 @@ export class ProgressFile implements Progress {
 
   async #write(): Promise<void> {
     this.#queued = false;
-    const document = { ...this.#mark(), peers: this.peers, confirmed: this.confirmed };
+    const document = { ...this.#watermark(), peers: this.peers, confirmed: this.confirmed };
     const json = JSON.stringify(document);
     if (json === this.#saved) return;
     try {

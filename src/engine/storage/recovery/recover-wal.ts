@@ -44,8 +44,8 @@ export interface RecoveredLog {
 export interface LogEvidence {
   readonly snapshot: SnapshotHandle | null;
   readonly bootstrapped: boolean;
-  /** The batch of the synced mark; 0 if there is no mark. */
-  readonly mark: number;
+  /** The batch of the sync watermark; 0 if there is no watermark. */
+  readonly watermark: number;
 }
 
 interface OpenedSegment {
@@ -92,7 +92,7 @@ export async function readLog(
   checksums?: Map<number, number>,
 ): Promise<RecoveredLog> {
   const { fileSystem, directory } = log;
-  const { snapshot, bootstrapped, mark } = evidence;
+  const { snapshot, bootstrapped, watermark } = evidence;
   const scan = { ...log, memory: new Uint8Array(), checksums };
   const numbers = segmentNumbers(await fileSystem.list(directory));
   const nextSegment = (numbers.at(-1) ?? 0) + 1;
@@ -101,7 +101,7 @@ export async function readLog(
   const { chain, unopened } = await readChain(scan, numbers, snapshot?.slot ?? 0);
   const last = chain.at(-1);
   if (last === undefined) {
-    if (snapshot !== null || bootstrapped || mark > 1)
+    if (snapshot !== null || bootstrapped || watermark > 1)
       throw corrupt(directory, 0, "there is no log, but the member has data");
     for (const segment of unopened) checkUnopenedSegment(await readSegment(scan, segment), 0);
     const empty = {
@@ -119,7 +119,7 @@ export async function readLog(
   const { segments, tail } = await readSegments(scan, chain, builder);
   for (const segment of unopened) checkUnopenedSegment(await readSegment(scan, segment), tail.sequence);
   checkSize(last);
-  checkMark(last, tail, mark);
+  checkWatermark(last, tail, watermark);
   if (!bootstrapped && (snapshot !== null || recordAfter(tail) > 1))
     throw corrupt(directory, 0, "there are records, but the bootstrap record is missing");
   const state = builder.finish();
@@ -219,10 +219,10 @@ function checkSize({ file, fileBytes, header }: OpenedSegment): void {
     throw corrupt(file, 0, `the newest segment has ${fileBytes} bytes, not ${header.sizeBytes}`);
 }
 
-/** A log that has lost its end looks like a shorter log. Only the synced mark shows the difference. */
-function checkMark({ file }: OpenedSegment, tail: ScannedBatch, mark: number): void {
-  if (tail.sequence < mark)
-    throw corrupt(file, tail.end, `the log ends with batch ${tail.sequence}, but batch ${mark} was synced`);
+/** A log that has lost its end looks like a shorter log. Only the sync watermark shows the difference. */
+function checkWatermark({ file }: OpenedSegment, tail: ScannedBatch, watermark: number): void {
+  if (tail.sequence < watermark)
+    throw corrupt(file, tail.end, `the log ends with batch ${tail.sequence}, but batch ${watermark} was synced`);
 }
 
 /** Checks that a segment continues where the previous one ended. */

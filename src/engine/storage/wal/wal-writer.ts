@@ -26,7 +26,7 @@ export interface LogWriterOptions extends LogDirectory {
   readonly timers: Timers;
   readonly segmentBytes: number;
   readonly maxBatchBytes: number;
-  readonly markAfterMs: number;
+  readonly endMarkerAfterMs: number;
   /** The summary of the existing log. */
   readonly summary: LogSummary;
   readonly segments: SegmentList;
@@ -83,9 +83,9 @@ export class LogWriter {
   #onIdle: () => void = () => {};
   #failed = false;
   #closing = false;
-  #markDue = false;
+  #endMarkerDue = false;
   #repeat: PendingRepeat | null = null;
-  #cancelMark: (() => void) | null = null;
+  #cancelEndMarker: (() => void) | null = null;
   #endPause: () => void = () => {};
   #syncs = 0;
   #recordBytes = 0;
@@ -157,7 +157,7 @@ export class LogWriter {
     this.#advance(batch);
     // A file that cannot be shortened only wastes space.
     await this.#options.segments.trim().catch(() => {});
-    this.#scheduleMark(carried.length > 0);
+    this.#scheduleEndMarker(carried.length > 0);
   }
 
   /**
@@ -179,7 +179,7 @@ export class LogWriter {
   /** Writes all queued records and closes the files. */
   async close(): Promise<void> {
     this.#closing = true;
-    this.#cancelMark?.();
+    this.#cancelEndMarker?.();
     this.#endPause();
     if (this.#busy) await new Promise<void>((resolve) => (this.#onIdle = resolve));
     await this.#disk.close();
@@ -197,12 +197,12 @@ export class LogWriter {
 
   #commitNext(): void {
     if (this.#repeat?.after === this.#durable) return this.#commitRepeat(this.#repeat);
-    if (this.#failed || (this.#queue.length === 0 && !this.#markDue)) {
+    if (this.#failed || (this.#queue.length === 0 && !this.#endMarkerDue)) {
       this.#busy = false;
       return this.#onIdle();
     }
-    this.#markDue = false;
-    this.#cancelMark?.();
+    this.#endMarkerDue = false;
+    this.#cancelEndMarker?.();
     const { summary, timers, maxBatchBytes } = this.#options;
     const batch = this.#queue.take(maxBatchBytes, (this.#repeat?.after ?? Infinity) - this.#durable);
     for (const record of batch.records) summary.note(record);
@@ -219,7 +219,7 @@ export class LogWriter {
       if (error === null) {
         this.#repeat = null;
         this.#advance(batch);
-        this.#markDue = true;
+        this.#endMarkerDue = true;
         done.resolve();
       } else this.#fail(error);
       this.#commitNext();
@@ -235,8 +235,8 @@ export class LogWriter {
     assert(!this.#failed, "nothing becomes durable after a failed sync");
     listener.onSync?.({ seconds, records, bytes: batch.bytes.length });
     if (records > 0) listener.onDurable(this.#durable);
-    // A probe holds nothing that a mark could protect.
-    this.#scheduleMark(batch.records.some(({ type }) => type !== "probe"));
+    // A probe holds nothing that an end marker could protect.
+    this.#scheduleEndMarker(batch.records.some(({ type }) => type !== "probe"));
   }
 
   #fail(error: unknown): void {
@@ -385,16 +385,17 @@ export class LogWriter {
   }
 
   /**
-   * Schedules a mark (an empty batch) to be written once the log is idle. Each batch proves that the one before it was
-   * synced. Without the mark, damage to the last batch could look like a torn write (rule 14, corrupt disk).
+   * Schedules an end marker (an empty batch) to be written once the log is idle. Each batch proves that the one before
+   * it was synced. Without the end marker, damage to the last batch could look like a torn write (rule 14, corrupt
+   * disk).
    */
-  #scheduleMark(needed: boolean): void {
-    this.#cancelMark?.();
-    this.#cancelMark = null;
+  #scheduleEndMarker(needed: boolean): void {
+    this.#cancelEndMarker?.();
+    this.#cancelEndMarker = null;
     if (!needed || this.#closing) return;
-    this.#cancelMark = this.#options.timers.schedule(this.#options.markAfterMs, () => {
-      this.#cancelMark = null;
-      this.#markDue = true;
+    this.#cancelEndMarker = this.#options.timers.schedule(this.#options.endMarkerAfterMs, () => {
+      this.#cancelEndMarker = null;
+      this.#endMarkerDue = true;
       this.#wake();
     });
   }

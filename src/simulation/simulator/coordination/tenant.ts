@@ -7,7 +7,7 @@ import { encodeOwner } from "../../../store/owners/owner.ts";
 import { withCaller } from "../../../store/etcd-users/caller.ts";
 import type { UserChange } from "../../../store/etcd-users/user-change.ts";
 import { ROOT } from "../../../store/etcd-users/user-table.ts";
-import { NO_MARK } from "../../../store/archive-table.ts";
+import { NO_WATERMARK } from "../../../store/archive-table.ts";
 import type { ClientDeps } from "../client-deps.ts";
 
 const MEAN_PAUSE_MS = 60;
@@ -54,7 +54,7 @@ export class Tenant {
     const draw = random.next();
     if (draw < 0.3) return this.#send(this.#drawPut({ kind: "key", key: String(this.#count) }), RETRIES);
     if (draw > 0.95) return this.#send(this.#drawAttributes(), 0);
-    if (draw > 0.9) return this.#send(this.#drawMark(), 0);
+    if (draw > 0.9) return this.#send(this.#drawWatermark(), 0);
     const command = draw < 0.5 ? this.#drawPut(NO_RETRY) : this.#drawAdministration();
     this.#send(withCaller({ user: random.pick(USERS), revision: this.#unique }, command), 0);
   }
@@ -85,10 +85,10 @@ export class Tenant {
     return encodeCommand({ type: "swapAttributes", attributes: { version: 1 + this.#deps.random.below(3), entries } });
   }
 
-  #drawMark(): Uint8Array {
+  #drawWatermark(): Uint8Array {
     const version = 1 + this.#deps.random.below(3);
-    const mark = { ...NO_MARK, name: "a".repeat(this.#unique % 3), version, sinceMs: this.#unique };
-    return encodeCommand({ type: "markArchive", mark });
+    const watermark = { ...NO_WATERMARK, name: "a".repeat(this.#unique % 3), version, sinceMs: this.#unique };
+    return encodeCommand({ type: "setArchiveWatermark", watermark });
   }
 
   #drawAdministration(): Uint8Array {

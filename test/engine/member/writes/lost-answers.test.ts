@@ -8,7 +8,7 @@ import { ANONYMOUS, withCaller } from "../../../../src/store/etcd-users/caller.t
 import { buildTransaction } from "../../../../src/api/transaction-request.ts";
 import { contents, del, Machine, put, TIME_BALLOT } from "../../../store/helpers.ts";
 import { WriteWorld } from "./write-world.ts";
-import { NO_MARK } from "../../../../src/store/archive-table.ts";
+import { NO_WATERMARK } from "../../../../src/store/archive-table.ts";
 
 const [OLD_LEADER, NEW_LEADER] = [memberIdOf(1), memberIdOf(2)];
 const key = keyFromText("a");
@@ -73,9 +73,10 @@ const CASES: Record<CommandType, Case> = {
     meanwhile: (machine) => machine.advanceTo(200),
   },
   upgradeStateVersion: { command: () => ({ type: "upgradeStateVersion", version: 1 }), meanwhile: () => {} },
-  markArchive: {
-    command: () => ({ type: "markArchive", mark: { ...NO_MARK, name: "a", version: 1 } }),
-    meanwhile: (machine) => machine.apply(encodeCommand({ type: "markArchive", mark: { ...NO_MARK, version: 2 } })),
+  setArchiveWatermark: {
+    command: () => ({ type: "setArchiveWatermark", watermark: { ...NO_WATERMARK, name: "a", version: 1 } }),
+    meanwhile: (machine) =>
+      machine.apply(encodeCommand({ type: "setArchiveWatermark", watermark: { ...NO_WATERMARK, version: 2 } })),
   },
   swapAttributes: {
     command: () => ({ type: "swapAttributes", attributes: { version: 1, entries: [] } }),
@@ -108,7 +109,7 @@ function observable({ state }: Machine): unknown {
     logTimeMs,
     users: users.revision,
     attributes: state.attributes.version,
-    marks: state.archive.marks,
+    watermarks: state.archive.watermarks,
     counts,
   };
 }
