@@ -39,15 +39,15 @@ async function compile(entry, { minify = true, plugins = [] } = {}) {
   return output[0];
 }
 
-/** Keeps all names, so that an engine with a disabled rule differs from the real one in only a few places. */
+/** Keeps all names, so that a runner with a disabled rule differs from the real one in only a few places. */
 const KEEP_NAMES = { mangle: false, compress: false, codegen: { removeWhitespace: true } };
 
-/** Compiles the engine, plus a diff for each disabled rule. The diffs come from the simulator's planted bugs. */
-async function compileEngines(missions) {
+/** Compiles the runner, plus a diff for each disabled rule. The diffs come from the simulator's planted bugs. */
+async function compileRunners(missions) {
   const plants = join(ROOT, "tools/plants");
   const { module: bugs } = await runnerImport(join(plants, "plants.ts"));
   const { module: patches } = await runnerImport(join(plants, "patched.ts"));
-  const { code, moduleIds } = await compile("engine/engine.ts", { minify: KEEP_NAMES });
+  const { code, moduleIds } = await compile("runner/runner.ts", { minify: KEEP_NAMES });
   const variants = {};
   for (const [, name] of missions.matchAll(/^# Without it: (.*)$/gm)) {
     const plant = bugs.PLANTS.find((known) => known.name === name);
@@ -56,12 +56,12 @@ async function compileEngines(missions) {
       return here.length === 0 ? null : patches.patched(source, here);
     };
     const plugins = [{ name: "plant", enforce: "pre", transform }];
-    variants[name] = difference(code, (await compile("engine/engine.ts", { minify: KEEP_NAMES, plugins })).code);
+    variants[name] = difference(code, (await compile("runner/runner.ts", { minify: KEEP_NAMES, plugins })).code);
   }
   return { code, variants, moduleIds };
 }
 
-/** See `EngineCode` in `load-engine.ts` for the format. */
+/** See `RunnerCode` in `load-runner.ts` for the format. */
 function difference(base, other) {
   let from = 0;
   while (base[from] === other[from]) from++;
@@ -81,7 +81,7 @@ const library = {
   missions: scriptsIn("docs/missions"),
   scenarios: scriptsIn("docs/scenarios"),
 };
-const { moduleIds: engineModules, ...engines } = await compileEngines(Object.values(library.missions).join("\n"));
+const { moduleIds: runnerModules, ...runners } = await compileRunners(Object.values(library.missions).join("\n"));
 
 /** Embeds a font, because the page loads nothing. */
 function fontFace(family, weight, from, file) {
@@ -113,12 +113,12 @@ async function write(file, { title, css, body, entry }) {
 <style>${css}</style>
 ${body}
 <script type="application/json" id="library">${inScript(JSON.stringify(library))}</script>
-<script type="application/json" id="engines">${inScript(JSON.stringify(engines))}</script>
+<script type="application/json" id="runners">${inScript(JSON.stringify(runners))}</script>
 <script type="application/json" id="docs">${inScript(JSON.stringify(process.env.SYNOD_DOCS_URL ?? ""))}</script>
 <script type="module">${inScript(code)}</script>
 </html>
 `;
-  writePage(join(DIRECTORY, file), html, [...moduleIds, ...engineModules]);
+  writePage(join(DIRECTORY, file), html, [...moduleIds, ...runnerModules]);
 }
 
 await write("page.html", {

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { roleOf } from "../../src/local/dev/dev-view.ts";
-import { EndlessCluster, writesIn } from "../../src/page/engine/endless-cluster.ts";
+import { EndlessCluster, writesIn } from "../../src/page/runner/endless-cluster.ts";
 import { SlowMotion } from "../../src/page/live/slow-motion.ts";
 import { NO_STORY, observe, tell } from "../../src/page/live/story.ts";
 import { cracksOf } from "../../src/page/pictures/geometry.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { lessonOf, partsAt, type Question } from "../../src/page/words/lesson.ts";
-import { record } from "../../src/page/engine/recording.ts";
+import { record } from "../../src/page/runner/recording.ts";
 import { LESSON } from "../../src/page/one-screen/lesson.ts";
 import { scriptsIn } from "./scripts.ts";
 

@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
-import { letterMoves, memberMoves, movableLetters, networkMoves } from "../../src/page/engine/moves.ts";
-import { type Frame, record } from "../../src/page/engine/recording.ts";
+import { letterMoves, memberMoves, movableLetters, networkMoves } from "../../src/page/runner/moves.ts";
+import { type Frame, record } from "../../src/page/runner/recording.ts";
 import { missionOf } from "../../src/page/words/mission.ts";
 import { scriptsIn } from "./scripts.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { continueFrom, unusedValue } from "../../src/page/engine/edit.ts";
-import { type Frame, record } from "../../src/page/engine/recording.ts";
+import { continueFrom, unusedValue } from "../../src/page/runner/edit.ts";
+import { type Frame, record } from "../../src/page/runner/recording.ts";
 import { scriptsIn } from "./scripts.ts";
 
 /** Scenarios with thousands of steps take too long here. */

@@ -65,7 +65,7 @@ describe.skipIf(!HAS_BROWSER)("the talk", () => {
 
   it("shows a picture where its demo cannot run", async () => {
     const { page } = await open(`${url}#/${LIVE_SLIDE}`, WALL);
-    await page.addInitScript("URL.createObjectURL = () => { throw new Error('This browser loads no engine.'); }");
+    await page.addInitScript("URL.createObjectURL = () => { throw new Error('This browser loads no runner.'); }");
     await Promise.all([page.waitForEvent("pageerror"), page.reload()]);
     await page.getByRole("img", { name: "The leader dies" }).waitFor();
   });

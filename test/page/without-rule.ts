@@ -5,5 +5,5 @@ import { PLANTS } from "../../tools/plants/plants.ts";
 
 const [plant, ...scripts] = process.argv.slice(2);
 plantBug(PLANTS.find(({ name }) => name === plant) as Plant);
-const { record } = await import("../../src/page/engine/recording.ts");
+const { record } = await import("../../src/page/runner/recording.ts");
 process.stdout.write(JSON.stringify(scripts.map(record), ["harm", "violation"]));

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Engine } from "../engine/load-engine.ts";
+import type { Runner } from "../runner/load-runner.ts";
 import { Live } from "../live/live.tsx";
 import type { MemberStatus } from "../live/member-status.ts";
 import { Simulated } from "../live/simulated.tsx";
@@ -31,9 +31,9 @@ interface Props {
   member: MemberStatus | null;
   /** The page's HTML before the first render. */
   html: string;
-  engine: Engine;
+  runner: Runner;
   /** Loads the protocol without one of its rules. */
-  loadWithout(rule: string): Promise<Engine>;
+  loadWithout(rule: string): Promise<Runner>;
 }
 
 /** One visit to one URL. */
@@ -77,8 +77,8 @@ export function App(props: Props) {
 type ScreenProps = Props & { onMove: OnMove };
 
 function Screen(props: ScreenProps) {
-  const { library, place, hasCluster, member, engine, loadWithout, onMove } = props;
-  if (place.path === "") return hasCluster ? <Live /> : <Simulated engine={engine} />;
+  const { library, place, hasCluster, member, runner, loadWithout, onMove } = props;
+  if (place.path === "") return hasCluster ? <Live /> : <Simulated runner={runner} />;
   if (place.path === "member" && member !== null) return <ThisMember first={member} />;
   if (place.path === "multi-paxos") return <MultiPaxos />;
   if (place.path === "play") return <FreePlay {...props} title="Free play" text={"cluster 3\n"} />;
@@ -90,7 +90,7 @@ function Screen(props: ScreenProps) {
     <MissionScreen
       text={entry.text}
       place={place}
-      engine={engine}
+      runner={runner}
       loadWithout={loadWithout}
       end={<Onward library={library} entry={entry} />}
       onMove={onMove}
@@ -98,7 +98,7 @@ function Screen(props: ScreenProps) {
   );
 }
 
-function Lesson({ library, place, engine, onMove, entry }: ScreenProps & { entry: Entry }) {
+function Lesson({ library, place, runner, onMove, entry }: ScreenProps & { entry: Entry }) {
   const lessons = entriesOf(library, "lessons");
   const visit = {
     kicker: `Lesson ${entry.number} of ${lessons.length}`,
@@ -110,7 +110,7 @@ function Lesson({ library, place, engine, onMove, entry }: ScreenProps & { entry
   return entry.name === ONE_SCREEN ? (
     <CodeScreen {...visit} />
   ) : (
-    <ScriptScreen {...visit} engine={engine} text={entry.text} />
+    <ScriptScreen {...visit} runner={runner} text={entry.text} />
   );
 }
 
@@ -126,11 +126,11 @@ function Onward({ library, entry }: { library: Library; entry: Entry }) {
   );
 }
 
-function FreePlay({ place, engine, onMove, title, text }: ScreenProps & { title: string; text: string }) {
+function FreePlay({ place, runner, onMove, title, text }: ScreenProps & { title: string; text: string }) {
   const [{ script, start }, setPlayed] = useState({ script: place.script, start: place.at ?? 0 });
   return (
     <GameScreen
-      engine={engine}
+      runner={runner}
       title={title}
       script={script ?? text}
       start={start}

@@ -1,5 +1,5 @@
 import type { Library } from "./library.ts";
-import type { EngineCode } from "../engine/load-engine.ts";
+import type { RunnerCode } from "../runner/load-runner.ts";
 
 /** The page and the talk embed their data as JSON next to the code. */
 function read(id: string): unknown {
@@ -7,6 +7,6 @@ function read(id: string): unknown {
 }
 
 export const library = read("library") as Library;
-export const engines = read("engines") as EngineCode;
+export const runners = read("runners") as RunnerCode;
 /** The URL of the documentation site that holds this page, or empty. */
 export const docsUrl = read("docs") as string;

@@ -1,12 +1,12 @@
 import { useState } from "preact/hooks";
-import type { Engine } from "../engine/load-engine.ts";
+import type { Runner } from "../runner/load-runner.ts";
 import { ClusterScreen } from "./cluster-screen.tsx";
 import { SlowMotion } from "./slow-motion.ts";
 import { useBeat } from "./use-beat.ts";
 
 /** The first screen without a server. */
-export function Simulated({ engine }: { engine: Engine }) {
-  const [{ film }, show] = useState(() => ({ film: new SlowMotion(engine.EndlessCluster, 1) }));
+export function Simulated({ runner }: { runner: Runner }) {
+  const [{ film }, show] = useState(() => ({ film: new SlowMotion(runner.EndlessCluster, 1) }));
   const [isOn, setOn] = useState(true);
   useBeat(isOn, () => {
     film.advance();

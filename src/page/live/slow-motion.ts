@@ -1,7 +1,7 @@
 import type { PaxosEvent } from "../../paxos/interface.ts";
 import { memberNumber } from "../../simulation/scenario/names.ts";
 import { type Envelope, isHeartbeat } from "../../simulation/scenario/network.ts";
-import type { EndlessCluster } from "../engine/endless-cluster.ts";
+import type { EndlessCluster } from "../runner/endless-cluster.ts";
 import type { Flight } from "../pictures/scene.ts";
 import { withEvents } from "./elections.ts";
 import type { LiveEvent, LiveNode } from "./live-state.ts";

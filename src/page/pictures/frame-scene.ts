@@ -1,8 +1,8 @@
 // Turns the frames of a recording into what the pictures draw.
 import { ballotName } from "../../simulation/scenario/names.ts";
 import type { Envelope } from "../../simulation/scenario/network.ts";
-import type { MemberView } from "../engine/member-view.ts";
-import type { Frame } from "../engine/recording.ts";
+import type { MemberView } from "../runner/member-view.ts";
+import type { Frame } from "../runner/recording.ts";
 import type { Labels } from "../words/labels.ts";
 import { ballotColor, colorOf } from "./colors.ts";
 import type { Row } from "./lanes.ts";

@@ -1,4 +1,4 @@
-import type { Frame, Recording } from "../engine/recording.ts";
+import type { Frame, Recording } from "../runner/recording.ts";
 
 /** How many recent steps to show. More would push the log off a laptop screen. */
 export const MAX_ROWS = 9;

@@ -1,5 +1,5 @@
-import type { MemberView } from "../engine/member-view.ts";
-import type { Frame } from "../engine/recording.ts";
+import type { MemberView } from "../runner/member-view.ts";
+import type { Frame } from "../runner/recording.ts";
 import type { Labels } from "../words/labels.ts";
 import { chosenTexts } from "../words/value-text.ts";
 import { ballotColor } from "./colors.ts";

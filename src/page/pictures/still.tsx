@@ -3,7 +3,7 @@ import { colorOf } from "./colors.ts";
 import { Diagram, ROW, yOf } from "./diagram.tsx";
 import { laneRows } from "./frame-scene.ts";
 import { rowsOf } from "./lanes.ts";
-import { record } from "../engine/recording.ts";
+import { record } from "../runner/recording.ts";
 
 /** A still picture of some steps of a script. */
 export interface Still {

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import { continueFrom, unusedValue } from "../engine/edit.ts";
-import type { Engine } from "../engine/load-engine.ts";
-import { networkMoves } from "../engine/moves.ts";
+import { continueFrom, unusedValue } from "../runner/edit.ts";
+import type { Runner } from "../runner/load-runner.ts";
+import { networkMoves } from "../runner/moves.ts";
 import { labelsOf } from "../words/labels.ts";
 import { Controls } from "./controls.tsx";
 import { KeyHelp } from "./key-help.tsx";
@@ -10,7 +10,7 @@ import { Moves, usePieces } from "./moves.tsx";
 import { type OnMove, useFocusRecovery, lastShown, whyOf } from "./script-screen.tsx";
 import { Stage } from "./stage.tsx";
 import { END, useTime } from "./use-time.ts";
-import type { Frame, Recording } from "../engine/recording.ts";
+import type { Frame, Recording } from "../runner/recording.ts";
 import { chosenTexts, isPerson } from "../words/value-text.ts";
 
 const HOW_TO_MOVE = "Tap an owl or a letter in the ring to make a move.";
@@ -29,7 +29,7 @@ interface Attempt {
 }
 
 interface Props {
-  engine: Engine;
+  runner: Runner;
   title: string;
   script: string;
   /** The frame to begin with. */
@@ -41,8 +41,8 @@ interface Props {
 }
 
 /** A script that the player continues by tapping owls and letters: a mission, a scenario, or free play. */
-export function GameScreen({ engine, title, script, start, attempt, play, onMove }: Props) {
-  const recording = useMemo(() => engine.record(script), [engine, script]);
+export function GameScreen({ runner, title, script, start, attempt, play, onMove }: Props) {
+  const recording = useMemo(() => runner.record(script), [runner, script]);
   const isRuleOn = attempt?.isRuleOn === true;
   const isRuleOff = attempt?.isRuleOn === false;
   const time = useTime({ recording, lesson: null, answers: new Map(), start, version: `${isRuleOn} ${script}` });

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
-import type { Engine } from "../engine/load-engine.ts";
-import { movesIn } from "../engine/moves.ts";
+import type { Runner } from "../runner/load-runner.ts";
+import { movesIn } from "../runner/moves.ts";
 import { missionOf } from "../words/mission.ts";
 import { GameScreen } from "./game-screen.tsx";
 import type { OnMove } from "./script-screen.tsx";
@@ -12,8 +12,8 @@ interface Props {
   text: string;
   /** The state from a shared link. */
   place?: Place | null;
-  engine: Engine;
-  loadWithout(rule: string): Promise<Engine>;
+  runner: Runner;
+  loadWithout(rule: string): Promise<Runner>;
   onMove?: OnMove;
   /** Leads on after a win. */
   end?: ComponentChildren;
@@ -22,12 +22,12 @@ interface Props {
 const RULE_HOLDS = "With the rule on, the same moves cheat nobody. Switch it off to win.";
 
 /** Free play with a goal that is impossible against the real protocol. So it opens with one rule off. */
-export function MissionScreen({ text, place = null, engine, loadWithout, onMove, end }: Props) {
+export function MissionScreen({ text, place = null, runner, loadWithout, onMove, end }: Props) {
   const mission = useMemo(() => missionOf(text), [text]);
   const [script, setScript] = useState(place?.script ?? mission.start);
   const [isRuleOn, setRuleOn] = useState(place?.isRuleOn ?? false);
   const [advice, setAdvice] = useState<string | null>(null);
-  const [broken, setBroken] = useState<Engine | null>(null);
+  const [broken, setBroken] = useState<Runner | null>(null);
   useLayoutEffect(() => void loadWithout(mission.withoutRule).then(setBroken), []);
   const moves = movesIn(script);
   const hasMoved = moves.length > movesIn(mission.start).length;
@@ -75,7 +75,7 @@ export function MissionScreen({ text, place = null, engine, loadWithout, onMove,
   };
   return (
     <GameScreen
-      engine={isRuleOn ? engine : (broken ?? engine)}
+      runner={isRuleOn ? runner : (broken ?? runner)}
       title={mission.title}
       script={script}
       start={script === place?.script && isRuleOn === place.isRuleOn ? (place.at ?? END) : END}

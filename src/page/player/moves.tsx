@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ignoreSecondClick } from "../app/double-click.ts";
-import { expertMoves, letterMoves, memberMoves, movableLetters, type Move } from "../engine/moves.ts";
-import type { Frame } from "../engine/recording.ts";
+import { expertMoves, letterMoves, memberMoves, movableLetters, type Move } from "../runner/moves.ts";
+import type { Frame } from "../runner/recording.ts";
 import { letterOf } from "../pictures/frame-scene.ts";
 import type { LetterTarget, Target } from "../pictures/targets.tsx";
 import { messageText } from "../words/message-text.ts";

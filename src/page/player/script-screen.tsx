@@ -4,8 +4,8 @@ import { Controls } from "./controls.tsx";
 import { KeyHelp } from "./key-help.tsx";
 import { type Lesson, lessonOf } from "../words/lesson.ts";
 import { InThePaper, LessonView } from "./lesson-view.tsx";
-import type { Engine } from "../engine/load-engine.ts";
-import type { Frame } from "../engine/recording.ts";
+import type { Runner } from "../runner/load-runner.ts";
+import type { Frame } from "../runner/recording.ts";
 import type { Place } from "../app/share.ts";
 import { type Labels, labelsOf } from "../words/labels.ts";
 import type { Timeline } from "../pictures/lanes.ts";
@@ -32,8 +32,8 @@ export interface Visit {
 }
 
 /** Plays the script of a lesson. */
-export function ScriptScreen({ engine, text, ...visit }: Visit & { engine: Engine; text: string }) {
-  const recording = useMemo(() => engine.record(text), [engine, text]);
+export function ScriptScreen({ runner, text, ...visit }: Visit & { runner: Runner; text: string }) {
+  const recording = useMemo(() => runner.record(text), [runner, text]);
   const lesson = useMemo(() => lessonOf(recording), [recording]);
   /** The latest visible step. */
   const happened = (at: number) => lastShown(recording.frames, at);

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Frame, Recording } from "../engine/recording.ts";
+import type { Frame, Recording } from "../runner/recording.ts";
 import { Lanes } from "../pictures/diagram.tsx";
 import { laneRows, letterOf, seatOf } from "../pictures/frame-scene.ts";
 import { FEW_ROWS, lanesAt, MAX_ROWS } from "../pictures/lanes.ts";

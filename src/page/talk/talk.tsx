@@ -2,8 +2,8 @@ import { render } from "preact";
 import Reveal from "reveal.js";
 import RevealMarkdown from "reveal.js/plugin/markdown";
 import RevealNotes from "reveal.js/plugin/notes";
-import { engines } from "../app/page-data.ts";
-import { loadEngine } from "../engine/load-engine.ts";
+import { runners } from "../app/page-data.ts";
+import { loadRunner } from "../runner/load-runner.ts";
 import { hasLiveCluster, Live } from "../live/live.tsx";
 import { Simulated } from "../live/simulated.tsx";
 
@@ -36,7 +36,7 @@ for (const [index, slide] of deck.getSlides().entries()) {
 
 /** The cluster runs only while its slide is shown. Otherwise, and if it cannot load, the slide keeps its picture. */
 async function addCluster(place: Element): Promise<void> {
-  const cluster = (await hasLiveCluster()) ? <Live /> : <Simulated engine={await loadEngine(engines, null)} />;
+  const cluster = (await hasLiveCluster()) ? <Live /> : <Simulated runner={await loadRunner(runners, null)} />;
   const show = (): void => render(deck.getCurrentSlide().contains(place) ? cluster : null, place);
   deck.on("slidechanged", show);
   show();

@@ -1,6 +1,6 @@
 import { describeChange, describeProposal } from "../../simulation/scenario/describe.ts";
 import type { Note } from "../../simulation/scenario/notes.ts";
-import type { Person } from "../engine/box-office.ts";
+import type { Person } from "../runner/box-office.ts";
 
 const HEARS: Readonly<Record<Person["status"], string>> = {
   waits: "waits",

@@ -1,7 +1,7 @@
 import { ballotName } from "../../simulation/scenario/names.ts";
 import { type Envelope, isHeartbeat, type Payload } from "../../simulation/scenario/network.ts";
-import type { MemberView } from "../engine/member-view.ts";
-import type { Recording } from "../engine/recording.ts";
+import type { MemberView } from "../runner/member-view.ts";
+import type { Recording } from "../runner/recording.ts";
 import { messageText } from "./message-text.ts";
 import { isRequest, requestsIn, valueText } from "./value-text.ts";
 

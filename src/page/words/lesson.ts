@@ -1,5 +1,5 @@
 import type { Command } from "../../simulation/scenario/script.ts";
-import type { Frame, Recording } from "../engine/recording.ts";
+import type { Frame, Recording } from "../runner/recording.ts";
 
 export interface Choice {
   readonly text: string;

@@ -3,7 +3,7 @@ import type { Message } from "../../paxos/messages.ts";
 import { ballotName, memberNumber } from "../../simulation/scenario/names.ts";
 import { range } from "../../simulation/scenario/describe.ts";
 import type { Envelope } from "../../simulation/scenario/network.ts";
-import type { MemberView } from "../engine/member-view.ts";
+import type { MemberView } from "../runner/member-view.ts";
 import { requestsIn } from "./value-text.ts";
 
 /** Whether a message arrived, or why it was lost. */

@@ -1,14 +1,14 @@
 import type { EndlessCluster } from "./endless-cluster.ts";
 import type { Recording } from "./recording.ts";
 
-/** What `engine.ts` exports. */
-export interface Engine {
+/** What `runner.ts` exports. */
+export interface Runner {
   record(text: string): Recording;
   readonly EndlessCluster: typeof EndlessCluster;
 }
 
-/** The engine's source code, as embedded in the page. */
-export interface EngineCode {
+/** The runner's source code, as embedded in the page. */
+export interface RunnerCode {
   readonly code: string;
   /**
    * A diff for each disabled rule. It replaces all but the first `from` and the last `rest` characters.
@@ -17,13 +17,13 @@ export interface EngineCode {
 }
 
 /** Loads the production core, or a variant with one rule disabled. */
-export async function loadEngine({ code, variants }: EngineCode, withoutRule: string | null): Promise<Engine> {
+export async function loadRunner({ code, variants }: RunnerCode, withoutRule: string | null): Promise<Runner> {
   const variant = withoutRule === null ? undefined : variants[withoutRule];
   const text =
     variant === undefined ? code : code.slice(0, variant.from) + variant.code + code.slice(code.length - variant.rest);
   const url = URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
   try {
-    return (await import(/* @vite-ignore */ url)) as Engine;
+    return (await import(/* @vite-ignore */ url)) as Runner;
   } finally {
     URL.revokeObjectURL(url);
   }
