@@ -120,7 +120,7 @@ export class Following {
    * A member that knows a slot to be chosen has promised at least a ballot that chose it, and every member that learns
    * of it must do the same. So a candidate that relies on a new configuration campaigns above the ballot that chose it,
    * and the new voters then refuse late accepts from leaders that never heard of the change (rule 16, configuration in
-   * the log). The trace is in docs/explanation/configuration-proof.md.
+   * the log). The trace is in docs/explanation/why-it-is-safe.md.
    */
   #adoptPromise(ballot: Ballot): void {
     const { proposer, acceptor } = this.#parts;

@@ -252,7 +252,7 @@ export const TRACES: readonly Trace[] = [
   {
     rule: "16",
     trace:
-      "A late accept from the old voters' leader arrives after a change ([found by the model](../explanation/configuration-proof.md#what-the-model-found)).",
+      "A late accept from the old voters' leader arrives after a change ([found by the model](../explanation/why-it-is-safe.md#what-the-model-found)).",
     plants: ["chosen-without-its-promise"],
   },
   { rule: "16", trace: "A second change is requested before the first is done.", plants: ["second-change-at-once"] },
