@@ -6,7 +6,7 @@ import { Prometheus } from "../monitoring/prometheus.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { labelsOf, namesOfFiring, Shown } from "../monitoring/shown-dashboard.ts";
-import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { IMAGE } from "../harness/kubernetes/images.ts";
 import { apply } from "../harness/kubernetes/kubectl.ts";
 import { LoadRun } from "../harness/kubernetes/load-run.ts";
@@ -23,7 +23,7 @@ const SHOWN_BOUND_MS = 60_000;
 
 const PROMETHEUS = findTool("prometheus");
 /** Prometheus runs on this machine, and has to reach the pods. */
-const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : testCluster.lacks["pod addresses"];
+const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : kubernetesCluster.lacks["pod addresses"];
 
 function runChaos({ name, namespace }: PaxosUnderTest): Promise<Result> {
   const command = [join(ROOT, "bin/synod.mjs"), "chaos", "--kubernetes", name, "--namespace", namespace];

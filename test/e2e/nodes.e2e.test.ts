@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import type { ConditionType } from "../../src/controller/resource/paxos-cluster.ts";
-import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { cutOff } from "./support/cut.ts";
 import { LoadRun } from "../harness/kubernetes/load-run.ts";
 import { nodeNames, pinnedTo } from "./support/nodes.ts";
@@ -48,11 +48,11 @@ describe("three members on three nodes in three zones, under load", () => {
   }
 
   async function withoutPower(meanwhile: () => Promise<unknown>): Promise<void> {
-    await testCluster.stopNode(victim);
+    await kubernetesCluster.stopNode(victim);
     try {
       await meanwhile();
     } finally {
-      await testCluster.bootNode(victim);
+      await kubernetesCluster.bootNode(victim);
     }
   }
 

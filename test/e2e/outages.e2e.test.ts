@@ -3,7 +3,7 @@ import { setTimeout as rest } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { Status } from "../../src/engine/cluster/types.ts";
 import { isAcknowledgedWrite } from "../../src/simulation/linearizability/operation.ts";
-import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { LoadRun } from "../harness/kubernetes/load-run.ts";
 import type { PaxosUnderTest } from "../harness/kubernetes/paxos-under-test.ts";
 import { Release } from "../harness/kubernetes/release.ts";
@@ -25,7 +25,7 @@ const ASK_MS = 250;
 const NO_DATA = /^(No data|unknown)/;
 
 const PROMETHEUS = findTool("prometheus");
-const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : testCluster.lacks["pod addresses"];
+const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : kubernetesCluster.lacks["pod addresses"];
 
 /** Each text of a tile that was not true, with its second of the scene. */
 async function untruths(shown: Shown, seen: Seen): Promise<string[]> {

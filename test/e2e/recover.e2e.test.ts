@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { backupPod } from "../../src/controller/manifests/backup-pod.ts";
 import { RECOVERY_ANNOTATION, recoveryOf } from "../../src/controller/resource/recovery.ts";
-import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { CHART, helm, imageValues } from "../harness/kubernetes/helm.ts";
 import { IMAGE } from "../harness/kubernetes/images.ts";
 import { apply, kubectl } from "../harness/kubernetes/kubectl.ts";
@@ -155,7 +155,7 @@ describe("the commands for a disaster", () => {
     const [dead, emptied] = cluster.pods.filter(({ spec }) => spec?.nodeName !== home);
     const [node = "", claim] = [dead?.spec?.nodeName, `data-${dead?.metadata?.name}`];
     const volumeName = cluster.view.claims.named(claim)?.spec?.volumeName;
-    await testCluster.stopNode(node);
+    await kubernetesCluster.stopNode(node);
     try {
       await cluster.deleteWithVolume(emptied?.metadata?.name ?? "");
       await expect.poll(() => cluster.condition("Degraded")?.message).toContain("is not ready. Bring it back");
@@ -163,7 +163,7 @@ describe("the commands for a disaster", () => {
       expect(await synod(`recover --yes --nodes-off ${node}`)).toMatch(/All members are ready.\nexit 0$/);
       await keys.put("since", "recovery");
     } finally {
-      await testCluster.bootNode(node);
+      await kubernetesCluster.bootNode(node);
     }
     await kubectl(["wait", "--for=condition=Ready", `node/${node}`]);
     await cluster.untilFullStrength(BOUND_MS);

@@ -10,8 +10,8 @@ import { chartFile, imageFile, packageFile, type Plan } from "../../tools/releas
 import { findTool } from "../../tools/install/path.ts";
 import { tryEtcdImage } from "../etcd/command/try-image.ts";
 import { hasNetworks } from "../support/own-network.ts";
-import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
-import { SLOW } from "../harness/kubernetes/cluster/test-cluster.ts";
+import { kubernetesCluster } from "../harness/kubernetes/cluster/chosen.ts";
+import { SLOW } from "../harness/kubernetes/cluster/kubernetes-cluster.ts";
 import { scene } from "./support/scene.ts";
 
 /** No node can pull from this registry, so the image must come from the archive. */
@@ -45,7 +45,7 @@ describe.runIf(findTool("buildah") && findTool("syft"))("the files of a release 
   });
 
   test("run a cluster from the chart and the image", async () => {
-    await testCluster.loadArchive(join(directory, imageFile(plan)));
+    await kubernetesCluster.loadArchive(join(directory, imageFile(plan)));
     await tryChart(plan, join(directory, chartFile(plan)), here().place.namespace);
   });
 

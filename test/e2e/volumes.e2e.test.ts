@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { testCluster } from "../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../harness/kubernetes/cluster/chosen.ts";
 import { firstNode, openLaptop } from "./support/laptop.ts";
 import { needs, scene } from "./support/scene.ts";
 import { blocksIn, type Terminal } from "./support/terminal.ts";
@@ -93,7 +93,7 @@ describe("a volume that only root can write gets a cure that works", () => {
     expect(path?.replace("?", "0")).toBe(`/tmp/hostpath-provisioner/${place.namespace}/${claim}`);
     const volume = await place.kubectl("get", "pvc", claim, "-ojsonpath={.spec.volumeName}");
     const directory = await place.kubectl("get", "pv", volume, "-ojsonpath={.spec.hostPath.path}");
-    await testCluster.onNode(await firstNode(), "sh", "-c", `${command} ${directory}`);
+    await kubernetesCluster.onNode(await firstNode(), "sh", "-c", `${command} ${directory}`);
   }
 
   test("for a member", async () => {

@@ -2,9 +2,9 @@ import { beforeEach, expect, it } from "vitest";
 import { encodeEngineCommand, ENGINE_COMMANDS } from "../../src/engine/state/commands.ts";
 import type { Result } from "../../src/engine/state-machine.ts";
 import { add, type Counter, counterMachine } from "./counter.ts";
-import { Cluster, type Host } from "./member/forks/cluster.ts";
+import { ForkCluster, type Host } from "./member/forks/cluster.ts";
 
-let cluster: Cluster;
+let cluster: ForkCluster;
 let leader: Host, follower: Host, third: Host;
 
 const write = ({ member }: Host, command: Uint8Array) => cluster.answer((done) => member.writes.submit(command, done));
@@ -19,7 +19,7 @@ async function restart(host: Host, version: number): Promise<void> {
 }
 
 beforeEach(async () => {
-  cluster = new Cluster(3);
+  cluster = new ForkCluster(3);
   [leader, follower, third] = cluster.hosts as [Host, Host, Host];
   for (const host of cluster.hosts) host.machine = counterMachine();
   await cluster.start(...cluster.hosts);

@@ -2,7 +2,7 @@ import type { Configuration, MemberInfo } from "../../src/paxos/configuration.ts
 import { allMembers } from "../../src/paxos/configuration.ts";
 import type { ConfigurationChange } from "../../src/paxos/configuration-change.ts";
 import { isMajority } from "../../src/simulation/scenario/decisions.ts";
-import type { SimulatedCluster } from "../../src/simulation/scenario/cluster.ts";
+import type { ScenarioCluster } from "../../src/simulation/scenario/cluster.ts";
 import { memberIdOf, memberInfo, memberNumber } from "../../src/simulation/scenario/names.ts";
 import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 
@@ -32,10 +32,10 @@ export const USUAL_CHANGES: Readonly<Record<MembershipAction, number>> = {
 
 /** Plays the operators who change the members of a cluster, and the failures that make them do so. */
 export class RandomMembership {
-  readonly #cluster: SimulatedCluster;
+  readonly #cluster: ScenarioCluster;
   readonly #random: SeededRandom;
 
-  constructor(cluster: SimulatedCluster, random: SeededRandom) {
+  constructor(cluster: ScenarioCluster, random: SeededRandom) {
     this.#cluster = cluster;
     this.#random = random;
   }
@@ -85,7 +85,7 @@ export class RandomMembership {
     return (this.#cluster.checker.configurations.at(-1) as { configuration: Configuration }).configuration;
   }
 
-  #member({ id: memberId }: MemberInfo): ReturnType<SimulatedCluster["member"]> {
+  #member({ id: memberId }: MemberInfo): ReturnType<ScenarioCluster["member"]> {
     return this.#cluster.member(memberNumber(memberId));
   }
 

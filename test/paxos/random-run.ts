@@ -1,5 +1,5 @@
 import { isMember } from "../../src/paxos/configuration.ts";
-import { SimulatedCluster } from "../../src/simulation/scenario/cluster.ts";
+import { ScenarioCluster } from "../../src/simulation/scenario/cluster.ts";
 import type { Note } from "../../src/simulation/scenario/notes.ts";
 import { memberIdOf, memberNumber } from "../../src/simulation/scenario/names.ts";
 import { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
@@ -84,7 +84,7 @@ const USUAL: Mix = {
 /** One short run of a cluster, determined by its seed. Throws if any invariant is violated. */
 export class RandomRun {
   readonly #random: SeededRandom;
-  readonly #cluster: SimulatedCluster;
+  readonly #cluster: ScenarioCluster;
   readonly #mix: Mix;
   readonly #batching: boolean;
   readonly #membership: RandomMembership;
@@ -103,7 +103,7 @@ export class RandomRun {
       maxAheadBytes: seed % 2 === 0 ? 50 : 1_000_000,
     };
     this.#changes = random.chance(0.6);
-    this.#cluster = new SimulatedCluster({
+    this.#cluster = new ScenarioCluster({
       size,
       spare: this.#changes ? SPARE_MEMBERS : 0,
       seed,
@@ -242,7 +242,7 @@ export class RandomRun {
     this.#cluster.network.cut(b, a);
   }
 
-  #deliver(envelope: Parameters<SimulatedCluster["deliver"]>[0] | undefined): void {
+  #deliver(envelope: Parameters<ScenarioCluster["deliver"]>[0] | undefined): void {
     if (envelope !== undefined) this.#cluster.deliver(envelope);
   }
 

@@ -17,7 +17,7 @@ const NEXT_HELD = { ...NEXT, SYNOD_HOLD_STATE_VERSION: String(NEXT_VERSION - 1) 
 type Release = Readonly<Record<string, string>>;
 
 /** Three members that keep their addresses, and can each run either release. A fourth can join them. */
-class Cluster {
+class MixedVersionCluster {
   readonly members: SeparateMembers;
   readonly #ports: readonly number[];
 
@@ -68,9 +68,9 @@ class Cluster {
   }
 }
 
-function withCluster(release: Release, body: (cluster: Cluster) => Promise<void>): Promise<void> {
+function withCluster(release: Release, body: (cluster: MixedVersionCluster) => Promise<void>): Promise<void> {
   return SeparateMembers.use(async (members) => {
-    const cluster = new Cluster(members, await freePorts(4));
+    const cluster = new MixedVersionCluster(members, await freePorts(4));
     await cluster.start(NAMES, release);
     await members.bootstrap();
     await cluster.untilServing();
@@ -79,7 +79,7 @@ function withCluster(release: Release, body: (cluster: Cluster) => Promise<void>
 }
 
 /** Runs `body` while a client writes. Fails if a write fails, or if the last one is missing afterwards. */
-async function whileWriting(cluster: Cluster, body: () => Promise<void>): Promise<void> {
+async function whileWriting(cluster: MixedVersionCluster, body: () => Promise<void>): Promise<void> {
   await using client = new SynodClient({ endpoints: NAMES.map((name) => cluster.url(name)) });
   const done = new AbortController();
   let writes = 0;

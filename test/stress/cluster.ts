@@ -12,7 +12,7 @@ export const MEMORY_MIB = 512;
 export const PATIENCE_MS = 60_000;
 
 /** The cluster under attack. */
-export interface Cluster {
+export interface StressedCluster {
   members(): readonly Member[];
   /** Kills a member and starts it again. Null if this cluster does not allow that. */
   readonly restart: ((name: string) => Promise<unknown>) | null;
@@ -24,7 +24,7 @@ export interface Cluster {
 }
 
 /** Starts three members as `synod dev` does. */
-export async function startCluster(directory: string): Promise<Cluster> {
+export async function startCluster(directory: string): Promise<StressedCluster> {
   const nodeOptions = ["--memory-mib", String(MEMORY_MIB)];
   const cluster = new LocalCluster({
     nodes: 3,
@@ -61,7 +61,11 @@ function readProc(pid: number | null, file: string): string {
 }
 
 /** A cluster that runs already. `restart` is a shell command, which finds the member's name in $MEMBER. */
-export async function findCluster(urls: string[], etcdUrls: string[], restart: string | undefined): Promise<Cluster> {
+export async function findCluster(
+  urls: string[],
+  etcdUrls: string[],
+  restart: string | undefined,
+): Promise<StressedCluster> {
   const members = await Promise.all(
     urls.map(async (url, index): Promise<Member> => {
       const status = await fetchStatus(url, PATIENCE_MS);

@@ -1,17 +1,17 @@
 import { SynodClient } from "../../src/client/client.ts";
-import { type Cluster, MEMORY_MIB, PATIENCE_MS, patiently, scrape } from "./cluster.ts";
+import { type StressedCluster, MEMORY_MIB, PATIENCE_MS, patiently, scrape } from "./cluster.ts";
 import type { Member } from "./door.ts";
 
 const MIB = 1024 * 1024;
 
 /** Checks that the members have survived. */
 export class Examiner {
-  readonly #cluster: Cluster;
+  readonly #cluster: StressedCluster;
   /** When each member's process started. A change shows that Kubernetes has restarted it. */
   readonly #starts = new Map<string, number>();
   peakMib = 0;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: StressedCluster) {
     this.#cluster = cluster;
   }
 

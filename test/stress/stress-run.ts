@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { SynodClient } from "../../src/client/client.ts";
 import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import { type Attack, burstOf, type Effect, launch, probeOf } from "./attack.ts";
-import { type Cluster, PATIENCE_MS, patiently, scrape } from "./cluster.ts";
+import { type StressedCluster, PATIENCE_MS, patiently, scrape } from "./cluster.ts";
 import type { Member } from "./door.ts";
 import { Examiner } from "./examiner.ts";
 import { flood } from "./flood.ts";
@@ -21,7 +21,7 @@ export class StressRun {
   readonly recent: Attack[] = [];
   /** How often each door gave each answer. */
   readonly outcomes = new Map<string, number>();
-  readonly #cluster: Cluster;
+  readonly #cluster: StressedCluster;
   readonly #examiner: Examiner;
   readonly #neighbour: Neighbour;
   readonly #client: SynodClient;
@@ -29,7 +29,7 @@ export class StressRun {
   #revisions: Revisions | null = null;
 
   /** `ttlMs` is the TTL of the neighbour's lock. */
-  constructor(cluster: Cluster, ttlMs: number) {
+  constructor(cluster: StressedCluster, ttlMs: number) {
     const endpoints = cluster.members().map(({ url }) => url);
     this.#cluster = cluster;
     this.#examiner = new Examiner(cluster);

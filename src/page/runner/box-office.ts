@@ -1,4 +1,4 @@
-import type { SimulatedCluster } from "../../simulation/scenario/cluster.ts";
+import type { ScenarioCluster } from "../../simulation/scenario/cluster.ts";
 import type { Note, ProposalView } from "../../simulation/scenario/notes.ts";
 import { isPerson } from "../words/value-text.ts";
 
@@ -20,7 +20,7 @@ export class BoxOffice {
   /** The reads that began after somebody was told that they have the seat. */
   readonly #lateReads = new Set<number>();
 
-  hear(note: Note, cluster: SimulatedCluster): void {
+  hear(note: Note, cluster: ScenarioCluster): void {
     const ownerAt = (member: number): string | undefined => cluster.member(member).replica.commands[0];
     if (note.type === "applied") this.#give(ownerAt(note.member));
     else if (note.type === "proposed" || note.type === "proposalEnded")

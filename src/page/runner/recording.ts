@@ -1,6 +1,6 @@
 import type { PaxosEvent } from "../../paxos/interface.ts";
 import type { ValueBytes } from "../../paxos/messages.ts";
-import type { SimulatedCluster } from "../../simulation/scenario/cluster.ts";
+import type { ScenarioCluster } from "../../simulation/scenario/cluster.ts";
 import type { Cut } from "../pictures/scene.ts";
 import { valueName } from "../../simulation/scenario/names.ts";
 import { type Envelope, isHeartbeat } from "../../simulation/scenario/network.ts";
@@ -110,7 +110,7 @@ function trafficOf(frames: readonly Frame[]): Frame["traffic"] {
   return [...new Map(all.map((each) => [`${each.envelope.from}>${each.envelope.to}`, each])).values()];
 }
 
-function cutsIn({ members, network }: SimulatedCluster): Cut[] {
+function cutsIn({ members, network }: ScenarioCluster): Cut[] {
   const pairs = members.flatMap((from) => members.map((to): Cut => [from.number, to.number]));
   return pairs.filter(([from, to]) => !network.reaches(from, to));
 }

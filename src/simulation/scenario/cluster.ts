@@ -41,7 +41,7 @@ const encoder = new TextEncoder();
  * Several Paxos cores with disks, a network and clients, in one thread. Every step is a call of one of these methods;
  * nothing happens by itself. Throws `Violation` as soon as an invariant breaks.
  */
-export class SimulatedCluster {
+export class ScenarioCluster {
   readonly network = new Network();
   readonly members: readonly SimulatedMember[];
   readonly configuration: Configuration;

@@ -1,4 +1,4 @@
-import { SimulatedCluster, type ClusterOptions } from "./cluster.ts";
+import { ScenarioCluster, type ClusterOptions } from "./cluster.ts";
 import type { Note } from "./notes.ts";
 import { ScenarioError } from "./script.ts";
 import { Trace } from "./trace.ts";
@@ -13,9 +13,9 @@ export class Stage {
   /** Receives every event, in addition to the trace. */
   listener: ((note: Note) => void) | null = null;
   onViolation: ClusterOptions["onViolation"];
-  #cluster: SimulatedCluster | null = null;
+  #cluster: ScenarioCluster | null = null;
 
-  get cluster(): SimulatedCluster {
+  get cluster(): ScenarioCluster {
     if (this.#cluster === null) throw new ScenarioError(1, "the script must begin with `cluster N`");
     return this.#cluster;
   }
@@ -25,7 +25,7 @@ export class Stage {
   }
 
   build(options: ClusterOptions): void {
-    this.#cluster = new SimulatedCluster({
+    this.#cluster = new ScenarioCluster({
       ...options,
       onViolation: this.onViolation,
       note: (note) => {

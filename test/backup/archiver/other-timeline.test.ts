@@ -9,7 +9,7 @@ import { StoreState } from "../../../src/store/store-state.ts";
 import { put } from "../../store/helpers.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { HOUR_MS, namesIn, TestDirectory } from "../archive/archived-cluster.ts";
-import { Cluster, parseBackup, Truth } from "../lifetime/cluster.ts";
+import { ModelCluster, parseBackup, Truth } from "../lifetime/cluster.ts";
 
 const OTHER_CLUSTER = { code: "SYNOD_ERR_OTHER_CLUSTER" };
 
@@ -20,23 +20,23 @@ class Site {
   readonly clock = new ManualClock();
   readonly own = this.found("a");
   /** These clusters answer the next calls for the log or a backup, one each. Then `own` answers again. */
-  next: Cluster[] = [];
+  next: ModelCluster[] = [];
 
   constructor() {
     this.own.write(put("key", "first"));
   }
 
-  found(digit: string, state = new StoreState()): Cluster {
-    return new Cluster(this.truth, { cluster: digit.repeat(32), origin: bootstrappedAt(this.truth.nowMs) }, state);
+  found(digit: string, state = new StoreState()): ModelCluster {
+    return new ModelCluster(this.truth, { cluster: digit.repeat(32), origin: bootstrappedAt(this.truth.nowMs) }, state);
   }
 
   /** Another cluster with the present state of this one. It reports no fork, so only its id gives it away. */
-  successor(): Cluster {
+  successor(): ModelCluster {
     return this.found("b", parseBackup(this.own.backup()).state);
   }
 
   archiver(cluster = this.own): Archiver {
-    const answering = (): Cluster => this.next.shift() ?? cluster;
+    const answering = (): ModelCluster => this.next.shift() ?? cluster;
     const members: ArchiveOptions["members"] = {
       read: (after) => answering().service.readLog(after?.end ?? null),
       async *backup() {
@@ -68,7 +68,7 @@ class Site {
 }
 
 describe("a full backup", () => {
-  it.each<[string, (site: Site) => Cluster[]]>([
+  it.each<[string, (site: Site) => ModelCluster[]]>([
     ["it comes from another cluster", (site) => [site.successor(), site.own]],
     ["another cluster answers right after it", (site) => [site.own, site.successor()]],
     ["the cluster went back in time just before it", ({ own }) => [own.copy(1), own.copy(1)]],
@@ -109,7 +109,7 @@ describe("an archiver", () => {
   it("waits three seconds for its own cluster, and then archives the one that answers", async () => {
     const site = new Site();
     const archiver = await site.archive();
-    site.next = Array<Cluster>(100).fill(site.successor());
+    site.next = Array<ModelCluster>(100).fill(site.successor());
     site.clock.advance(2_999);
     await expect(archiver.copy()).rejects.toMatchObject(OTHER_CLUSTER);
     site.clock.advance(1);

@@ -34,7 +34,7 @@ export class Truth {
 
   find({ cluster, slot, checksum }: Position & { readonly cluster: string }): Moment {
     const found = this.moments.findLast((at) => at.slot === slot && at.checksum === checksum && at.cluster === cluster);
-    if (found === undefined) throw new Error(`Cluster ${cluster} never had this state at slot ${slot}.`);
+    if (found === undefined) throw new Error(`ModelCluster ${cluster} never had this state at slot ${slot}.`);
     return found;
   }
 }
@@ -59,7 +59,7 @@ export function parseBackup(bytes: Uint8Array): ReadBackup {
 }
 
 /** The real state machine and the real `ArchiveService`, on a log that chooses each entry at once. */
-export class Cluster {
+export class ModelCluster {
   readonly record: { readonly cluster: string; readonly origin: Origin };
   readonly state: StoreState;
   readonly service: ArchiveService;
@@ -72,7 +72,7 @@ export class Cluster {
   readonly #truth: Truth;
   readonly #firstState: Uint8Array;
 
-  constructor(truth: Truth, record: Cluster["record"], state: StoreState, parent?: Moment) {
+  constructor(truth: Truth, record: ModelCluster["record"], state: StoreState, parent?: Moment) {
     this.#truth = truth;
     this.record = record;
     this.state = state;
@@ -91,9 +91,9 @@ export class Cluster {
   }
 
   /** The same cluster on volumes that lack the last entries. */
-  copy(lost: number): Cluster {
+  copy(lost: number): ModelCluster {
     const [first, ...rest] = this.log;
-    const copy = new Cluster(this.#truth, this.record, parseBackup(this.#firstState).state, first);
+    const copy = new ModelCluster(this.#truth, this.record, parseBackup(this.#firstState).state, first);
     for (const moment of rest.slice(0, Math.max(0, rest.length - lost))) copy.#apply((copy.now = moment).commands);
     return copy;
   }

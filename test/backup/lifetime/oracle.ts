@@ -8,7 +8,7 @@ import { idOf, isBackup, type ArchiveFile } from "../../../src/backup/archive/ar
 import type { ReadBackup } from "../../../src/backup/files/backup-reader.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import { type Cluster, keysOf, type Moment, pastOf, type Truth } from "./cluster.ts";
+import { type ModelCluster, keysOf, type Moment, pastOf, type Truth } from "./cluster.ts";
 import type { GatedDirectory } from "./directory.ts";
 
 /** One timeline of the archive. */
@@ -72,7 +72,7 @@ export class Oracle {
    * A report promises every state since the last report, unless the members have dropped that log. Returns whether it
    * is news.
    */
-  reported(cluster: Cluster, id: string, slot: number): boolean {
+  reported(cluster: ModelCluster, id: string, slot: number): boolean {
     const line = this.lines.get(id);
     assert(line && line.end.slot >= slot, `Slot ${slot} of ${id} is reported, but was never stored.`);
     const last = line.promised.at(-1)?.slot ?? -1;

@@ -14,7 +14,7 @@ import { STORE, StoreState } from "../../../src/store/store-state.ts";
 import { del, put } from "../../store/helpers.ts";
 import { FlippedFiles } from "../../support/flipped-files.ts";
 import { namesIn } from "../archive/archived-cluster.ts";
-import { Cluster, type Moment } from "./cluster.ts";
+import { ModelCluster, type Moment } from "./cluster.ts";
 import { type Line, orRefusal } from "./oracle.ts";
 import { type Archive, HOUR_MS, type Process, type Site, TASKS, type World } from "./world.ts";
 
@@ -292,13 +292,18 @@ export function install(world: World): void {
   addSite(world, bootstrapped(world), world.archives[0]);
 }
 
-function addSite(world: World, cluster: Cluster, archive: Archive, retentionMs = world.random.pick(RETENTIONS)): void {
+function addSite(
+  world: World,
+  cluster: ModelCluster,
+  archive: Archive,
+  retentionMs = world.random.pick(RETENTIONS),
+): void {
   const site = { cluster, retentionMs };
   world.sites.push(site);
   world.startArchiver(site, archive);
 }
 
-function replace(world: World, site: Site, cluster: Cluster): void {
+function replace(world: World, site: Site, cluster: ModelCluster): void {
   world.say(`${cluster.record.cluster} at slot ${cluster.now.slot} takes the place of ${site.cluster.record.cluster}`);
   site.cluster = cluster;
   for (const process of world.processes.filter((each) => each.site === site && world.random.chance(0.5))) {
@@ -311,8 +316,8 @@ function drawId({ random }: World): string {
   return Buffer.from(random.bytes(16)).toString("hex");
 }
 
-function bootstrapped(world: World): Cluster {
-  return new Cluster(
+function bootstrapped(world: World): ModelCluster {
+  return new ModelCluster(
     world.truth,
     { cluster: drawId(world), origin: bootstrappedAt(world.truth.nowMs) },
     new StoreState(),
@@ -325,7 +330,7 @@ async function restored(
   { oracle, name }: Archive,
   point: Point,
   replaces?: string,
-): Promise<Cluster | null> {
+): Promise<ModelCluster | null> {
   const found = await oracle.restore(point);
   if (typeof found === "string") return null;
   world.say(`restoring ${JSON.stringify({ ...point, replaces })} from ${name}`);
@@ -350,5 +355,5 @@ async function begun(world: World, from: Moment, build: (member: Omit<RestoreOpt
   await build({ fileSystem, directory, nowMs, storage, name: "a", address: "a:1", drawClusterId: () => drawId(world) });
   const { bootstrap, state } = await readDirectory(fileSystem, directory, STORE);
   world.say(`${bootstrap.cluster} begins from revision ${from.revision} of ${from.cluster}`);
-  return new Cluster(world.truth, bootstrap, state, from);
+  return new ModelCluster(world.truth, bootstrap, state, from);
 }

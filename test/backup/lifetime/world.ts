@@ -6,7 +6,7 @@ import { Archiver } from "../../../src/backup/archiver/archiver.ts";
 import type { ArchiveOptions } from "../../../src/backup/archiver/full-backups.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import { type Cluster, parseBackup, Truth } from "./cluster.ts";
+import { type ModelCluster, parseBackup, Truth } from "./cluster.ts";
 import { GatedDirectory } from "./directory.ts";
 import { type Line, Oracle, orRefusal } from "./oracle.ts";
 import { Turns } from "./turns.ts";
@@ -25,7 +25,7 @@ const OUTAGES = {
 
 /** An address. Its archivers may outlive the cluster behind it. */
 export interface Site {
-  cluster: Cluster;
+  cluster: ModelCluster;
   readonly retentionMs: number;
 }
 
@@ -144,7 +144,7 @@ export class World {
 
   #membersFor(own: Omit<Process, "archiver">): ArchiveOptions["members"] {
     const { oracle, touched } = own.archive;
-    const call = async <T>(answer: (cluster: Cluster) => T | Promise<T>): Promise<T> => {
+    const call = async <T>(answer: (cluster: ModelCluster) => T | Promise<T>): Promise<T> => {
       await this.#turn(own, "call");
       const id = own.site.cluster.record.cluster;
       oracle.retentions.set(id, Math.min(own.retentionMs, oracle.retentions.get(id) ?? Infinity));

@@ -1,6 +1,6 @@
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import type { Summary } from "../../harness/judge.ts";
-import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 import { LoadRun } from "../../harness/kubernetes/load-run.ts";
 import { Place } from "../../harness/kubernetes/place.ts";
 import { Release } from "../../harness/kubernetes/release.ts";
@@ -29,7 +29,7 @@ export class ChaosRun {
     const place = await Place.make("chaos");
     const storage = {
       size: VOLUME_SIZE,
-      ...(testCluster.lacks["sized volumes"] === undefined ? { storageClassName: "sized" } : {}),
+      ...(kubernetesCluster.lacks["sized volumes"] === undefined ? { storageClassName: "sized" } : {}),
     };
     // The name must be unique on this Kubernetes, because a drain selects pods of all namespaces by their labels.
     const release = await Release.install(place, {
@@ -44,7 +44,7 @@ export class ChaosRun {
 
   /** Why a fault cannot be injected on this cluster, or null if it can. */
   whyNot({ needs }: Fault): string | null {
-    return needs === undefined ? null : (testCluster.lacks[needs] ?? null);
+    return needs === undefined ? null : (kubernetesCluster.lacks[needs] ?? null);
   }
 
   async inject(fault: Fault): Promise<FaultRow> {

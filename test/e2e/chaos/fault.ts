@@ -1,5 +1,5 @@
 import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import type { Ability } from "../../harness/kubernetes/cluster/test-cluster.ts";
+import type { Ability } from "../../harness/kubernetes/cluster/kubernetes-cluster.ts";
 import type { ControllerUnderTest } from "../../harness/kubernetes/controller-under-test.ts";
 import type { LoadRun } from "../../harness/kubernetes/load-run.ts";
 import type { PaxosUnderTest } from "../../harness/kubernetes/paxos-under-test.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 import { signalPod } from "../support/signals.ts";
 import { until } from "../../harness/kubernetes/until.ts";
 import type { Fault } from "./fault.ts";
@@ -16,7 +16,7 @@ export const PART_FAULTS: readonly Fault[] = [
       const restarts = (): number => cluster.pod(leader).status?.containerStatuses?.[0]?.restartCount ?? 0;
       const before = restarts();
       heals(async () => {
-        await testCluster.start("apiserver");
+        await kubernetesCluster.start("apiserver");
         await until("the API server answers", 60_000, async () =>
           (await cluster.kubectl("get", "--raw", "/readyz")) === "ok" ? null : "it does not",
         );
@@ -24,7 +24,7 @@ export const PART_FAULTS: readonly Fault[] = [
           restarts() > before ? null : "it was not",
         );
       });
-      await testCluster.stop("apiserver");
+      await kubernetesCluster.stop("apiserver");
       // The kubelet restarts the container without the API server.
       await signalPod(cluster.pod(leader), "KILL");
       await pause(API_SERVER_DOWN_MS);
@@ -38,10 +38,10 @@ export const PART_FAULTS: readonly Fault[] = [
       const kubeletOf = cluster.pods[0]?.spec?.nodeName ?? "";
       const host = `node/${kubeletOf}`;
       heals(async () => {
-        await testCluster.start({ kubeletOf });
+        await kubernetesCluster.start({ kubeletOf });
         await cluster.kubectl("wait", host, "--for=condition=Ready", "--timeout=90s");
       });
-      await testCluster.stop({ kubeletOf });
+      await kubernetesCluster.stop({ kubeletOf });
       await cluster.kubectl("wait", host, "--for=condition=Ready=Unknown", "--timeout=120s");
       await load.acknowledged(20, 10_000);
     },

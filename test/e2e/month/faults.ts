@@ -1,6 +1,6 @@
 // The procedures for pods, volumes, nodes and sizes. None of them may lose a write.
 import { expect } from "vitest";
-import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 import { BOUND_MS, POLL, printed, setBucketKey, type Site, untilArchived } from "./site.ts";
 
 const TUTORIAL = "docs/tutorials/kubernetes.md";
@@ -27,10 +27,10 @@ export async function gatherOn(site: Site, node: string): Promise<void> {
 
 export async function withoutPower(site: Site, nodes: readonly string[], meanwhile: () => Promise<unknown>) {
   try {
-    for (const node of nodes) await testCluster.stopNode(node);
+    for (const node of nodes) await kubernetesCluster.stopNode(node);
     await meanwhile();
   } finally {
-    for (const node of nodes) await testCluster.bootNode(node);
+    for (const node of nodes) await kubernetesCluster.bootNode(node);
   }
   for (const state of ["create", "condition=Ready"])
     for (const node of nodes) await site.terminal.type(`kubectl wait --for=${state} node/${node} --timeout=120s`);

@@ -1,5 +1,5 @@
 import type { V1Pod } from "@kubernetes/client-node";
-import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
+import { kubernetesCluster } from "../../harness/kubernetes/cluster/chosen.ts";
 
 /** The iptables chain of the tests. It comes before all other rules. */
 const CHAIN = "TEST-CHAOS";
@@ -15,7 +15,7 @@ export type Cut =
 
 async function iptables(node: string, ...args: readonly string[]): Promise<void> {
   // -w: another process may briefly hold the lock.
-  await testCluster.onNode(node, "iptables", "-w", "10", ...args);
+  await kubernetesCluster.onNode(node, "iptables", "-w", "10", ...args);
 }
 
 /** Drops packets of a pod, but not those of the kubelet's probes. Resolves with a function that ends it. */

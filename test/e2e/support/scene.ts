@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, type TestContext } from "vitest";
-import { testCluster } from "../../harness/kubernetes/cluster/chosen.ts";
-import type { Ability } from "../../harness/kubernetes/cluster/test-cluster.ts";
+import { kubernetesCluster } from "../../harness/kubernetes/cluster/chosen.ts";
+import type { Ability } from "../../harness/kubernetes/cluster/kubernetes-cluster.ts";
 import { Place } from "../../harness/kubernetes/place.ts";
 
 /**
@@ -27,6 +27,6 @@ export function scene(name: string): () => { readonly place: Place } {
 
 /** Skips a test if the cluster lacks an ability, and says why. */
 export function needs(ability: Ability, skip: TestContext["skip"]): void {
-  const reason = testCluster.lacks[ability];
+  const reason = kubernetesCluster.lacks[ability];
   if (reason !== undefined) skip(reason);
 }

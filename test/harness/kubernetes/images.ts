@@ -2,7 +2,7 @@ import { cp, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { inTemporaryDirectory } from "../../../tools/programs.ts";
 import { ROOT } from "../paths.ts";
-import { testCluster } from "./cluster/chosen.ts";
+import { kubernetesCluster } from "./cluster/chosen.ts";
 
 /** Names the namespaces and the images, so that people who share a cluster recognise theirs. */
 export const PREFIX = process.env["SYNOD_E2E_PREFIX"] ?? "e2e";
@@ -16,7 +16,7 @@ export const MISSING_IMAGE = "localhost/synod-e2e-there-is-no-such-image:1";
 
 /** Uses the full name, because builders complete a short one in different ways. */
 export function buildImage(): Promise<void> {
-  return testCluster.buildImage(SECOND_IMAGE, ROOT);
+  return kubernetesCluster.buildImage(SECOND_IMAGE, ROOT);
 }
 
 /** Builds the steps of a Dockerfile. They can copy the file or directory `source` by its base name. */
@@ -24,6 +24,6 @@ export function buildSmallImage(image: string, source: string, steps: readonly s
   return inTemporaryDirectory(async (directory) => {
     await cp(source, join(directory, basename(source)), { recursive: true, dereference: true });
     await writeFile(join(directory, "Dockerfile"), steps.join("\n"));
-    await testCluster.buildImage(image, directory);
+    await kubernetesCluster.buildImage(image, directory);
   });
 }

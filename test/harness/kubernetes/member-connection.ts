@@ -2,7 +2,7 @@ import { MEMBER_PORT } from "../../../src/base/defaults.ts";
 import { PodTunnel } from "../../../src/controller/kube/pod-tunnel.ts";
 import type { V1Pod } from "@kubernetes/client-node";
 import { podUrl } from "../../../src/controller/member-api/member-calls.ts";
-import { testCluster } from "./cluster/chosen.ts";
+import { kubernetesCluster } from "./cluster/chosen.ts";
 import { Api } from "./api.ts";
 
 /**
@@ -12,7 +12,7 @@ import { Api } from "./api.ts";
 export async function withMemberUrl<T>({ metadata, status }: V1Pod, use: (url: string) => Promise<T>): Promise<T> {
   const { name = "", namespace = "" } = metadata ?? {};
   if (status?.podIP === undefined) throw new Error(`${name} has no address`);
-  if (testCluster.lacks["pod addresses"] === undefined) return use(podUrl({ name, ip: status.podIP }));
+  if (kubernetesCluster.lacks["pod addresses"] === undefined) return use(podUrl({ name, ip: status.podIP }));
   const tunnel = await PodTunnel.open(new Api().config, namespace, name, MEMBER_PORT);
   try {
     return await use(tunnel.url);

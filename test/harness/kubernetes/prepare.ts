@@ -1,5 +1,5 @@
 import { addToolsToPath } from "../../../tools/install/path.ts";
-import { testCluster } from "./cluster/chosen.ts";
+import { kubernetesCluster } from "./cluster/chosen.ts";
 import { CHART } from "./helm.ts";
 import { buildImage } from "./images.ts";
 import { kubectl } from "./kubectl.ts";
@@ -9,7 +9,7 @@ export const CRD = "crd/paxosclusters.synod.dev";
 /** Starts the cluster, and gives it the CRD and the image. This process and its children use it from now on. */
 export async function prepareCluster(): Promise<void> {
   addToolsToPath();
-  process.env["KUBECONFIG"] = await testCluster.up();
+  process.env["KUBECONFIG"] = await kubernetesCluster.up();
   await applyCrd();
   await buildImage();
 }

@@ -17,7 +17,7 @@ const MIB = 1024 * KIB;
 const QUIET = { latencyMs: 0.2, ...LOSSLESS };
 
 /** Three real members on simulated links that lose nothing. Member 1 leads. All times are simulated. */
-class Cluster {
+class LosslessCluster {
   readonly world = new World(1, drainPromises);
   readonly computers: StoreComputer[];
   /** The bytes that member 1 has sent to member 3, and those of the values that it has acknowledged to clients. */
@@ -109,7 +109,7 @@ class Cluster {
 
 describe("a slow link that loses nothing", () => {
   it.each(["mbit=100,rtt=200", "mbit=9999/9999/20"])("carries each large value once: %s", async (latencyProfile) => {
-    const cluster = await new Cluster(latencyProfile).start();
+    const cluster = await new LosslessCluster(latencyProfile).start();
     const { ballot } = cluster.leader.core.status();
     for (let client = 0; client < 8; client++) cluster.put(MIB);
     await cluster.pass(8_000);
@@ -125,7 +125,7 @@ describe("a member that is 12 MiB behind, with a round trip of 60 ms", () => {
     ["the leader's disk", { limits: { maxChosenBytes: 0 } }],
     ["a snapshot", { snapshotBytes: 11 * MIB, limits: { retainedLogBytes: 0 } }],
   ])("catches up from %s within 16 round trips", async (_, options) => {
-    const cluster = await new Cluster("rtt=0/0/60", options).start();
+    const cluster = await new LosslessCluster("rtt=0/0/60", options).start();
     await cluster.fallBehind(192, 64 * KIB);
     await cluster.pass(10_000, () => cluster.sentBytes > 0);
     expect(await cluster.pass(10_000, () => cluster.hasCaughtUp)).toBeLessThan(16 * 60);
@@ -141,7 +141,7 @@ it.each([0, 10, 20, 60, 90])(
     const memory = { ...planMemory(1_024 * MIB, Infinity), aheadBytes: 32 * KIB };
     const limits = { maxChosenBytes: 32 * KIB, retainedLogBytes: 32 * KIB, maxInflightBytes: 64 * KIB };
     const sizes = { segmentBytes: 128 * KIB, snapshotBytes: 128 * KIB, snapshotPartBytes: 4 * KIB };
-    const cluster = await new Cluster("mbit=9999/9999/2.5,rtt=0/0/60", { memory, limits, ...sizes }).start();
+    const cluster = await new LosslessCluster("mbit=9999/9999/2.5,rtt=0/0/60", { memory, limits, ...sizes }).start();
     await cluster.fallBehind(48, 8 * KIB, delayMs);
     const lag = (): number => cluster.leader.appliedSlot - (cluster.computer(3).member?.appliedSlot ?? 0);
     for (let writes = 0; writes < 260 && lag() > 5; writes++) {
@@ -155,7 +155,10 @@ it.each([0, 10, 20, 60, 90])(
 
 it("writes wait for a needed voter that lags, once it holds twice its budget of entries that it cannot apply", async () => {
   const memory = { ...planMemory(1_024 * MIB, Infinity), aheadBytes: 32 * KIB };
-  const cluster = await new Cluster("mbit=9999/9999/20", { memory, limits: { maxInflightBytes: 64 * KIB } }).start();
+  const cluster = await new LosslessCluster("mbit=9999/9999/20", {
+    memory,
+    limits: { maxInflightBytes: 64 * KIB },
+  }).start();
   await cluster.fallBehind(64, 64 * KIB);
   await cluster.pass(10_000, () => cluster.sentBytes > MIB);
   cluster.computer(2).kill();

@@ -1,6 +1,6 @@
 import { IDLE_PROGRESS_SAVED_MS } from "../../../engine/member/sweeper.ts";
 import { zeroEndOfLog } from "../disk-damage.ts";
-import type { Cluster } from "./cluster.ts";
+import type { LifetimeCluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";
 
@@ -17,7 +17,7 @@ type Mishap = keyof typeof MISHAPS;
  * A minority falls behind. Then one of the others, the victim, goes down and has a mishap. It may return to the
  * laggards while the remaining members, the witnesses, are away.
  */
-export async function absence(fleet: Fleet, cluster: Cluster, mishap: Mishap): Promise<void> {
+export async function absence(fleet: Fleet, cluster: LifetimeCluster, mishap: Mishap): Promise<void> {
   const { random } = fleet.world;
   // Nobody can notice that the only member has gone back in time.
   if (mishap === "rollback" && fleet.hosts.length === 1) return;
@@ -63,7 +63,7 @@ function drawRoles({ world: { random }, hosts: witnesses }: Fleet): {
   return { victim, laggards, witnesses };
 }
 
-async function strike(fleet: Fleet, cluster: Cluster, victim: Host, mishap: Mishap): Promise<void> {
+async function strike(fleet: Fleet, cluster: LifetimeCluster, victim: Host, mishap: Mishap): Promise<void> {
   const { disk } = victim.computer;
   // Only a clean stop marks the very end of the log.
   await (mishap === "shortLog" ? victim.stop() : victim.end());
@@ -84,7 +84,7 @@ async function knownChosen(witnesses: readonly Host[]): Promise<number> {
 }
 
 /** Removes a member that is away, if the cluster agrees. It returns later anyway. */
-async function giveUp(fleet: Fleet, { leader }: Cluster, host: Host): Promise<void> {
+async function giveUp(fleet: Fleet, { leader }: LifetimeCluster, host: Host): Promise<void> {
   if (leader === undefined) return;
   fleet.tell(`a person asks ${leader.label} to remove ${host.label}`);
   fleet.lost.add(host.name);
@@ -93,7 +93,7 @@ async function giveUp(fleet: Fleet, { leader }: Cluster, host: Host): Promise<vo
 }
 
 /** The usual load, none, or enough that the log is cut. */
-async function work(fleet: Fleet, cluster: Cluster): Promise<void> {
+async function work(fleet: Fleet, cluster: LifetimeCluster): Promise<void> {
   const { random } = fleet.world;
   if (random.chance(0.2)) cluster.clients.pauseFor(20_000);
   await fleet.passSomeTime();

@@ -8,7 +8,7 @@ import { loadNote } from "../../../engine/storage/directory/restore-note.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { DIRECTORY } from "../computer.ts";
 import { SimulatedDisk } from "../simulated-disk.ts";
-import { type Cluster, holds } from "./cluster.ts";
+import { type LifetimeCluster, holds } from "./cluster.ts";
 import { turmoil } from "./episodes.ts";
 import { Holders } from "./holders.ts";
 import type { Host } from "./host.ts";
@@ -113,7 +113,7 @@ export class Bootstraps {
     host.note = await loadNote(files.fileSystem(), DIRECTORY, { bootstrap });
     host.onDisk = bootstrap;
     fleet.written(host, bootstrap);
-    const cluster = fleet.current as Cluster;
+    const cluster = fleet.current as LifetimeCluster;
     cluster.writes = [...writes].filter((write) => holds(state, write));
     this.#holders.inherit(cluster, state);
     return host;

@@ -37,7 +37,7 @@ export function holds(state: StoreState, { key }: { readonly key: string }): boo
 }
 
 /** One cluster of a lifetime, its clients, and what it owes them. They go on for as long as it has a member. */
-export class Cluster {
+export class LifetimeCluster {
   readonly id: string;
   readonly name: string;
   readonly clients: Clients;

@@ -1,5 +1,5 @@
 import { flipBit } from "../disk-damage.ts";
-import type { Cluster } from "./cluster.ts";
+import type { LifetimeCluster } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";
 
@@ -48,7 +48,7 @@ export async function initialMemberReturns(fleet: Fleet): Promise<void> {
 }
 
 /** A bit flips under a running member. Then a peer needs its files, or it restarts once it has had time to scrub. */
-export async function rot(fleet: Fleet, cluster: Cluster): Promise<void> {
+export async function rot(fleet: Fleet, cluster: LifetimeCluster): Promise<void> {
   const { random } = fleet.world;
   const victim = random.pick([cluster.leader as Host, random.pick(fleet.hosts)]);
   const files = random.pick([/^data\/snapshots\/.*snap$/, /^data\/log\//, /^data\/\w+\.json$/]);

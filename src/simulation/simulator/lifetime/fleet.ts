@@ -10,7 +10,7 @@ import type { Path } from "../partitions.ts";
 import { ClusterReplaced } from "../violations.ts";
 import type { World } from "../world.ts";
 import { membershipOf, simulatedCalls } from "./calls.ts";
-import { Cluster } from "./cluster.ts";
+import { LifetimeCluster } from "./cluster.ts";
 import { type Flags, Host, type Surroundings } from "./host.ts";
 import type { Membership } from "../../../engine/cluster/membership.ts";
 import { type StoreComputer, storeProgram } from "../store-program.ts";
@@ -25,10 +25,10 @@ export class Fleet implements Surroundings {
   readonly network: Network;
   /** One for each member id that the run has not used yet. */
   readonly spares: StoreComputer[];
-  readonly clusters = new Map<string, Cluster>();
+  readonly clusters = new Map<string, LifetimeCluster>();
   readonly reached = new Map<string, number>();
   /** The cluster that all hosts should belong to. */
-  current: Cluster | null = null;
+  current: LifetimeCluster | null = null;
   /** The names that lost their data since the cluster was last whole. */
   lost = new Set<string>();
   /** Whether calls and saves can be slow or fail. */
@@ -59,7 +59,7 @@ export class Fleet implements Surroundings {
       const computer: StoreComputer = new Computer(index + 1, 1, null, {
         ...options,
         get checker() {
-          return (clusters.get(computer.cluster ?? "") as Cluster).checker;
+          return (clusters.get(computer.cluster ?? "") as LifetimeCluster).checker;
         },
       });
       return computer;
@@ -170,7 +170,7 @@ export class Fleet implements Surroundings {
         new ClusterReplaced(`${host.label} bootstrapped a cluster, although ${witness.label} has another`),
       );
     if (!this.clusters.has(record.cluster)) {
-      const cluster = new Cluster(this, record);
+      const cluster = new LifetimeCluster(this, record);
       this.clusters.set(cluster.id, cluster);
       this.tell(`${host.label} has ${record.origin.how} ${cluster.name}`);
       this.count(`beginning ${record.origin.how}`);

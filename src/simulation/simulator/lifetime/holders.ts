@@ -5,7 +5,7 @@ import { keyFromText } from "../../../store/key.ts";
 import type { Result } from "../../../store/results.ts";
 import type { StoreState } from "../../../store/store-state.ts";
 import { BadInheritance } from "../violations.ts";
-import { type Cluster, holds } from "./cluster.ts";
+import { type LifetimeCluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";
 
@@ -37,7 +37,7 @@ export class Holders {
   }
 
   /** `state` is the earlier state from which the cluster begins. */
-  inherit({ id }: Cluster, state: StoreState): void {
+  inherit({ id }: LifetimeCluster, state: StoreState): void {
     const locks = this.#held.filter((held) => holds(state, held));
     this.#inherited.set(id, { locks, sinceMs: this.#fleet.world.nowMs });
   }

@@ -1,7 +1,7 @@
 import { allMembers } from "../../../paxos/configuration.ts";
 import { checkReset } from "../../../engine/membership/reset.ts";
 import { LastCopyDeleted, NoProgress, WriteVanished } from "../violations.ts";
-import { type Cluster, holds } from "./cluster.ts";
+import { type LifetimeCluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import type { Fleet } from "./fleet.ts";
 import { nextJoinStep, takeJoinStep } from "../../../engine/membership/learner-promotion.ts";
@@ -50,7 +50,7 @@ function mayBeStuck({ lost, hosts, current }: Fleet): boolean {
   return 2 * lost.size >= hosts.length && hosts.some(({ onDisk, flags }) => onDisk !== null || flags.existing);
 }
 
-function closeEpisode(fleet: Fleet, cluster: Cluster): true {
+function closeEpisode(fleet: Fleet, cluster: LifetimeCluster): true {
   fleet.tell(`${cluster.name} is whole, with ${cluster.writes.length} acknowledged writes`);
   fleet.lost.clear();
   cluster.forgotten = null;
@@ -58,7 +58,7 @@ function closeEpisode(fleet: Fleet, cluster: Cluster): true {
 }
 
 /** Every member must have every acknowledged write. Or else there is an alarm, and a directory that has the write. */
-async function checkWrites(fleet: Fleet, cluster: Cluster): Promise<void> {
+async function checkWrites(fleet: Fleet, cluster: LifetimeCluster): Promise<void> {
   const due = [...cluster.writes];
   await fleet.pass(ROUND_MS);
   const serving = cluster.hosts.filter(({ computer }) => computer.member?.problem === null);
@@ -78,7 +78,7 @@ async function checkWrites(fleet: Fleet, cluster: Cluster): Promise<void> {
   cluster.writes = cluster.writes.filter((write) => !lost.includes(write));
 }
 
-function clearAlarm(fleet: Fleet, { leader }: Cluster): void {
+function clearAlarm(fleet: Fleet, { leader }: LifetimeCluster): void {
   fleet.count("outcome fork");
   fleet.tell("a person clears the alarm");
   for (const fork of leader?.member.forks ?? []) void leader?.write({ type: "setForkAlarm", fork, raised: false });

@@ -3,7 +3,7 @@ import type { SimulationOptions, SimulationReport } from "../simulation.ts";
 import { hashText, World } from "../world.ts";
 import { absence } from "./absence.ts";
 import { Bootstraps } from "./bootstraps.ts";
-import { type Cluster, TIMEOUT_MS } from "./cluster.ts";
+import { type LifetimeCluster, TIMEOUT_MS } from "./cluster.ts";
 import { initialMemberReturns, rot, turmoil } from "./episodes.ts";
 import { forbidBootstrap, intrude } from "./intruders.ts";
 import { settle } from "./operator.ts";
@@ -17,7 +17,7 @@ interface Episode {
   readonly name: string;
   readonly weight: number;
   /** Begins with a whole cluster. */
-  play(fleet: Fleet, cluster: Cluster, bootstraps: Bootstraps): Promise<void>;
+  play(fleet: Fleet, cluster: LifetimeCluster, bootstraps: Bootstraps): Promise<void>;
 }
 
 const EPISODES: readonly Episode[] = [
@@ -83,7 +83,7 @@ async function live(fleet: Fleet, size: number): Promise<Record<string, number>>
   else await bootstrapTogether(fleet, peers);
   await mend();
   for (let left = random.integer(1, MAX_EPISODES); left > 0 && fleet.spares.length > IDS_PER_EPISODE; left--) {
-    const cluster = fleet.current as Cluster;
+    const cluster = fleet.current as LifetimeCluster;
     const { name, play } = random.pick(
       EPISODES.flatMap((episode) => Array.from({ length: episode.weight }, () => episode)),
     );

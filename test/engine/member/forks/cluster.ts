@@ -34,12 +34,12 @@ export class Host implements Endpoint {
   disk = new SimulatedDisk(1);
   /** Changes each message that arrives. Null drops it. */
   filter: (message: PeerMessage, from: number) => PeerMessage | null = (message) => message;
-  readonly #cluster: Cluster;
+  readonly #cluster: ForkCluster;
   #member: Member | null = null;
   #closeStorage = async (): Promise<void> => {};
   #boot = 1;
 
-  constructor(cluster: Cluster, number: number) {
+  constructor(cluster: ForkCluster, number: number) {
     this.#cluster = cluster;
     this.number = number;
   }
@@ -164,7 +164,7 @@ export class Host implements Endpoint {
   }
 }
 
-export class Cluster {
+export class ForkCluster {
   readonly world = new World(1, drainPromises);
   readonly hosts: readonly Host[];
   readonly network: Network;

@@ -8,13 +8,13 @@ import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
 import { put } from "../../../store/helpers.ts";
-import { Cluster, type Host } from "./cluster.ts";
+import { ForkCluster, type Host } from "./cluster.ts";
 import { EMPTY_LOG_REPORT } from "./report.ts";
 
 const A_IS_OUT = ["forked", "ready !1", "ready !1"];
 
 async function bootstrapped(size = 3) {
-  const cluster = new Cluster(size);
+  const cluster = new ForkCluster(size);
   await cluster.start(...cluster.hosts);
   const [a, b, c, d, e] = cluster.hosts as [Host, Host, Host, Host, Host];
   await cluster.write(a, "common");
@@ -37,7 +37,7 @@ async function rolledBack({ leader = "a" as "a" | "b", writes = 11, restMs = 600
   return all;
 }
 
-async function restart(cluster: Cluster, ...hosts: Host[]): Promise<void> {
+async function restart(cluster: ForkCluster, ...hosts: Host[]): Promise<void> {
   for (const host of hosts) host.kill();
   await cluster.start(...hosts);
 }
@@ -161,7 +161,7 @@ describe("a copy from before the cluster grew has a quorum of its own", () => {
    * growth.
    */
   async function grown(initialMembers: number) {
-    const cluster = new Cluster(initialMembers + 2, initialMembers);
+    const cluster = new ForkCluster(initialMembers + 2, initialMembers);
     const [old, added] = [cluster.hosts.slice(0, initialMembers), cluster.hosts.slice(initialMembers)];
     const [first, last] = [old[0], old.at(-1)] as [Host, Host];
     await cluster.start(...old);

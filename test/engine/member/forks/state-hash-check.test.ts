@@ -6,7 +6,7 @@ import { resultOf } from "../../../../src/replica/apply.ts";
 import type { ApplyContext } from "../../../../src/replica/machine.ts";
 import { encode } from "../../../../src/replica/state/encoding.ts";
 import { SeededRandom } from "../../../../src/simulation/scenario/seeded-random.ts";
-import { Cluster, type Host } from "./cluster.ts";
+import { ForkCluster, type Host } from "./cluster.ts";
 
 type Sum = { total: number };
 type Code = Host["machine"];
@@ -28,7 +28,7 @@ const snapshotsOf = ({ disk }: Host): string[] => disk.paths().filter((path) => 
 
 /** A cluster with the right code, and a total of 100 that every disk knows to be confirmed. */
 async function running(size = 3) {
-  const cluster = new Cluster(size);
+  const cluster = new ForkCluster(size);
   const [a, b, c] = cluster.hosts as [Host, Host, Host];
   for (const host of cluster.hosts) host.machine = RIGHT;
   await cluster.start(...cluster.hosts);

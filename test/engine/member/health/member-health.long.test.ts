@@ -5,7 +5,7 @@ import { encodeValue } from "../../../../src/paxos/value.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { put } from "../../../store/helpers.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
-import { healthOf, memberOf, SimulatedCluster } from "./simulated-cluster.ts";
+import { healthOf, memberOf, HealthCluster } from "./health-cluster.ts";
 import type { StoreComputer } from "../../../../src/simulation/simulator/store-program.ts";
 
 const READY = { works: true, ready: true, reason: "ok" };
@@ -15,7 +15,7 @@ const idOf = (computer: StoreComputer) => memberIdOf(computer.number);
 
 /** An idle cluster in which the disk of one member has hung for ten seconds. */
 async function withHungDisk(size: number, learners = 0) {
-  const cluster = new SimulatedCluster(size, learners);
+  const cluster = new HealthCluster(size, learners);
   const [leader, ...others] = await cluster.elect();
   const [healthy] = others;
   const sick = others.at(-1) as StoreComputer;
@@ -99,7 +99,7 @@ describe("a membership change", () => {
   });
 
   it("can replace the sick voter", async () => {
-    const cluster = new SimulatedCluster(4, 1);
+    const cluster = new HealthCluster(4, 1);
     const [leader, sick, , learner] = await cluster.elect();
     cluster.syncMs.set(sick, Infinity);
     await cluster.pass(10_000);
@@ -135,7 +135,7 @@ it("an entry that a member dropped while its disk hung is chosen when the disk r
 });
 
 it("a member without a leader writes no probes, because they would hide that its volume was restored", async () => {
-  const cluster = new SimulatedCluster(3);
+  const cluster = new HealthCluster(3);
   const [leader, one, alone] = await cluster.elect();
   for (const computer of [leader, one]) computer.kill();
   await cluster.pass(2_000);
@@ -146,7 +146,7 @@ it("a member without a leader writes no probes, because they would hide that its
 
 describe("a follower that is behind", () => {
   it("is not ready until it has caught up, however few slots it lacks", async () => {
-    const cluster = new SimulatedCluster(3);
+    const cluster = new HealthCluster(3);
     const [leader, behind] = await cluster.elect();
     behind.kill();
     for (let count = 0; count < 20; count++) await cluster.put(leader, 200_000);
@@ -163,7 +163,7 @@ describe("a follower that is behind", () => {
 });
 
 describe("slow is not down: all members stay ready", () => {
-  async function expectReadyThroughout(cluster: SimulatedCluster): Promise<void> {
+  async function expectReadyThroughout(cluster: HealthCluster): Promise<void> {
     for (let round = 0; round < 20; round++) {
       await cluster.put(cluster.computers[round % 3] as StoreComputer);
       await cluster.pass(1_000, () => cluster.computers.some((computer) => !healthOf(computer).ready));
@@ -172,7 +172,7 @@ describe("slow is not down: all members stay ready", () => {
   }
 
   it("with syncs of 1 s and round trips of 300 ms", async () => {
-    const cluster = new SimulatedCluster(3);
+    const cluster = new HealthCluster(3);
     await cluster.elect();
     for (const computer of cluster.computers) cluster.syncMs.set(computer, 1_000);
     cluster.latencyMs = 150;
@@ -181,7 +181,7 @@ describe("slow is not down: all members stay ready", () => {
   });
 
   it("with full disks", async () => {
-    const cluster = new SimulatedCluster(3);
+    const cluster = new HealthCluster(3);
     const [leader] = await cluster.elect();
     for (const computer of cluster.computers) computer.disk.full = true;
     for (let count = 0; count < 100 && !memberOf(leader).diskFull; count++) await cluster.put(leader, 50_000);

@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
 import type { StoreComputer } from "../../../../src/simulation/simulator/store-program.ts";
 import { encodeCommand, NO_RETRY } from "../../../../src/store/commands.ts";
-import { memberOf, SimulatedCluster } from "../health/simulated-cluster.ts";
+import { memberOf, HealthCluster } from "../health/health-cluster.ts";
 
 const HOUR_MS = 3_600_000;
 const RENEW = encodeCommand({ type: "renewLease", id: 7n });
 
 /** Three members, with one lease. */
 async function start(ttlMs: number) {
-  const cluster = new SimulatedCluster(3);
+  const cluster = new HealthCluster(3);
   const [leader, ...followers] = await cluster.elect();
   const write = (command: Uint8Array) => cluster.outcome(leader, (member, done) => member.writes.submit(command, done));
   const grantedAtMs = cluster.world.nowMs;

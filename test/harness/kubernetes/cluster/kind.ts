@@ -4,7 +4,7 @@ import { KIND_NODE_IMAGE } from "../../../../tools/install/table.ts";
 import { ZONE_LABEL } from "../../../../src/controller/resource/names.ts";
 import { kubectl } from "../kubectl.ts";
 import { run } from "../run-command.ts";
-import { SLOW, type TestCluster } from "./test-cluster.ts";
+import { SLOW, type KubernetesCluster } from "./kubernetes-cluster.ts";
 
 const NAME = "synod-e2e";
 const CONTROL_PLANE = `${NAME}-control-plane`;
@@ -18,10 +18,10 @@ const kind = (args: readonly string[], input = ""): Promise<string> =>
   run("kind", [...args, "--name", NAME], { ...SLOW, input });
 
 /** Each node is a container with the node's name. */
-const onNode: TestCluster["onNode"] = (node, ...command) => run("docker", ["exec", node, ...command]);
+const onNode: KubernetesCluster["onNode"] = (node, ...command) => run("docker", ["exec", node, ...command]);
 
 /** A kind cluster of three nodes on Docker. This code follows kind's source, and has never run. */
-export const kindCluster: TestCluster = {
+export const kindCluster: KubernetesCluster = {
   lacks: {
     "pod addresses": "kind has no route between this machine and its pods",
     "open network": "kind enforces NetworkPolicies itself",

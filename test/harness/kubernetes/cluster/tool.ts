@@ -1,11 +1,11 @@
 import { run } from "../run-command.ts";
-import { type Component, SLOW, type TestCluster } from "./test-cluster.ts";
+import { type Component, SLOW, type KubernetesCluster } from "./kubernetes-cluster.ts";
 
 /**
  * A cluster whose nodes are processes of this machine. The program `tool` runs it; docs/contributing/end-to-end.md
  * lists its commands.
  */
-export function toolCluster(tool: string): TestCluster {
+export function toolCluster(tool: string): KubernetesCluster {
   const call = async (...args: readonly string[]): Promise<void> => void (await run(tool, args, SLOW));
   return {
     lacks: {},

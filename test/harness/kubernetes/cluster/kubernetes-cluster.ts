@@ -13,7 +13,7 @@ export type Ability =
 export type Component = "apiserver" | { readonly kubeletOf: string };
 
 /** Everything that the tests need from a Kubernetes cluster besides its API. */
-export interface TestCluster {
+export interface KubernetesCluster {
   /** The reason for each ability that this cluster lacks. A test that needs one is skipped with that reason. */
   readonly lacks: Readonly<Partial<Record<Ability, string>>>;
   /** Starts three nodes in three zones, unless the cluster runs. Resolves with the path of its kubeconfig. */

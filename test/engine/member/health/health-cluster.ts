@@ -11,7 +11,7 @@ import { createComputers, LOSSLESS } from "../computers.ts";
 import type { StoreComputer } from "../../../../src/simulation/simulator/store-program.ts";
 
 /** Real members on simulated disks and links, without random faults. The test sets the speeds. */
-export class SimulatedCluster {
+export class HealthCluster {
   readonly world = new World(1, drainPromises);
   readonly computers: StoreComputer[];
   readonly network: Network;
