@@ -3,7 +3,10 @@ import { isClusterId, isMemberName, type MemberId } from "../../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { ageMs } from "../storage/directory/origin.ts";
 
-/** After this time, a lone initial member has too much to lose. No disk or link changes that. */
+/**
+ * A member that bootstrapped alone stops if it finds its former cluster within this time. Later, it may hold too many
+ * writes to give up. The time does not depend on the speed of disks or links.
+ */
 export const PROBATION_MS = 10 * 60_000;
 
 /** A member has dialed this one. It has proved the key or its certificate, if this member requires one. */
@@ -16,7 +19,10 @@ export interface Call {
   readonly to: string;
 }
 
-/** Whether the caller remembers another member at this address. A stale DNS record can lead strangers here too. */
+/**
+ * Whether the dialer's configuration lists another member id at this member's address, which suggests that this member
+ * lost its data. The address is compared because a stale DNS record can also lead unrelated members here.
+ */
 export function isFormerPeer({ cluster, name, dialled, to }: Call, self: MemberInfo): boolean {
   return to === self.address && dialled !== self.id && isClusterId(cluster) && isMemberName(name);
 }
@@ -25,7 +31,7 @@ export function describeCaller({ name, cluster }: Call): string {
   return `${name} of cluster ${cluster}`;
 }
 
-/** A clock that was set back gives a negative age. */
+/** Whether the cluster is new enough to stop for a former peer. The age is negative if the clock was set back. */
 export function isOnProbation(clusterAgeMs: number): boolean {
   return Math.abs(clusterAgeMs) < PROBATION_MS;
 }
@@ -34,7 +40,11 @@ export function isStillAlone(configuration: Configuration): boolean {
   return allMembers(configuration).length === 1 && configuration.removed.length === 0;
 }
 
-/** Why a running member must stop serving now that a former peer has called. Null if it goes on. */
+/**
+ * Why a running member must stop serving after a former peer has dialed it; null if it may continue. For example, A
+ * bootstrapped alone and added B and C. If A loses its disk and restarts with the same flags, it bootstraps a second
+ * cluster. It stops when B or C dials it.
+ */
 export function reasonToStop(
   call: Call,
   { cluster, origin }: BootstrapRecord,
@@ -43,7 +53,7 @@ export function reasonToStop(
   wasStopped = false,
 ): string | null {
   const isYoung = wasStopped || isOnProbation(ageMs(origin, wallMs));
-  // A snapshot of etcd names no cluster, so an import may descend from any caller.
+  // An etcd snapshot names no cluster, so after an import any dialer may belong to the cluster that it came from.
   const isAncestor = origin.how === "imported" || origin.ancestors.some((one) => one.cluster === call.cluster);
   if (!isStillAlone(configuration) || !isYoung || call.cluster === cluster || isAncestor) return null;
   return (

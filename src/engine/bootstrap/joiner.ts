@@ -33,7 +33,9 @@ export interface PeerCalls extends JoinCalls {
   status(): Promise<Report>;
 }
 
-/** This is half of the time that a former peer gets for its handshake. */
+/**
+ * A timer that fires this late shows that the process was paused. It is half of a former peer's time for a handshake.
+ */
 const LATE_MS = 100;
 const MAX_LISTENS = 4;
 
@@ -42,7 +44,7 @@ export interface JoinerParts extends Pace {
   /** Sorted by name. The first one writes the bootstrap record. */
   readonly peers: readonly Peer[];
   readonly existing: boolean;
-  /** The list serves only to bootstrap a cluster. To join one, the member waits until the leader admits it. */
+  /** Use `peers` only to bootstrap. To join an existing cluster, the member then needs `etcdctl member add`. */
   readonly onlyBootstraps?: boolean;
   readonly tokenHash?: string;
   readonly hasKey: boolean;
@@ -69,20 +71,27 @@ export interface JoinerParts extends Pace {
 }
 
 /**
- * Makes a listed member a voter: it bootstraps a cluster with its peers, or replaces its old self (rule 13a, bootstrap
- * and rejoin). Only the bootstrap record is durable. Each round asks for everything else, so a restart resumes.
+ * Makes a listed member a voter: it bootstraps a cluster with its peers, or replaces the member that had its name
+ * before its data was lost (rule 13a, bootstrap and rejoin). Only the bootstrap record is durable. Each round fetches
+ * everything else from the peers, so the work resumes after a restart.
  */
 export class Joiner {
   readonly #parts: JoinerParts;
   #seenEmpty: readonly string[] = [];
-  /** A save that failed may still have reached the disk, so the member never turns to another record. */
+  /**
+   * The bootstrap record being saved. The member never switches to another, because a failed save may still have
+   * reached the disk.
+   */
   #accepting: BootstrapRecord | null = null;
-  /** The record that answers this request can arrive for as long as the process runs. */
+  /**
+   * Whether this process has asked a cluster to add it. It then never bootstraps a new cluster, because that cluster's
+   * bootstrap record can still arrive at any time.
+   */
   #askedToJoin = false;
   #heardAtMs = new Map<string, number>();
   /** The former peers that have called this empty member, by address. Only a restart forgets them. */
   readonly #callers = new Map<string, Call>();
-  /** The calls of this cluster do not count, because a person has asked to start over. */
+  /** The id of a cluster whose dials are ignored, because a new `--initial-cluster-token` asks to start over. */
   #abandoned: string | null = null;
   readonly #rounds = new Rounds();
   #listening: Promise<void> | null = null;
@@ -116,7 +125,10 @@ export class Joiner {
     };
   }
 
-  /** Never rejects. Rounds must not overlap: `seenEmpty` promises that no older answer is still in use. */
+  /**
+   * Runs rounds until the member votes or gives up. Never rejects. Rounds must not overlap: `seenEmpty` promises that
+   * no older answer is still in use.
+   */
   async run(): Promise<void> {
     await this.listen();
     await this.#rounds.run(
@@ -127,8 +139,8 @@ export class Joiner {
   }
 
   /**
-   * Gives former peers time to call a member that may bootstrap a cluster, or that they have stopped before. The time
-   * runs from the first call of this.
+   * Waits so that former peers can dial this member, if it may bootstrap a cluster or was stopped by them before. All
+   * calls share one wait.
    */
   async listen(): Promise<void> {
     const { existing, listenMs } = this.#parts;
@@ -137,7 +149,10 @@ export class Joiner {
       await (this.#listening ??= this.#listenAwake());
   }
 
-  /** A process that stands still hears nobody, and its callers give up. So it listens again if its timer was late. */
+  /**
+   * Waits for `listenMs`, and again if the timer fires late: a paused process accepts no dials, and the dialers time
+   * out.
+   */
   async #listenAwake(): Promise<void> {
     const { listenMs } = this.#parts;
     for (let count = 0; count < MAX_LISTENS; count++) {
@@ -154,7 +169,7 @@ export class Joiner {
     if (record === null && this.#callers.size < MAX_MEMBERS) this.#callers.set(call.from, call);
     const wasStopped = this.#parts.wasStopped?.() ?? false;
     if (record === null || (configuration === null && !wasStopped)) return;
-    // A member that was stopped was still alone, as its record says.
+    // Before the replay, use the bootstrap configuration. It is current, because only a sole member is ever stopped.
     const reason = reasonToStop(call, record, configuration ?? record.configuration, this.#parts.wallMs(), wasStopped);
     if (reason !== null) this.#parts.stopServing(reason);
   }
@@ -176,7 +191,7 @@ export class Joiner {
 
   #ask(address: string): Promise<Report> {
     const { self, peers, onlyBootstraps = false } = this.#parts;
-    // Such a lone initial member may list an address that leads nowhere, because nobody dials it.
+    // A sole initial member does not dial itself. Its listed address may be unreachable, because nobody else needs it.
     if (onlyBootstraps && peers.length === 1 && address === self.address) return Promise.resolve(this.#parts.own());
     return this.#parts.call(address).status();
   }
@@ -207,7 +222,7 @@ export class Joiner {
   async #found(found: Survey): Promise<string | null> {
     const { self, peers } = this.#parts;
     const reasons = obstacles(peers, found);
-    // A call can arrive after this member has answered its own survey.
+    // Check again, because a former peer can dial after this member has reported its own status to the survey.
     if (this.wasCalled) return [...reasons, this.#wayBack()].join(" ");
     if (reasons.length > 0)
       return ["It finds no cluster, and a new one needs all listed members.", ...reasons].join(" ");
@@ -245,7 +260,8 @@ export class Joiner {
       const clusters = holders.map(({ name, report }) => `${name} to ${report.cluster}`);
       return `The listed members belong to different clusters: ${clusters.join(", ")}.`;
     }
-    // The record can arrive at any time. A list from before its arrival would lack this member.
+    // Read this before asking the leader. The bootstrap record can arrive at any time, and a member list from before
+    // its arrival may lack this member.
     const bootstrapped = this.#parts.record() !== null;
     const led = await this.#askLeader(holders);
     const nowMs = this.#parts.nowMs();
@@ -269,7 +285,7 @@ export class Joiner {
 
   /** The leader's list of members, and a peer that reaches the leader. */
   async #askLeader(holders: readonly Answer[]): Promise<{ via: PeerCalls; list: Members } | null> {
-    // A deposed leader may not know yet that this member was added.
+    // Ignore lists older than the configuration that added this member. A deposed leader may still serve one.
     const added = this.#parts.record()?.configurationSlot ?? 0;
     for (const { address } of holders) {
       const via = this.#parts.call(address);

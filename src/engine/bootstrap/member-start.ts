@@ -32,14 +32,15 @@ export interface StartParts
 }
 
 /**
- * Takes a process from its open directory to a vote: it decides when the member begins, and whether it bootstraps,
- * joins or gathers a cluster. Real and simulated processes both call `begin`, and then `run`.
+ * The startup of a member, from an open data directory to being a voter. Decides when the member starts, and whether it
+ * bootstraps a cluster, joins one, or adds the other members to a restored one. Real and simulated processes both call
+ * `begin`, and then `run`.
  */
 export class MemberStart {
   readonly #parts: StartParts;
   /** Null without a list of peers. */
   readonly #joiner: Joiner | null;
-  /** Null unless this member brings the state of a new cluster. */
+  /** Null unless this member holds the restored, imported or recovered state of a new cluster. */
   readonly #gatherer: Gatherer | null;
 
   constructor(parts: StartParts) {
@@ -74,7 +75,7 @@ export class MemberStart {
       });
   }
 
-  /** Begins the member of an earlier boot, unless it may be a second cluster. */
+  /** Starts a member that is already bootstrapped, unless it might form a second cluster beside an existing one. */
   async begin(): Promise<void> {
     if (this.#parts.wasStopped()) await this.listen();
     if (this.#gatherer?.holds !== true && !this.#parts.isFenced()) await this.#parts.beginIfBootstrapped();
@@ -105,7 +106,7 @@ export class MemberStart {
     this.#joiner?.called(call, this.#parts.member()?.core.status().configuration ?? null);
   }
 
-  /** Also works before the member has begun. */
+  /** Fences the member, even if it has not started yet. */
   fence(fence: Fence): void {
     const member = this.#parts.member();
     if (member !== null) member.fence(fence);

@@ -60,8 +60,9 @@ export function includesQuorum(some: readonly { id: string }[], voters: readonly
 }
 
 /**
- * The cluster of these `holders`, if they were bootstrapped with another token than this member has. A new
- * --initial-cluster-token is how etcd's users ask to start over. Members that joined later can have any token.
+ * The id of the cluster to which `holders` belong, if it was bootstrapped with another `--initial-cluster-token` than
+ * this member has. A new token is how etcd's users ask to start over. Only initial members count, because members that
+ * joined later can have any token.
  */
 export function abandonedCluster(tokenHash: string | undefined, holders: readonly Answer[]): string | null {
   const hasOldToken = ({ report: { id, bootstrap } }: Answer): boolean =>
@@ -90,8 +91,8 @@ export function obstacles(peers: readonly Peer[], { answers, missing }: Survey):
 }
 
 /**
- * Whether every member has itself found exactly these ids empty. One survey is not enough: a member that answers
- * "empty" may be saving the record of an initial member that has lost its disk since.
+ * Whether every member's own survey has found exactly these members, all without a cluster. One survey is not enough: a
+ * member that answers "empty" may be saving the record of an initial member that has lost its disk since.
  */
 export function allAgree(answers: readonly Answer[]): boolean {
   const ids = answers.map(({ report }) => report.id).join();

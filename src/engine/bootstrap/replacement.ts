@@ -3,7 +3,10 @@ import type { MemberInfo } from "../../paxos/configuration.ts";
 import { includesQuorum } from "./preconditions.ts";
 import { type JoinStep, nextJoinStep } from "../membership/learner-promotion.ts";
 
-/** The least silence of an old id. On slow links the leader's own measure of contact lasts longer, and counts too. */
+/**
+ * How long the old member must be silent before it is replaced. The leader must also have lost contact with it, which
+ * takes longer on slow links.
+ */
 export const SILENT_MS = 5_000;
 
 export type Step = JoinStep | { readonly type: "wait"; readonly reason: string };
@@ -18,7 +21,9 @@ export interface Situation {
   readonly silentMs: (id: string) => number;
 }
 
-/** The next step by which a member takes the place of its old self (rule 13a, bootstrap and rejoin). */
+/**
+ * The next step by which a member that lost its data replaces the voter with its name (rule 13a, bootstrap and rejoin).
+ */
 export function planReplacement(situation: Situation): Step {
   const { self, bootstrapped, members } = situation;
   const own = members.find(({ id }) => id === self.id);
@@ -55,7 +60,10 @@ function wait(reason: string): Step {
   return { type: "wait", reason };
 }
 
-/** When a leader last heard from each member. A new leader has heard from nobody, so that silence starts now. */
+/**
+ * When a leader last heard from each member. A new leader has heard from nobody, so the earlier time is kept, or else
+ * the silence starts now.
+ */
 export function lastHeard(
   before: ReadonlyMap<string, number>,
   { members }: Members,

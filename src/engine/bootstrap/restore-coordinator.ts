@@ -16,19 +16,19 @@ export interface GathererParts extends Pace {
   readonly record: BootstrapRecord;
   /** The addresses of the other members that the start command lists. */
   readonly listed: readonly string[];
-  /** Of this member. */
+  /** This member's own membership API. */
   readonly membership: JoinCalls;
   own(): Report;
   ask(address: string): Promise<Report>;
-  /** Starts the member that was held. */
+  /** Starts the member, once no other cluster stands in the way. */
   begin(): Promise<void>;
-  /** Replaces the note, durably. */
+  /** Durably replaces `restoring.json`. */
   save(note: RestoreNote): Promise<void>;
-  /** Deletes the note, durably. */
+  /** Durably deletes `restoring.json`. */
   forget(): Promise<void>;
   /** False once the member was removed, is fenced or stops. */
   isActive(): boolean;
-  /** An earlier process stopped as a second cluster, so this one asks again before it serves. */
+  /** Whether the previous boot stopped as a second cluster. This boot then checks the peers again before it serves. */
   readonly wasStopped?: boolean;
   /** Fences this member until it restarts. */
   stopServing(reason: string): void;
@@ -37,17 +37,24 @@ export interface GathererParts extends Pace {
 }
 
 /**
- * Grows a cluster that began from a state to the members that its command has listed (rule 17, learner first). It runs
- * on the member that brings the state. Each round asks for everything again, so a restart resumes.
+ * After a restore, an import or a recovery, adds the other listed members to the new one-member cluster (rule 17,
+ * learner first). Runs on the member that holds the state. Each round fetches all statuses anew, so the work resumes
+ * after a restart.
  */
 export class Gatherer {
   readonly #parts: GathererParts;
   readonly #rounds = new Rounds();
   /** The members to add. */
   readonly #others: readonly Peer[];
-  /** The addresses that only the start command lists. They may be gone for good, or have restored their own cluster. */
+  /**
+   * The addresses that the start command lists, but the restore did not. Their members may be gone for good, or may
+   * have restored a cluster of their own.
+   */
   readonly #bystanders: readonly string[];
-  /** The twins that held this member up, by address. A silent one still counts, because it may only be restarting. */
+  /**
+   * The peers that serve another restored cluster and so block this member's start, by address. One that stops
+   * responding still counts, because it may only be restarting.
+   */
   readonly #twins = new Map<string, Report>();
   #releasedAtMs: number | undefined;
   #done = false;
@@ -60,7 +67,7 @@ export class Gatherer {
     this.#releasedAtMs = parts.wasStopped === true ? undefined : note.releasedAtMs;
   }
 
-  /** The member must not start yet. An earlier restore may be serving on the listed members. */
+  /** Whether the member must not start yet, because an earlier restore may be serving on the listed members. */
   get holds(): boolean {
     return this.#releasedAtMs === undefined && this.#others.length + this.#bystanders.length > 0;
   }
@@ -71,12 +78,15 @@ export class Gatherer {
     return this.#done ? null : { restoring: this.#parts.note.source, ...this.#rounds.status };
   }
 
-  /** Ends the hold before `run` if nothing objects. The caller then starts the member. `run` reports any failure. */
+  /**
+   * Checks the peers once before `run`, and clears `holds` if none objects. The caller then starts the member. Errors
+   * are ignored here, because `run` reports them.
+   */
   async askOnce(): Promise<void> {
     if (this.holds) await this.#release(async () => {}).catch(() => {});
   }
 
-  /** Never rejects. */
+  /** Runs rounds until the restore is complete or the member stops. Never rejects. */
   run(): Promise<void> {
     return this.#rounds.run(
       this.#parts,
@@ -110,7 +120,10 @@ export class Gatherer {
     return null;
   }
 
-  /** Each member listens before it asks. So of two that reach each other, at least one finds the other. */
+  /**
+   * Starts the member unless a listed peer is missing or runs another cluster. Each member serves its status before it
+   * asks others, so if two restored members can reach each other, at least one notices.
+   */
   async #release(begin: () => Promise<void>): Promise<string | null> {
     const { note, record, listed, ask } = this.#parts;
     const [{ answers, missing }, strangers] = await Promise.all([survey(this.#others, ask), this.#findStrangers()]);
@@ -132,7 +145,8 @@ export class Gatherer {
   }
 
   /**
-   * A bystander that was out of reach may have begun from a state too. The limits are those of a lone initial member.
+   * Keeps checking `#bystanders`, because one that was unreachable may have restored a cluster too. As in
+   * `reasonToStop`, this member stops only while its cluster is new and has no other member.
    */
   async #watchBystanders(): Promise<null> {
     const isYoung = isOnProbation(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));
@@ -160,7 +174,7 @@ export class Gatherer {
     return report;
   }
 
-  /** Whether this stranger serves a cluster that also began from a state. */
+  /** Whether this peer serves another cluster that was also restored, imported or recovered. */
   #isTwin(report: Report): boolean {
     return hasLeader(report) && report.origin?.how !== "bootstrapped" && !this.#isOfAncestor(report);
   }
@@ -169,7 +183,7 @@ export class Gatherer {
     return this.#parts.record.origin.ancestors.some(({ cluster }) => cluster === report.cluster);
   }
 
-  /** Why this member must not get the state. */
+  /** Why this peer must not be added to the restored cluster; null if it may. */
   #objection({ name, report }: Answer): string | null {
     const { note, record } = this.#parts;
     if (report.fence !== null) return `${name} is fenced, and may hold data.`;
@@ -183,7 +197,7 @@ export class Gatherer {
     return null;
   }
 
-  /** Takes one step toward a vote for this member, or returns why it cannot. */
+  /** Takes one step toward making this peer a voter, or returns why it cannot. */
   async #advance({ name, address, report }: Answer, { members, configuration }: Members): Promise<string | null> {
     assert(!this.holds, "a member that is held gives its state to nobody");
     const step = nextJoinStep({ id: report.id, name, address, bootstrapped: report.cluster !== null }, members);
@@ -194,7 +208,9 @@ export class Gatherer {
   }
 }
 
-/** Whether this member's cluster has a leader, or may elect one. A voter at an address that nobody asked may run. */
+/**
+ * Whether the reporting peer's cluster has a leader, or may elect one. A voter that was not asked counts as running.
+ */
 function mayServe(report: Report, reports: readonly Report[], asked: readonly string[]): boolean {
   const voters = report.configuration?.voters ?? [];
   const mayRun = [

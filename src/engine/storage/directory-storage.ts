@@ -124,7 +124,7 @@ export class DirectoryStorage implements Storage {
     const { log, segments, snapshots } = this.#parts;
     segments.keptAbove = above ?? Infinity;
     if (this.#closed !== null || snapshots.newest === null) return;
-    // The next snapshot tries again, and reports the error.
+    // Ignore a failure: the next snapshot truncates again, and reports the error.
     void segments.truncate(snapshots.newest.slot, log.syncedSegment).catch(() => {});
   }
 
@@ -157,7 +157,7 @@ export class DirectoryStorage implements Storage {
     return this.#inTurn(async () => {
       const { fileSystem, directory, log, snapshots } = this.#parts;
       await this.progress.rewrite();
-      // The identity comes last. Alone in an emptied directory, it would look like a member that has never voted.
+      // Write the identity file last. Alone in an emptied directory, it would look like a member that has never voted.
       if (this.bootstrap !== null) await saveBootstrap(fileSystem, directory, null, this.bootstrap);
       await writeIdentity(fileSystem, directory, { ...this.#parts.owner, stateVersion: this.stateVersion });
       for (const name of [LOG_DIRECTORY, SNAPSHOT_DIRECTORY]) await fileSystem.makeDirectory(join(directory, name));
@@ -211,7 +211,7 @@ export class DirectoryStorage implements Storage {
       await segments.truncate(0, 0);
       await snapshots.close();
     } finally {
-      // The same process may open the directory again.
+      // Unlock even after an error, because the same process may open the directory again.
       await unlock();
     }
   }

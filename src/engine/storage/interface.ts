@@ -111,11 +111,14 @@ export interface Storage extends MemberDirectory {
 
 /** Lower bounds that are kept outside the log: how far this log was synced, and how far the peers have come. */
 export interface Progress {
-  /** Any JSON. At first it is what was last saved, or null if that is lost. */
+  /** What is known of the peers' boots, as opaque JSON. Starts as the last saved value, or null if that is lost. */
   peers: unknown;
-  /** Any JSON, about the newest state that this member shared with a majority. */
+  /** The newest state hash that a majority has confirmed, as opaque JSON. */
   confirmed?: unknown;
-  /** Saves all, if any has changed. It never fails: the earlier bounds then stay. Closing the storage saves too. */
+  /**
+   * Saves the bounds if any has changed. Never rejects: after an error, the earlier bounds stay. Closing the storage
+   * saves them too.
+   */
   save(): Promise<void>;
 }
 

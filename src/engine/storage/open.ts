@@ -94,7 +94,7 @@ async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>):
     await requireKnownFormat(fileSystem, directory, open.machine);
     await finishSwap(fileSystem, directory);
   } catch (error) {
-    // New damage must not hide an earlier fence, which may keep the directory.
+    // New corruption must not hide an earlier fence, because a `forked` fence protects the directory from deletion.
     if (fenceOf(error) === null || (await readFence(fileSystem, directory)) === null) throw error;
   }
   const earlier = await readFence(fileSystem, directory);

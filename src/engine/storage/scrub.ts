@@ -46,7 +46,7 @@ export async function* scrubDirectory(scrubbed: ScrubbedDirectory): Steps {
   }
 }
 
-/** The member goes on writing. An error means nothing if the member has deleted or reused the file in the meantime. */
+/** Runs `steps`, but ignores their error if the running member has deleted or reused the file in the meantime. */
 async function* asLongAs(isUnchanged: () => boolean, steps: Steps): Steps {
   try {
     yield* steps;

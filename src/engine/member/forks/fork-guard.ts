@@ -44,7 +44,7 @@ interface Dissenter {
 }
 
 /**
- * Keeps members with different logs apart (rule 6, same slot, same state).
+ * Detects forked logs, and keeps the two sides of a fork apart (rule 6, same slot, same state).
  *
  * Peers exchange reports that summarize their logs. A link carries other messages only while the reports agree. So a
  * side without a quorum can neither serve nor be overwritten. A side with a quorum writes an alarm to its log. The

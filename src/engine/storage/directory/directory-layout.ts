@@ -1,15 +1,21 @@
 /** File names in a data directory. The storage ignores all other files, and never deletes them. */
 export const IDENTITY_FILE = "identity.json";
 export const BOOTSTRAP_FILE = "bootstrap.json";
-/** A fence that keeps the directory has a name of its own, so that damage to the file cannot release the directory. */
+/**
+ * A forked directory must never be deleted automatically. Its fence has its own file name, so that this is known even
+ * if the file's contents are corrupt.
+ */
 export const FENCE_FILES = { forked: "forked.json", corrupt: "fenced.json" } as const;
-/** The member has stopped as a second cluster. The file fences nothing, but makes the next start ask again. */
+/**
+ * Records that the member stopped as a second cluster. It is no permanent fence, but the next start checks for the
+ * first cluster before it serves.
+ */
 export const USURPER_FILE = "usurper.json";
 export const SOCKETS_FILE = "sockets.json";
 export const PROGRESS_FILE = "progress.json";
 export const RESTORE_FILE = "restoring.json";
 export const LOCK_FILE = "lock";
-/** etcd needs a subdirectory of this name, so this file keeps it out. */
+/** A plain file that keeps etcd from starting in this directory, because etcd needs a subdirectory of this name. */
 export const NO_ETCD_FILE = "member";
 export const LOG_DIRECTORY = "log";
 /** In the log directory: a blank segment that is used when the disk is full. */

@@ -9,7 +9,7 @@ import { readSealed, writeSealed } from "./sealed-document.ts";
  * - `corrupt`: its data is damaged. Permanent.
  * - `copied`: its directory is a copy, or was restored from a backup. Permanent.
  * - `forked`: its log differs from the cluster's. Permanent, and only a person may delete the directory.
- * - `usurper`: it began a cluster alone, at an address that another cluster still lists. A restart asks again.
+ * - `usurper`: it began a cluster alone, at an address that another cluster still lists. A restart checks again.
  * - `disk`: a write or sync failed, the directory has gone, or a user's code cannot rebuild the state. Ends with a
  *   restart, which syncs everything that it reads (rule 5b, sync what was read).
  */
@@ -19,7 +19,7 @@ export type FenceKind = (typeof FENCE_KINDS)[number];
 export interface Fence {
   readonly kind: FenceKind;
   readonly reason: string;
-  /** For a directory that went back in time: the highest slot that it knows to be chosen. */
+  /** For a directory that is an old copy: the highest slot that it knows to be chosen. */
   readonly chosen?: number;
 }
 

@@ -29,9 +29,9 @@ export interface ArchivedEnd {
   readonly revision: number;
 }
 
-/** An archive as a restore or a recovery saw it. The new cluster's first full backup takes this back there. */
+/** An archive as a restore or a recovery saw it. The new cluster's first full backup records this in the archive. */
 export interface SeenArchive {
-  /** The new cluster succeeds these. The timeline that its state came from is the first. */
+  /** The timelines that the new cluster succeeds, starting with the one that its state came from. */
   readonly ends: readonly ArchivedEnd[];
   /** Whether the restore was given a cluster id, as with `--cluster`. */
   readonly byClusterId: boolean;
@@ -42,11 +42,14 @@ export interface SeenArchive {
 /** Where a cluster came from. All of its members have the same origin, and it never changes. */
 export interface Origin {
   readonly how: "bootstrapped" | "restored" | "imported" | "recovered";
-  /** When it began according to one machine's clock, in ISO 8601. */
+  /** When the cluster was created, by one machine's clock, in ISO 8601. */
   readonly at: string;
-  /** The revision of the state that it began from. 0 if it began from nothing. */
+  /** The revision of the state that the cluster started from. 0 if it started empty. */
   readonly revision: number;
-  /** The predecessor comes first. A snapshot of etcd names none. */
+  /**
+   * The clusters that this one was restored from, newest first. Empty after an import, because an etcd snapshot names
+   * no cluster.
+   */
   readonly ancestors: readonly Ancestor[];
   readonly archive?: SeenArchive;
 }

@@ -4,7 +4,10 @@ import { readSealed, writeSealed } from "./sealed-document.ts";
 import { integer, orNull, shape, text } from "../../../base/input/checks.ts";
 import { readMemberId } from "./origin.ts";
 
-/** The synced end of a member's log. The names also stand in for damaged documents during a salvage. */
+/**
+ * How far a member's WAL was synced. It repeats the member's and the cluster's ids, so that `synod recover` has them if
+ * `identity.json` or `bootstrap.json` is corrupt.
+ */
 export interface SyncWatermark extends Identity {
   readonly cluster: string | null;
   /** The batch with this sequence number was synced. Later batches may have been synced too. */
@@ -81,7 +84,7 @@ export class ProgressFile implements Progress {
       await writeSealed(this.#fileSystem, this.#path, document);
       this.#saved = json;
     } catch {
-      // The disk is full or fails, which the log reports. The older file is still true.
+      // Ignore the error: the WAL reports a full or failing disk, and the older file's lower bounds are still true.
     }
   }
 }

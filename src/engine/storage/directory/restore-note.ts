@@ -7,11 +7,11 @@ import { readSealed, writeSealed, checkDocument } from "./sealed-document.ts";
 
 /** A restore, an import or a recovery that is not complete. A directory with this note bootstraps no empty cluster. */
 export interface RestoreNote {
-  /** Names the state and the list, so that members notice if they were given different ones. */
+  /** Identifies the restored state and the list of peers, so that members notice if they were given different ones. */
   readonly source: string;
-  /** All members of that cluster. */
+  /** All members of the new cluster. */
   readonly peers: readonly Omit<MemberInfo, "id">[];
-  /** When the member that brings the state was allowed to start, in milliseconds since 1970. */
+  /** When the member that holds the restored state was allowed to start, in milliseconds since 1970. */
   readonly releasedAtMs?: number;
 }
 
@@ -29,7 +29,8 @@ export async function removeNote(fileSystem: FileSystem, directory: string): Pro
 }
 
 /**
- * The note of a member that waits for the state, or brings it. Others have no use for it. Throws `SYNOD_ERR_CORRUPT`.
+ * Reads `restoring.json`. Null if there is none, or if the member has since been added to a cluster. Throws
+ * `SYNOD_ERR_CORRUPT`.
  */
 export async function loadNote(
   fileSystem: FileSystem,

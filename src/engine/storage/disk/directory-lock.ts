@@ -42,7 +42,10 @@ export function lockDirectory(path: string, tryLock: TryLock = lockFile): () => 
   );
 }
 
-/** Only the holder keeps the file open. Threads share no variables, but they share the descriptors of the process. */
+/**
+ * Whether this process holds the lock, which it does if it has the file open. Looks at file descriptors, because the
+ * holder may be a worker thread, which shares those but no variables.
+ */
 function isOpenHere(path: string): boolean {
   const file = statSync(path, { bigint: true, throwIfNoEntry: false });
   if (file === undefined || !existsSync(DESCRIPTORS)) return false;
@@ -51,7 +54,7 @@ function isOpenHere(path: string): boolean {
       const { dev, ino } = fstatSync(Number(descriptor), { bigint: true });
       return dev === file.dev && ino === file.ino;
     } catch {
-      // It was closed since the listing.
+      // The descriptor was closed after it was listed.
       return false;
     }
   });

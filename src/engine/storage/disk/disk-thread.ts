@@ -4,7 +4,7 @@ import { assert } from "../../../base/codec/assert.ts";
 import type { DiskThreadMemory, DiskThreadReply } from "./disk-thread-main.ts";
 import type { WriteDone } from "../interface.ts";
 
-/** Larger than almost every batch of the log. */
+/** The size of the buffer shared with the thread. It is larger than almost every WAL batch. */
 const DATA_BYTES = 2 * 1024 * 1024;
 const HEAP_LIMITS = { maxYoungGenerationSizeMb: 4, maxOldGenerationSizeMb: 32 };
 const MAIN = join(import.meta.dirname, `disk-thread-main${extname(import.meta.filename)}`);
@@ -29,7 +29,7 @@ export class DiskThread {
   #failure: Error | null = null;
 
   constructor() {
-    // The flags, loaders and agents of an application are not meant for this thread.
+    // Do not inherit the Node.js flags and environment of an embedding application, such as its loaders and agents.
     const plain = { execArgv: [], env: {} };
     this.#worker = new Worker(MAIN, { ...plain, workerData: this.#memory, resourceLimits: HEAP_LIMITS, name: "disk" });
     this.#worker.on("message", (reply: DiskThreadReply) => this.#receive(reply));

@@ -107,7 +107,7 @@ async function openHandle(path: string, mode: OpenMode): Promise<FileHandle> {
   return new NodeFileHandle(await promisify(open)(path, OPEN_FLAGS[mode], permissions), mode === "reread");
 }
 
-/** It holds a plain descriptor, which the disk thread uses too. */
+/** Wraps a plain file descriptor, so that the disk thread can use the file too. */
 class NodeFileHandle implements FileHandle {
   readonly fd: number;
   readonly #direct: boolean;

@@ -14,16 +14,16 @@ import type { DurableWriter, FileHandle, FileSystem, OpenMode } from "../interfa
  */
 export class PinnedDirectory implements FileSystem {
   readonly #lost = Promise.withResolvers<SynodError>();
-  /** Resolves once the path leads elsewhere, before a call fails for that reason. */
+  /** Resolves once the path no longer leads to the locked directory, before any call fails for that reason. */
   readonly lost = this.#lost.promise;
   readonly #disk: FileSystem;
   readonly #given: string;
-  /** An application may change its working directory. */
+  /** The absolute path, resolved once because an application may change its working directory. */
   readonly #path: string;
   /** The path that the calls use. */
   #root: string;
   #descriptor: Descriptor | null = null;
-  /** The directory and its lock file. Both stay open, so no other file gets their numbers. */
+  /** The inodes of the directory and its lock file. Both stay open, so the numbers cannot be reused. */
   readonly #inodes = new Map<string, string | null>();
   readonly #calls = new Set<Promise<unknown>>();
   #refusal: SynodError | null = null;
@@ -34,7 +34,7 @@ export class PinnedDirectory implements FileSystem {
     this.#root = this.#path = resolve(directory);
   }
 
-  /** Keeps to the directory that is at the path now. Throws if there is none. */
+  /** Binds all later calls to the directory that is at the path now. Throws if there is none. */
   async pin(): Promise<void> {
     if (this.#descriptor !== null) return;
     this.#descriptor = await open(this.#path, "r");
@@ -54,7 +54,10 @@ export class PinnedDirectory implements FileSystem {
     return this.#refusal;
   }
 
-  /** Refuses further calls. The descriptor outlives the running ones, because another directory may get its number. */
+  /**
+   * Refuses further calls, and waits for the running ones before it closes the descriptor, whose number could be reused
+   * for another directory.
+   */
   async close(): Promise<void> {
     this.#refusal ??= new SynodError("SYNOD_ERR_STOPPING");
     await Promise.allSettled(this.#calls);
@@ -64,7 +67,7 @@ export class PinnedDirectory implements FileSystem {
   async lock(path: string): Promise<() => Promise<void>> {
     await this.pin();
     const name = relative(this.#given, path);
-    // SQLite resolves links by itself, so the descriptor would not help. The next call notices a swap.
+    // Lock by the real path, because SQLite would resolve the /proc link anyway. The next call notices a swap.
     const unlock = await this.#call(path, () => this.#disk.lock(join(this.#path, name)));
     if (name !== LOCK_FILE) return unlock;
     try {
@@ -132,7 +135,10 @@ function inodeOf({ dev, ino }: BigIntStats): string {
   return `${dev}:${ino}`;
 }
 
-/** Null if nothing is there. It opens nothing: closing the lock file would release the lock. */
+/**
+ * The inode at `path`, or null. Uses `stat` and never opens the file, because closing the lock file would release the
+ * lock.
+ */
 function inodeAt(path: string): Promise<string | null> {
   return stat(path, { bigint: true }).then(inodeOf, (error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT" || error.code === "ENOTDIR") return null;

@@ -206,14 +206,17 @@ async function readSegments(scan: LogScan, chain: readonly OpenedSegment[], buil
       builder.noteBatch(batch);
       tail = batch;
     }
-    // The tail may not be durable, so nothing may read it here. The next segment repeats it.
+    // Do not index the WAL's last batch, which may not be durable. It is written again in the next segment.
     if (end !== null) index.add(tail);
     segments.push({ segment: header.segment, sizeBytes: fileBytes, index });
   }
   return { segments, tail: tail as ScannedBatch };
 }
 
-/** Only a segment that has a successor is ever shortened. So the newest one was cut, or its successor is lost. */
+/**
+ * Checks that the newest segment has its full size. Only segments with a successor are trimmed, so a short one was
+ * either truncated or has lost its successor.
+ */
 function checkSize({ file, fileBytes, header }: OpenedSegment): void {
   if (fileBytes !== header.sizeBytes)
     throw corrupt(file, 0, `the newest segment has ${fileBytes} bytes, not ${header.sizeBytes}`);

@@ -37,7 +37,7 @@ export class RecoveredStateBuilder {
     if (record.type !== "accepted" && record.type !== "learned") return;
     const { slot } = record;
     if (slot <= this.#chosenThrough) return;
-    // A view would keep its whole batch, which can be mostly chosen entries.
+    // Copy the value, because a view would keep the whole batch in memory, which can be mostly chosen entries.
     const value = record.value.slice();
     const learned = record.type === "learned";
     this.#entries.set(slot, { slot, ballot: learned ? ZERO_BALLOT : record.ballot, value, learned });

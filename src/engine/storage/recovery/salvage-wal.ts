@@ -13,9 +13,9 @@ const PAGE_BYTES = 4096;
 
 export interface SalvagedLog {
   readonly segments: Pick<SegmentList, "find" | "highestSlot">;
-  /** Its chosen prefix includes the slots that are lost. */
+  /** The summary of the surviving records. Its `chosenThrough` can include slots that are lost. */
   readonly summary: LogSummary;
-  /** The member once held this slot, according to what is left of its log. */
+  /** The highest slot that the member once held, according to what is left of its WAL. */
   readonly heldSlot: number;
   /** The newest snapshot that a segment header names. */
   readonly snapshotSlot: number;

@@ -1,7 +1,7 @@
 import { corrupt } from "../errors.ts";
 import { isZero, SECTOR_BYTES, sectorTag, tagOf } from "../wal/sector.ts";
 
-/** A sector with so few bits set is a blank one that has decayed. The magic number of a batch alone has more. */
+/** A sector with at most this many bits set counts as blank, with bit rot. A batch's magic number alone has more. */
 const MAX_DECAYED_BITS = 8;
 /** A misdirected write covers a page. So noise this close to the log's end may have replaced the log's last batches. */
 const PAGE_BYTES = 4096;

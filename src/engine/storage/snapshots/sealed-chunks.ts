@@ -3,8 +3,8 @@ import { ByteWriter } from "../../../base/codec/byte-writer.ts";
 import { CHUNK_BYTES, chunkChecksum, SEALED_CHUNK_BYTES } from "./snapshot-format.ts";
 
 /**
- * This many chunks are written at once. A write takes a turn of the event loop, in which a flood adds as much to the
- * log. With less, the log would outrun the snapshot.
+ * This many chunks are written at once. Each write costs a turn of the event loop, in which heavy load can add as many
+ * bytes to the WAL. With smaller writes, the WAL would grow faster than the snapshot.
  */
 const CHUNKS_PER_WRITE = bound("chunksPerWrite", 16);
 

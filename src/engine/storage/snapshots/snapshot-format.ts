@@ -68,7 +68,9 @@ function matches(bytes: Uint8Array, found: number, stored: number, salvage: bool
   return found === stored || (salvage && correctFlippedBit(bytes, found, stored));
 }
 
-/** The prefix says where the checksum is. So a flipped bit in it can only be found by trying each. */
+/**
+ * Corrects one flipped bit in the header's prefix by trying each bit, because the prefix itself locates the checksum.
+ */
 function correctPrefix(bytes: Uint8Array): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const flip = (bit: number): void => view.setUint8(bit >>> 3, view.getUint8(bit >>> 3) ^ (1 << (bit % 8)));

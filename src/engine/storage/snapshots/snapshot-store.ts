@@ -55,7 +55,7 @@ export class SnapshotStore {
       await (verified as SnapshotFile | null)?.release();
       throw error;
     }
-    // Replace it first, because a peer may ask for a snapshot while the old file is closing.
+    // Switch to the new snapshot first, because a peer may ask for a snapshot while the old file is closing.
     const replaced = this.#newest;
     this.#newest = verified;
     await replaced?.release();

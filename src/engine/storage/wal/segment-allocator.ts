@@ -6,7 +6,10 @@ import { isZero, SECTOR_BYTES } from "./sector.ts";
 
 const ZERO_STEP_BYTES = 1024 * 1024;
 const ZEROS = new Uint8Array(ZERO_STEP_BYTES);
-/** After a sync that took this long, more zeros share the next one. Otherwise a segment would take many seconds. */
+/**
+ * If a sync takes this long, sync only every `SLOW_STEP_BYTES`. Otherwise preallocating a segment would take many
+ * seconds.
+ */
 const SLOW_SYNC_MS = 100;
 const SLOW_STEP_BYTES = 4 * ZERO_STEP_BYTES;
 /** How often to retry an allocation while the disk is full. */

@@ -21,7 +21,7 @@ export class SegmentIndex {
   readonly #segment: number;
   readonly #runs: SlotRun[] = [];
   #end = 0;
-  /** No run reaches back before this position. Only a salvage skips bytes. */
+  /** The position after the last gap between batches, which no run may span. Only a salvaged segment has gaps. */
   #wholeFrom = 0;
   #lowestSlot = Infinity;
   #highestSlot = 0;
@@ -30,7 +30,7 @@ export class SegmentIndex {
     this.#segment = segment;
   }
 
-  /** In the order in which they were written. */
+  /** The runs, in the order in which they were written. */
   get runs(): readonly Readonly<SlotRun>[] {
     return this.#runs;
   }
