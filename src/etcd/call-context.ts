@@ -6,7 +6,7 @@ import type { Watch, WatchReader, WatchRequest } from "../store/watch-types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { type Call, Code } from "../net/grpc/call.ts";
 import { Job } from "../net/scheduler/job.ts";
-import { laneOf } from "../net/scheduler/lane.ts";
+import { taskQueueOf } from "../net/scheduler/task-queue.ts";
 import type { COMMANDS } from "../store/command-table.ts";
 import { type Command, encodeCommand, NO_RETRY } from "../store/commands.ts";
 import { refused, type Result } from "../store/results.ts";
@@ -42,7 +42,7 @@ export class CallContext {
     this.service = service;
     this.call = call;
     this.identity = new Identity(member, call);
-    this.job = new Job(laneOf(call.socket));
+    this.job = new Job(taskQueueOf(call.socket));
   }
 
   /** Aborted when the call is over. */

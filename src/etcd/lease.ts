@@ -112,7 +112,7 @@ async function requireReadableKeys(context: CallContext, leases: readonly LeaseS
   if (context.identity.checkRange(ALL_KEYS) === null) return;
   for (const { id } of leases) {
     const query = { type: "lease", id, keys: true } as const;
-    await context.job.lane.call(() => context.signal.throwIfAborted());
+    await context.job.taskQueue.call(() => context.signal.throwIfAborted());
     let page = await context.read(query, "local");
     while (page.more) page = await context.read({ ...query, after: page.keys.at(-1) as Uint8Array }, "local");
   }

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Service } from "../api/service.ts";
 import { type CallHandler, type CallListener, Code } from "../net/grpc/call.ts";
-import { laneOf } from "../net/scheduler/lane.ts";
+import { taskQueueOf } from "../net/scheduler/task-queue.ts";
 import { restricted } from "./users/admit.ts";
 import { AUTH_METHODS } from "./users/methods.ts";
 import { CLUSTER_METHODS } from "./members/methods.ts";
@@ -44,13 +44,13 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
       // Calls wait out an ordinary election. The clients of a dead leader arrive right in the middle of it.
       if (member.leaderMonitor.isCutOff && requiresLeader(call)) throw member.leaderMonitor.errorFor(call);
       const context = new CallContext(member, serviceFor(call.socket), call);
-      identifyLane(context);
+      assignFlow(context);
       const listener = method.serve(context);
       if (method.streams && requiresLeader(call)) member.leaderMonitor.guard(call, context.signal);
       return listener;
     } catch (error) {
       if (hasCode(error, "SYNOD_ERR_UNAUTHENTICATED") || hasCode(error, "SYNOD_ERR_TLS_REQUIRED"))
-        laneOf(call.socket).markAsUnauthenticated();
+        taskQueueOf(call.socket).markAsUnauthenticated();
       fail({ call, member }, error);
       return IGNORE;
     }
@@ -58,11 +58,11 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
 }
 
 /** A connection takes its turns as its etcd user, or else as the name in its certificate. */
-function identifyLane({ member, identity, call, job: { lane } }: CallContext): void {
+function assignFlow({ member, identity, call, job: { taskQueue } }: CallContext): void {
   const { enabled } = member.auth.users;
   const user = enabled ? identity.caller.user : "";
   const name = commonNameOf(call.socket);
-  if (user !== "") lane.identify(`user:${user}`);
-  else if (name !== null) lane.identify(`commonName:${name}`);
-  else if (enabled) lane.markAsUnauthenticated();
+  if (user !== "") taskQueue.identify(`user:${user}`);
+  else if (name !== null) taskQueue.identify(`commonName:${name}`);
+  else if (enabled) taskQueue.markAsUnauthenticated();
 }

@@ -97,7 +97,7 @@ class Export {
 
   /** Takes the next item in the call's turn. */
   next<T>(items: Iterator<T>): Promise<IteratorResult<T>> {
-    return this.#job.lane.call(() => this.#step(items));
+    return this.#job.taskQueue.call(() => this.#step(items));
   }
 
   /** Throws if the frozen state may no longer be read. */

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { issueClientCertificate } from "../../src/security/certificates/issue.ts";
 import { MAX_QUEUED_PASSWORDS, Passwords } from "../../src/etcd/users/passwords.ts";
 import { Job } from "../../src/net/scheduler/job.ts";
-import { Lane } from "../../src/net/scheduler/lane.ts";
+import { TaskQueue } from "../../src/net/scheduler/task-queue.ts";
 import { ACCESS, ca, FILES, SecureCluster } from "../security/access/secure-cluster.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../harness/process/cluster.ts";
 import { get, metric, put } from "../harness/process/http.ts";
@@ -227,7 +227,7 @@ test("the common name of a client certificate is the user, within the access rul
 
 test("the queue of passwords is bounded, and skips calls that are over", async () => {
   const passwords = new Passwords();
-  const job = new Job(new Lane("client"));
+  const job = new Job(new TaskQueue("client"));
   const calls = new AbortController();
   const queued = Array.from({ length: Math.ceil(0.8 * MAX_QUEUED_PASSWORDS) + 2 }, () =>
     passwords.hash("x", { job, signal: AbortSignal.any([calls.signal]) }).catch((error: Error) => error.message),

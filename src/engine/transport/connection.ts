@@ -9,7 +9,7 @@ import type { TransportLimits } from "./limits.ts";
 import type { LinkProof } from "./link-proof.ts";
 import type { LinkCounters } from "./link-status.ts";
 import { MessageAssembler } from "./message-assembler.ts";
-import { type Frame, type Lane, SendQueue } from "./send-queue.ts";
+import { type Frame, type Priority, SendQueue } from "./send-queue.ts";
 import { remoteAddressOf } from "../../net/tcp-socket.ts";
 
 const MAX_REASON_BYTES = 120;
@@ -43,7 +43,7 @@ export interface ConnectionOptions {
 
 /**
  * One open WebSocket connection. It starts with proofs if there are keys, then each side sends a hello, and then
- * messages flow in two lanes. This class handles frames, limits and liveness. Its owner decides which peers to talk
+ * messages flow with two priorities. This class handles frames, limits and liveness. Its owner decides which peers to talk
  * to.
  */
 export class Connection {
@@ -127,12 +127,12 @@ export class Connection {
   }
 
   /** Queues `message` until the next `flush`. Returns false if too much is queued for this peer. */
-  send(message: Uint8Array, lane: Lane): boolean {
+  send(message: Uint8Array, priority: Priority): boolean {
     if (this.#phase !== "up") return false;
     const { queueBytes, urgentReserveBytes } = this.#limits;
-    const bound = lane === "urgent" ? queueBytes : queueBytes - urgentReserveBytes;
+    const bound = priority === "urgent" ? queueBytes : queueBytes - urgentReserveBytes;
     if (this.queuedBytes + message.length > bound) return false;
-    this.#queue.push(message, lane);
+    this.#queue.push(message, priority);
     return true;
   }
 

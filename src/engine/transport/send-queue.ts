@@ -6,8 +6,8 @@ const COMPACT_AT = 1_024;
 /** A message is split only if at least 1 / `MIN_FRAGMENT_SHARE` of the frame is free for the fragment. */
 const MIN_FRAGMENT_SHARE = 4;
 
-/** Urgent messages (heartbeats, votes) overtake bulk ones. Within a lane the order is kept. */
-export type Lane = "urgent" | "bulk";
+/** Urgent messages (heartbeats, votes) overtake bulk ones. Within a priority the order is kept. */
+export type Priority = "urgent" | "bulk";
 
 export interface Frame {
   /** Must be returned with `release` after sending. */
@@ -59,10 +59,10 @@ export class SendQueue {
     return this.#bulk.length > 0;
   }
 
-  /** Queues `message` without copying it. A message that does not fit in a frame always goes into the bulk lane. */
-  push(message: Uint8Array, lane: Lane): void {
+  /** Queues `message` without copying it. A message that does not fit in a frame always gets bulk priority. */
+  push(message: Uint8Array, priority: Priority): void {
     const fits = message.length + ITEM_HEADER_BYTES <= this.#frameBytes;
-    (lane === "urgent" && fits ? this.#urgent : this.#bulk).push(message);
+    (priority === "urgent" && fits ? this.#urgent : this.#bulk).push(message);
     this.#bytes += message.length + ITEM_HEADER_BYTES;
   }
 

@@ -17,7 +17,7 @@ import { isProofFrame, type LinkKeys, LinkProof, NOT_ENCRYPTED } from "./link-pr
 import type { LinkStatus } from "./link-status.ts";
 import { NameLookup } from "../../net/name-lookup.ts";
 import { Peer } from "./peer.ts";
-import type { Lane } from "./send-queue.ts";
+import type { Priority } from "./send-queue.ts";
 import { WsFactory } from "./ws-factory.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { remoteAddressOf } from "../../net/tcp-socket.ts";
@@ -78,7 +78,7 @@ export interface TransportOptions {
 
 /**
  * Maintains the links of one member to all others. Each pair has one WebSocket connection, dialed by either side, which
- * carries messages in two lanes. A message arrives intact and in order within its lane, or its link goes down.
+ * carries messages with two priorities. A message arrives intact and in order within its priority, or its link goes down.
  */
 export class Transport {
   readonly #options: TransportOptions;
@@ -166,17 +166,17 @@ export class Transport {
 
   /**
    * Queues `message` until the end of this turn of the event loop. Its bytes must not change after this call. An urgent
-   * message that does not fit in a frame travels in the bulk lane.
+   * message that does not fit in a frame gets bulk priority.
    *
    * Returns false if the message was dropped, because there is no link or too much is queued. Throws if it exceeds the
    * maximum size.
    */
-  send(to: MemberId, message: Uint8Array, lane: Lane): boolean {
+  send(to: MemberId, message: Uint8Array, priority: Priority): boolean {
     const { messageBytes } = this.#limits;
     assert(message.length <= messageBytes, `a message has at most ${messageBytes} bytes, not ${message.length}`);
     const peer = this.#peers.get(to);
     if (peer === undefined) return false;
-    if (peer.link === null || !peer.link.connection.send(message, lane)) {
+    if (peer.link === null || !peer.link.connection.send(message, priority)) {
       peer.counters.dropped += 1;
       return false;
     }

@@ -45,7 +45,7 @@ export function readChunk<T extends { readonly length: number }>(
   return context.readAndConvert({ ...query, limit, skipsCount: true }, "local", (page) => {
     const items = context.call.account.accounting.tight ? cut(page.items, limit, TIGHT_CHUNK_BYTES) : page.items;
     const more = page.more || items.length < page.items.length;
-    if (more) scheduler.markAsHeavy(context.job.lane);
+    if (more) scheduler.markAsHeavy(context.job.taskQueue);
     const next = more && items.length !== query.limit ? cursorAfter(query, items) : null;
     const part = convert(items);
     return { parts: [part], count: items.length, length: part.length, next, more };

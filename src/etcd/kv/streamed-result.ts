@@ -51,7 +51,7 @@ export async function streamedResult(
   }
 
   async function partsOf(header: object, result: OperationResult): Promise<Part[]> {
-    if (++steps % STEPS_PER_TURN === 0) await new Promise<void>((resolve) => job.lane.defer(resolve));
+    if (++steps % STEPS_PER_TURN === 0) await new Promise<void>((resolve) => job.taskQueue.defer(resolve));
     if (result.type === "transaction") {
       const parts: Part[][] = [[encode(TXN_RESPONSE, { header, succeeded: result.succeeded })]];
       for (const each of result.results) {

@@ -5,7 +5,7 @@ import { parseInTurns } from "../../server/http/parse-in-turns.ts";
 import type { HttpRequest, HttpResponse } from "../../net/grpc/http-messages.ts";
 import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "../../net/grpc/call.ts";
 import type { Account } from "../../net/memory-accounting/accounting.ts";
-import { laneOf, SMALL_REQUEST_BYTES } from "../../net/scheduler/lane.ts";
+import { taskQueueOf, SMALL_REQUEST_BYTES } from "../../net/scheduler/task-queue.ts";
 import { scheduler } from "../../net/scheduler/scheduler.ts";
 import { finish } from "../../store/steps.ts";
 import { EtcdError, etcdError } from "../errors.ts";
@@ -146,7 +146,7 @@ export class GatewayCall implements Call {
     while (!this.#paused && !this.#yields && !this.#over) {
       const { length } = this.#splitter;
       if (length > (this.#hasRequest ? 0 : SMALL_REQUEST_BYTES) && !scheduler.hasTime())
-        return laneOf(this.socket).defer(this.#yield());
+        return taskQueueOf(this.socket).defer(this.#yield());
       const json = this.#splitter.next() ?? this.#lastRequest();
       if (json !== null) this.#deliver(json);
       else if (this.#body === "ended") return this.#halfClose();
@@ -189,7 +189,7 @@ export class GatewayCall implements Call {
     this.#unparsed = json;
     const parse = (): ReturnType<typeof fromJson> => convert(this.#unparsed);
     parseInTurns(this.socket, null, parse, (outcome) =>
-      laneOf(this.socket).defer(() => {
+      taskQueueOf(this.socket).defer(() => {
         this.#unparsed = "";
         this.#handOver(outcome);
         proceed();

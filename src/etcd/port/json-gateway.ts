@@ -1,7 +1,7 @@
 import { type CallHandler, Code } from "../../net/grpc/call.ts";
 import type { HttpRequest, HttpResponse } from "../../net/grpc/http-messages.ts";
 import type { Account } from "../../net/memory-accounting/accounting.ts";
-import { laneOf } from "../../net/scheduler/lane.ts";
+import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { etcdError } from "../errors.ts";
 import type { EtcdMember } from "../etcd-member.ts";
 import { METHODS } from "../router.ts";
@@ -92,7 +92,7 @@ function servePage(response: HttpResponse, render: () => Promise<Page>): void {
   }
   render().then(
     // Thousands of requests can wait for one scrape.
-    (page) => laneOf(response.req.socket).defer(() => send(response, page)),
+    (page) => taskQueueOf(response.req.socket).defer(() => send(response, page)),
     () => response.destroy(),
   );
 }

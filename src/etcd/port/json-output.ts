@@ -1,5 +1,5 @@
 import type { Account } from "../../net/memory-accounting/accounting.ts";
-import { laneOf } from "../../net/scheduler/lane.ts";
+import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import type { HttpResponse } from "../../net/grpc/http-messages.ts";
 import type { Method } from "../method.ts";
 import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
@@ -141,9 +141,9 @@ export class JsonOutput {
   #run(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    const lane = laneOf(this.#response.req.socket);
+    const taskQueue = taskQueueOf(this.#response.req.socket);
     // Deferred, because the caller does not expect `drained` in the middle of `write`.
-    lane.defer(() => lane.repeat(() => this.#step()));
+    taskQueue.defer(() => taskQueue.repeat(() => this.#step()));
   }
 
   #step(): boolean {

@@ -4,7 +4,7 @@ import { buffer } from "node:stream/consumers";
 import type { Service, WriteOutcome } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
-import { Lane } from "../../net/scheduler/lane.ts";
+import { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
 import { encodeCommand } from "../../store/commands.ts";
 import { withCaller } from "../../store/etcd-users/caller.ts";
@@ -37,7 +37,7 @@ export class RootPassword {
   readonly close: () => void;
   readonly #member: Member;
   readonly #read: () => Promise<string>;
-  readonly #asker = { job: new Job(new Lane("root password")), signal: new AbortController().signal };
+  readonly #asker = { job: new Job(new TaskQueue("root password")), signal: new AbortController().signal };
   #hasMatched = false;
   /** The last password that the cluster is known to have had. */
   #applied: string | null = null;

@@ -23,7 +23,7 @@ export class Turns {
   async run<T>({ job, signal }: Asker, work: () => Promise<T>): Promise<T> {
     signal.throwIfAborted();
     const seat = Promise.withResolvers<Leave>();
-    const withdraw = this.#seats.request(job.lane, seat.resolve);
+    const withdraw = this.#seats.request(job.taskQueue, seat.resolve);
     if (withdraw === null) throw atLimit(this.#limit, etcdError("too many requests"));
     const cancel = (): void => {
       if (withdraw()) seat.reject(signal.reason);

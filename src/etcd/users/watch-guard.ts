@@ -1,7 +1,7 @@
 import type { Service } from "../../api/service.ts";
 import type { ChangeBatch, HistoryPosition, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { Lane } from "../../net/scheduler/lane.ts";
+import { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import type { AuthState, Identity } from "./identity.ts";
 
 /** About the longest delay before an idle watch ends after its user loses read permission, in milliseconds. */
@@ -12,7 +12,7 @@ export class WatchGuard {
   readonly #member: { readonly auth: AuthState };
   readonly open = new Set<GuardedWatch>();
   readonly #timer = setInterval(() => this.#sweep(), SWEEP_MS).unref();
-  readonly #lane = new Lane("watches");
+  readonly #taskQueue = new TaskQueue("watches");
   #sweptAt = 0;
   #isSweeping = false;
 
@@ -41,7 +41,7 @@ export class WatchGuard {
     this.#sweptAt = this.generation;
     this.#isSweeping = true;
     const watches = this.open.values();
-    this.#lane.repeat(() => {
+    this.#taskQueue.repeat(() => {
       const { value: watch } = watches.next();
       watch?.review();
       return (this.#isSweeping = watch !== undefined);

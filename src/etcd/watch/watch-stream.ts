@@ -44,14 +44,14 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   drained(): void {
     const stalled = [...this.#stalled];
     this.#stalled.clear();
-    this.#context.job.lane.each(stalled, (watch) => watch.source.resume());
+    this.#context.job.taskQueue.each(stalled, (watch) => watch.source.resume());
     this.#regulate();
   }
 
   closed(): void {
     clearInterval(this.#progressTimer);
     this.isClosed = true;
-    this.#context.job.lane.each(this.#watches.values(), (watch) => this.#remove(watch));
+    this.#context.job.taskQueue.each(this.#watches.values(), (watch) => this.#remove(watch));
   }
 
   stalled(watch: EtcdWatch): void {
@@ -136,7 +136,7 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
     if (call.congested || this.#isNotifying) return;
     this.#isNotifying = true;
     const watches = this.#watches.values();
-    job.lane.repeat(() => {
+    job.taskQueue.repeat(() => {
       const { value: watch } = watches.next();
       watch?.notifyIfIdle(member.host.revision());
       return (this.#isNotifying = watch !== undefined);

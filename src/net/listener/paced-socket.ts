@@ -2,7 +2,7 @@ import { AsyncResource } from "node:async_hooks";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { Account } from "../memory-accounting/accounting.ts";
-import { type Lane, laneOf } from "../scheduler/lane.ts";
+import { type TaskQueue, taskQueueOf } from "../scheduler/task-queue.ts";
 import { setTcpSocket, tcpSocketOf } from "../tcp-socket.ts";
 
 /** Nothing can interrupt a parser. This many bytes of TLS key updates or tiny requests take it about a millisecond. */
@@ -29,7 +29,7 @@ export function pacedSocketOf(stream: Duplex): PacedSocket | undefined {
 export class PacedSocket extends Duplex {
   readonly #socket: Socket;
   readonly #account: Account;
-  readonly #lane: Lane;
+  readonly #taskQueue: TaskQueue;
   /** The async context of the listener, which tells handshakes and members apart. The socket's own events lack it. */
   readonly #context = new AsyncResource("PacedSocket");
   /** Whether the parser takes more bytes. */
@@ -69,7 +69,7 @@ export class PacedSocket extends Duplex {
     });
     this.#socket = socket;
     this.#account = account;
-    this.#lane = laneOf(socket);
+    this.#taskQueue = taskQueueOf(socket);
     setTcpSocket(this, socket);
     pacedSockets.set(socket, this);
     socket.on("readable", () => this.#pass());
@@ -97,7 +97,7 @@ export class PacedSocket extends Duplex {
     if (!this.#isPassing) {
       this.#isPassing = true;
       if (!this.#isPaced) while (this.#passPiece(Infinity));
-      else this.#lane.repeat(() => this.#passPiece(PIECE_BYTES));
+      else this.#taskQueue.repeat(() => this.#passPiece(PIECE_BYTES));
     }
     this.#chargeWaitingBytes();
   }

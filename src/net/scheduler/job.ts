@@ -2,7 +2,7 @@ import { limitError } from "../../base/limit-errors.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Lane } from "./lane.ts";
+import type { TaskQueue } from "./task-queue.ts";
 import { scheduler } from "./scheduler.ts";
 import { type Leave, Seats } from "./seats.ts";
 
@@ -17,17 +17,17 @@ const CROWDED = limitError("waitingReads");
 /** Work in steps of well under a millisecond. */
 type Steps<T> = Iterator<void, T, undefined>;
 
-/** The work for one request. It runs in its connection's lane, and is dropped when the client has gone. */
+/** The work for one request. It runs in its connection's task queue, and is dropped when the client has gone. */
 export class Job {
-  readonly lane: Lane;
+  readonly taskQueue: TaskQueue;
   #leave: Leave | null = null;
   /** Fails the read that waits for a seat. */
   #stopWaiting: (() => void) | null = null;
   #keepsSeat = false;
   #hasEnded = false;
 
-  constructor(lane: Lane) {
-    this.lane = lane;
+  constructor(taskQueue: TaskQueue) {
+    this.taskQueue = taskQueue;
   }
 
   /** For a request that collects the results of several reads, one after the other. It must call `end`. */
@@ -73,36 +73,36 @@ export class Job {
     const seated = (leave: Leave): void => {
       this.#leaveSeat();
       this.#leave = leave;
-      this.lane.defer(() => this.lane.repeat(step));
+      this.taskQueue.defer(() => this.taskQueue.repeat(step));
     };
     const step = (): boolean => {
       if (this.#isGone) return finish(GONE);
       steps ??= begin();
       const next = advance(steps, this.#leave === null ? CHEAP_STEPS : 1);
       if (next.done === true) return finish(next.value);
-      scheduler.markAsHeavy(this.lane);
-      this.#leave ??= READ_SEATS.take(this.lane);
+      scheduler.markAsHeavy(this.taskQueue);
+      this.#leave ??= READ_SEATS.take(this.taskQueue);
       if (this.#leave !== null) return true;
       steps = null;
-      const withdraw = READ_SEATS.request(this.lane, seated);
+      const withdraw = READ_SEATS.request(this.taskQueue, seated);
       if (withdraw === null) return finish(atLimit("waitingReads", CROWDED));
       this.#stopWaiting = () => {
-        if (withdraw()) this.lane.defer(() => finish(GONE));
+        if (withdraw()) this.taskQueue.defer(() => finish(GONE));
       };
       return false;
     };
-    this.lane.repeat(step);
+    this.taskQueue.repeat(step);
   }
 
   /** Runs work that needs no seat, because something else bounds its memory. Rejects if the client has gone. */
   compute<T>(steps: Steps<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.lane.repeat(() => {
+      this.taskQueue.repeat(() => {
         try {
           if (this.#isGone) throw GONE;
           const next = steps.next();
           if (next.done === true) resolve(next.value);
-          else scheduler.markAsHeavy(this.lane);
+          else scheduler.markAsHeavy(this.taskQueue);
           return next.done !== true;
         } catch (error) {
           reject(error);
@@ -113,7 +113,7 @@ export class Job {
   }
 
   get #isGone(): boolean {
-    return this.#hasEnded || this.lane.isClosed;
+    return this.#hasEnded || this.taskQueue.isClosed;
   }
 
   #leaveSeat(): void {

@@ -5,9 +5,9 @@ import { throttle } from "./throttle.ts";
 const DIRECT_MS = 8;
 /** How long all queued work together runs in each turn (rule 26, bounded work). */
 const SLICE_MS = 3;
-/** How long one flow runs before the next is chosen. */
+/** How long one queue runs before the next is chosen. */
 const QUANTUM_MS = 0.5;
-/** For how many of its quanta a flow counts as heavy after its last piece of heavy work. */
+/** For how many of its quanta a queue counts as heavy after its last piece of heavy work. */
 const HEAVY_QUANTA = 8;
 
 /** The party of all callers that have shown no credentials although they are required. */
@@ -16,20 +16,20 @@ export const UNAUTHENTICATED = "unauthenticated";
 const UNAUTHENTICATED_COST = 8;
 
 /** The queued work of one connection. Only the scheduler changes the fields after `tasks`. */
-export interface Flow {
+export interface ScheduledQueue {
   /** An identity, an address, or `UNAUTHENTICATED`. It may change. */
   readonly party: string;
   readonly tasks: (() => void)[];
   usedMs: number;
   /** The party on whose clock `usedMs` counts. */
   queuedIn: Party | null;
-  /** The flow is heavy while this is above 0. */
+  /** The queue is heavy while this is above 0. */
   heavyQuanta: number;
 }
 
 export interface Party {
   readonly name: string;
-  readonly flows: FairQueue<Flow>;
+  readonly queues: FairQueue<ScheduledQueue>;
   usedMs: number;
 }
 
@@ -38,40 +38,40 @@ export interface EventLoop {
   /** Runs `task` after the input of this turn has been handled. */
   defer(task: () => void): void;
   schedule(ms: number, task: () => void): void;
-  /** How long heavy flows must rest now; see `Throttle`. */
+  /** How long heavy queues must rest now; see `Throttle`. */
   restMs(): number;
 }
 
 /**
- * Shares the event loop's time: equally among the parties that have work, and within a party equally among its flows.
+ * Shares the event loop's time: equally among the parties that have work, and within a party equally among its queues.
  * Timers and messages of other members never pass through here, so they wait for one slice at most.
  */
 export class Scheduler {
   readonly #loop: EventLoop;
-  readonly #queue = new FairQueue<Party>();
-  /** The parties that are in the queue or running. */
+  readonly #ready = new FairQueue<Party>();
+  /** The parties that are ready or running. */
   readonly #parties = new Map<string, Party>();
-  #running: Flow | null = null;
-  /** When the running flow or this turn's direct work must stop. Null before the first work of a turn. */
+  #running: ScheduledQueue | null = null;
+  /** When the running queue or this turn's direct work must stop. Null before the first work of a turn. */
   #untilMs: number | null = null;
   #anticipatedMs = 0;
-  #ranHeavyFlow = false;
-  /** The heavy flows that wait for the end of a rest. Null if there is no rest. */
-  #resting: Flow[] | null = null;
+  #ranHeavyQueue = false;
+  /** The heavy queues that wait for the end of a rest. Null if there is no rest. */
+  #resting: ScheduledQueue[] | null = null;
 
   constructor(loop: EventLoop) {
     this.#loop = loop;
   }
 
   /** Whether the caller may do another piece of work now. If not, it must `defer` the rest. */
-  hasTime(flow?: Flow): boolean {
-    if (this.#running === null && (this.#queue.size > 0 || (flow !== undefined && flow.heavyQuanta > 0))) return false;
+  hasTime(queue?: ScheduledQueue): boolean {
+    if (this.#running === null && (this.#ready.size > 0 || (queue !== undefined && queue.heavyQuanta > 0))) return false;
     return this.#nowMs() < (this.#untilMs ?? this.#beginTurn());
   }
 
-  /** For a moment, all work of the flow waits for its turns, and rests if the member is short of CPU. */
-  markAsHeavy(flow: Flow): void {
-    flow.heavyQuanta = HEAVY_QUANTA;
+  /** For a moment, all work of the queue waits for its turns, and rests if the member is short of CPU. */
+  markAsHeavy(queue: ScheduledQueue): void {
+    queue.heavyQuanta = HEAVY_QUANTA;
   }
 
   /** Counts work that the caller has caused but that runs later in this turn, such as the reaction to a promise. */
@@ -79,10 +79,10 @@ export class Scheduler {
     this.#anticipatedMs += ms;
   }
 
-  /** Runs `task` when it is the flow's turn, after the flow's earlier tasks. Never synchronously. */
-  defer(flow: Flow, task: () => void): void {
+  /** Runs `task` when it is the queue's turn, after the queue's earlier tasks. Never synchronously. */
+  defer(queue: ScheduledQueue, task: () => void): void {
     if (this.#untilMs === null) this.#beginTurn();
-    if (flow.tasks.push(task) === 1 && flow !== this.#running) this.#enqueue(flow);
+    if (queue.tasks.push(task) === 1 && queue !== this.#running) this.#enqueue(queue);
   }
 
   #nowMs(): number {
@@ -94,67 +94,67 @@ export class Scheduler {
     return (this.#untilMs = this.#nowMs() + DIRECT_MS);
   }
 
-  #enqueue(flow: Flow): void {
-    let party = this.#parties.get(flow.party);
+  #enqueue(queue: ScheduledQueue): void {
+    let party = this.#parties.get(queue.party);
     if (party === undefined) {
-      // A party that comes back after a rest keeps its place, and so do its flows.
+      // A party that comes back after a rest keeps its place, and so do its queues.
       party =
-        flow.queuedIn?.name === flow.party ? flow.queuedIn : { name: flow.party, flows: new FairQueue(), usedMs: 0 };
+        queue.queuedIn?.name === queue.party ? queue.queuedIn : { name: queue.party, queues: new FairQueue(), usedMs: 0 };
       this.#parties.set(party.name, party);
-      this.#queue.push(party);
+      this.#ready.push(party);
     }
-    if (flow.queuedIn !== party) flow.usedMs = 0;
-    flow.queuedIn = party;
-    party.flows.push(flow);
+    if (queue.queuedIn !== party) queue.usedMs = 0;
+    queue.queuedIn = party;
+    party.queues.push(queue);
   }
 
   #runSlice(): void {
     const endMs = this.#nowMs() + SLICE_MS;
-    while (this.#queue.size > 0 && this.#nowMs() < endMs) this.#runQuantum();
+    while (this.#ready.size > 0 && this.#nowMs() < endMs) this.#runQuantum();
     this.#untilMs = null;
-    if (this.#ranHeavyFlow && this.#resting === null) this.#rest(this.#loop.restMs());
-    this.#ranHeavyFlow = false;
-    if (this.#queue.size > 0) this.#beginTurn();
+    if (this.#ranHeavyQueue && this.#resting === null) this.#rest(this.#loop.restMs());
+    this.#ranHeavyQueue = false;
+    if (this.#ready.size > 0) this.#beginTurn();
   }
 
   #rest(ms: number): void {
     if (ms === 0) return;
-    const resting: Flow[] = (this.#resting = []);
+    const resting: ScheduledQueue[] = (this.#resting = []);
     this.#loop.schedule(ms, () => {
       this.#resting = null;
-      for (const flow of resting) this.#enqueue(flow);
+      for (const queue of resting) this.#enqueue(queue);
       if (this.#untilMs === null) this.#beginTurn();
     });
   }
 
   #runQuantum(): void {
-    const party = this.#queue.pop();
-    const flow = party.flows.pop();
+    const party = this.#ready.pop();
+    const queue = party.queues.pop();
     const startMs = this.#nowMs();
-    const rests = this.#resting !== null && flow.heavyQuanta > 0;
-    if (rests) this.#resting?.push(flow);
-    else this.#run(flow, startMs + QUANTUM_MS);
+    const rests = this.#resting !== null && queue.heavyQuanta > 0;
+    if (rests) this.#resting?.push(queue);
+    else this.#run(queue, startMs + QUANTUM_MS);
     const usedMs = this.#nowMs() - startMs;
-    const [hasMore, stays] = [flow.tasks.length > 0 && !rests, flow.party === party.name];
-    party.flows.charge(flow, usedMs, hasMore && stays);
-    this.#queue.charge(
+    const [hasMore, stays] = [queue.tasks.length > 0 && !rests, queue.party === party.name];
+    party.queues.charge(queue, usedMs, hasMore && stays);
+    this.#ready.charge(
       party,
       party.name === UNAUTHENTICATED ? usedMs * UNAUTHENTICATED_COST : usedMs,
-      party.flows.size > 0,
+      party.queues.size > 0,
     );
-    if (party.flows.size === 0) this.#parties.delete(party.name);
-    if (hasMore && !stays) this.#enqueue(flow);
+    if (party.queues.size === 0) this.#parties.delete(party.name);
+    if (hasMore && !stays) this.#enqueue(queue);
   }
 
-  #run(flow: Flow, untilMs: number): void {
-    this.#running = flow;
+  #run(queue: ScheduledQueue, untilMs: number): void {
+    this.#running = queue;
     this.#untilMs = untilMs;
-    do flow.tasks.shift()?.();
-    while (flow.tasks.length > 0 && this.hasTime());
+    do queue.tasks.shift()?.();
+    while (queue.tasks.length > 0 && this.hasTime());
     this.#running = null;
-    if (flow.heavyQuanta === 0) return;
-    flow.heavyQuanta -= 1;
-    this.#ranHeavyFlow = true;
+    if (queue.heavyQuanta === 0) return;
+    queue.heavyQuanta -= 1;
+    this.#ranHeavyQueue = true;
   }
 }
 

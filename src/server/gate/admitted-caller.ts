@@ -3,7 +3,7 @@ import type { Caller, Need } from "./access-control.ts";
 import type { Service } from "../../api/service.ts";
 import type { CallerPermissions, ClientLoad, OpenWatches } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { Lane } from "../../net/scheduler/lane.ts";
+import { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
 import { type Authority, AuthorizedService } from "./authorized-service.ts";
 import type { Denial } from "./authorize.ts";
@@ -26,7 +26,7 @@ export interface CallerHost {
 
 const MAX_LOGGED_KEY_BYTES = 128;
 /** A caller can have tens of thousands of watches, so ending them takes several turns (rule 26, bounded work). */
-const REVOCATIONS = new Lane("revocations");
+const REVOCATIONS = new TaskQueue("revocations");
 
 /** A principal, its current permissions, and the open connections that must close when it loses a permission. */
 export class AdmittedCaller implements Caller, Authority {

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { type Lane, laneOf } from "../../net/scheduler/lane.ts";
+import { type TaskQueue, taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { type Route, route, RAW_BYTES } from "./routes.ts";
 import type { Service } from "../../api/service.ts";
 
@@ -46,7 +46,7 @@ export class BackupStream {
           const { bytes, release } = await this.#service.backup();
           reply.hijack();
           const forget = request.caller.onRevoked(() => reply.raw.destroy());
-          await this.#send(reply.raw, bytes[Symbol.iterator](), laneOf(request.socket))
+          await this.#send(reply.raw, bytes[Symbol.iterator](), taskQueueOf(request.socket))
             .finally(release)
             .finally(forget);
         } finally {
@@ -60,7 +60,7 @@ export class BackupStream {
    * If the client is too slow or the backup fails, the connection is dropped. The backup is then missing its trailer,
    * so it cannot be mistaken for a complete one.
    */
-  async #send(response: ServerResponse, parts: Iterator<Uint8Array>, lane: Lane): Promise<void> {
+  async #send(response: ServerResponse, parts: Iterator<Uint8Array>, taskQueue: TaskQueue): Promise<void> {
     const { chunkMs, backupMs } = this.#times;
     const cut = (): void => void response.destroy();
     const end = setTimeout(cut, backupMs);
@@ -69,7 +69,7 @@ export class BackupStream {
     try {
       let dueMs = performance.now();
       for (;;) {
-        const next = await lane.call(() => parts.next());
+        const next = await taskQueue.call(() => parts.next());
         if (next.done === true) break;
         const part = next.value;
         chunk.refresh();

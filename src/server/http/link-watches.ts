@@ -6,7 +6,7 @@ import { type WatchOptions, writeChanges } from "../../api/watch-messages.ts";
 import type { ChangeBatch, HistoryPosition, Watch } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Account } from "../../net/memory-accounting/accounting.ts";
-import type { Lane } from "../../net/scheduler/lane.ts";
+import type { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import { chargedWatch } from "./charged-watch.ts";
 import type { Service } from "../../api/service.ts";
 
@@ -27,7 +27,7 @@ export class LinkWatches {
   readonly #account: Account;
   readonly #service: Service;
   readonly #output: WatchOutput;
-  readonly #lane: Lane;
+  readonly #taskQueue: TaskQueue;
   readonly #open = new Map<number, Watch>();
   /** The next message, and the watches that get it. */
   #changes: Uint8Array | null = null;
@@ -37,8 +37,8 @@ export class LinkWatches {
   #isResuming = false;
   #isClosing = false;
 
-  constructor(account: Account, service: Service, output: WatchOutput, lane: Lane) {
-    this.#lane = lane;
+  constructor(account: Account, service: Service, output: WatchOutput, taskQueue: TaskQueue) {
+    this.#taskQueue = taskQueue;
     this.#account = account;
     this.#service = service;
     this.#output = output;
@@ -74,7 +74,7 @@ export class LinkWatches {
   /** Ends all watches, which can take several turns. If `error` is given, it is sent to the client. */
   closeAll(error: SynodError | null): void {
     this.#isClosing = true;
-    this.#lane.each(this.#open.keys(), (id) => {
+    this.#taskQueue.each(this.#open.keys(), (id) => {
       this.close(id);
       if (error !== null) this.#ended(id, error);
     });
@@ -95,7 +95,7 @@ export class LinkWatches {
     if (this.#paused.size === 0 || this.#isResuming) return;
     this.#isResuming = true;
     const ids = this.#paused.values();
-    this.#lane.repeat(() => {
+    this.#taskQueue.repeat(() => {
       const id = this.#output.isFull() ? undefined : ids.next().value;
       if (id === undefined) return (this.#isResuming = false);
       this.#paused.delete(id);

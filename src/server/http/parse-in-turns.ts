@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { CHEAP_STEPS, Job } from "../../net/scheduler/job.ts";
-import { laneOf } from "../../net/scheduler/lane.ts";
+import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import type { Steps } from "../../store/steps.ts";
 
 /** Parsing a JSON text of this length takes about a millisecond at worst. */
@@ -24,7 +24,7 @@ export function parseInTurns<Body, T>(
   done: (outcome: T | SynodError) => void,
 ): void {
   if (socket.destroyed) return done(new SynodError("SYNOD_ERR_BUSY", "The client has gone."));
-  const job = new Job(laneOf(socket));
+  const job = new Job(taskQueueOf(socket));
   const bodies = bodiesOf(socket).set(job, body);
   job.read(
     () => parse(bodies.get(job) as Body),

@@ -3,7 +3,7 @@ import { limitError } from "../../base/limit-errors.ts";
 import type { Consistency, Query, QueryResult } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
-import { laneOf } from "../../net/scheduler/lane.ts";
+import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { sendError } from "./http-errors.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";
 
@@ -23,12 +23,12 @@ export function sendRead<T extends Query["type"]>(
     if (!account.admits(answerBytes(outcome))) sendError(reply, limitError("memory"));
     else answer(reply, outcome as QueryResult & { readonly type: T });
   };
-  caller.service.read(query, consistency, respond, new Job(laneOf(socket)));
+  caller.service.read(query, consistency, respond, new Job(taskQueueOf(socket)));
 }
 
 /** Builds and sends a long list in its connection's turn. Otherwise a burst of requests would delay the heartbeats. */
 export async function sendInTurn(reply: FastifyReply, build: () => object): Promise<FastifyReply> {
-  const lane = laneOf(reply.request.socket);
-  await lane.call(() => void (lane.isClosed ? reply.hijack() : reply.send(build())));
+  const taskQueue = taskQueueOf(reply.request.socket);
+  await taskQueue.call(() => void (taskQueue.isClosed ? reply.hijack() : reply.send(build())));
   return reply;
 }

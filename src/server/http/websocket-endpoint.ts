@@ -7,7 +7,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { MemoryAccounting } from "../../net/memory-accounting/accounting.ts";
 import { answerPings, BOUNDED_WEBSOCKET } from "../../net/memory-accounting/websocket.ts";
-import { laneOf } from "../../net/scheduler/lane.ts";
+import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { ClientLink, type LinkHost } from "./client-link.ts";
 import { type Caller, revokedError } from "../gate/access-control.ts";
 import { refuseSocket } from "./http-errors.ts";
@@ -60,7 +60,7 @@ export class WebSocketEndpoint implements LinkHost {
         this.#accounting.of(request.socket),
         this,
         caller.service,
-        laneOf(request.socket),
+        taskQueueOf(request.socket),
       );
       // Run before the WebSocket's own listener, which may complete a message with these bytes.
       socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));

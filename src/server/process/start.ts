@@ -379,9 +379,9 @@ class MemberProcess<S extends MemberService> {
       syncObserver: syncObserver(this.#service, this.#log),
       disk: this.#service.disk,
       links: {
-        send: (to, message, lane, decoded) => {
+        send: (to, message, priority, decoded) => {
           if (decoded.type === "paxos") this.#service.memberMetrics.messageSent(decoded.message.type);
-          return this.#transport?.send(to, message, lane) ?? false;
+          return this.#transport?.send(to, message, priority) ?? false;
         },
         flush: () => this.#transport?.flush(),
         queuedBytes: (peer) => this.#transport?.queuedBytes(peer) ?? 0,

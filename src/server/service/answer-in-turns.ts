@@ -32,7 +32,7 @@ function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {
   // A range has taken its steps while it scanned. The other lists are made at once.
   const heldBytes = result.type === "range" ? bytes : bytes + items * ITEM_OBJECT_BYTES;
   if (items > 1 || result.more) for (let left = heldBytes; left > BYTES_PER_STEP; left -= BYTES_PER_STEP) yield;
-  if (bytes > HEAVY_BYTES) scheduler.markAsHeavy(job.lane);
+  if (bytes > HEAVY_BYTES) scheduler.markAsHeavy(job.taskQueue);
   scheduler.anticipate(MS_PER_ANSWER + items * MS_PER_ITEM + bytes * MS_PER_BYTE);
   return result;
 }

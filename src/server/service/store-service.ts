@@ -2,7 +2,7 @@ import type { Backup, Consistency, Query, QueryResult, Status } from "../../api/
 import type { Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import { Job } from "../../net/scheduler/job.ts";
-import { Lane } from "../../net/scheduler/lane.ts";
+import { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import { throttle } from "../../net/scheduler/throttle.ts";
 import type { Retention } from "../../store/member/auto-compaction.ts";
 import { StoreMember } from "../../store/member/store-member.ts";
@@ -16,7 +16,7 @@ import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
 import { MemberService, type ServiceParts } from "./member-service.ts";
 import { ArchiveService } from "./archive-service.ts";
 
-const WATCHES_LANE = new Lane("watches");
+const WATCHES_QUEUE = new TaskQueue("watches");
 /** A busy cluster can compact early many times a second, so the log says it only at this interval. */
 const RETENTION_WARNING_MS = 60_000;
 
@@ -25,7 +25,7 @@ export class StoreService extends MemberService<StoreMember> {
   /** The commands of the API are those of this machine, so a write needs no translation. */
   override readonly write = this.submit;
   readonly #retention: Retention;
-  readonly #ownLane = new Lane("member");
+  readonly #ownTaskQueue = new TaskQueue("member");
   readonly #metrics = new StoreMetrics(this.memberMetrics, () => sampleStore(this.member, this.#archive?.status()));
   readonly #stopProtecting = throttle.protect(() => this.revision);
   #archive: ArchiveService | null = null;
@@ -44,7 +44,7 @@ export class StoreService extends MemberService<StoreMember> {
       {
         retention: this.#retention,
         retentionCut: (revision, lack) => this.#retentionCut(revision, lack, observer),
-        deferWatches: (task) => WATCHES_LANE.defer(task),
+        deferWatches: (task) => WATCHES_QUEUE.defer(task),
         watchEnded: (code) => this.#metrics.watchEnded(code),
       },
     );
@@ -80,7 +80,7 @@ export class StoreService extends MemberService<StoreMember> {
     const { member } = this;
     if (member === null) return done(this.noMember());
     const answer = (error: SynodError | null): void =>
-      error === null ? answerInTurns(job ?? new Job(this.#ownLane), member, query, done) : done(error);
+      error === null ? answerInTurns(job ?? new Job(this.#ownTaskQueue), member, query, done) : done(error);
     // A lagging member may not have reached this revision yet.
     this.barrier(consistency, answer, () => query.type === "range" && query.revision > this.revision);
   }

@@ -20,7 +20,7 @@ import { Violation } from "../scenario/violation.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
 import { type Fence, fenceOf } from "../../engine/storage/directory/fence-file.ts";
 import { openStorage } from "../../engine/storage/open.ts";
-import type { Lane } from "../../engine/transport/send-queue.ts";
+import type { Priority } from "../../engine/transport/send-queue.ts";
 import { checkedStorage, readAllRecovered } from "./checked-storage.ts";
 import { ComputerClock } from "./computer-clock.ts";
 import { ComputerDisk } from "./computer-disk.ts";
@@ -285,7 +285,7 @@ export class Computer<M extends Member = Member> {
       snapshotPartBytes,
       memory: this.#options.memory ?? LARGE_MEMORY,
       links: {
-        send: (to, bytes, lane, sent) => this.#send(memberNumber(to), bytes, lane, sent),
+        send: (to, bytes, priority, sent) => this.#send(memberNumber(to), bytes, priority, sent),
         queuedBytes: (to) => this.#options.network().queuedBytes(this.number, memberNumber(to)),
         flush: () => {},
         setPeers: () => {},
@@ -375,12 +375,12 @@ export class Computer<M extends Member = Member> {
     };
   }
 
-  #send(to: number, bytes: Uint8Array, lane: Lane, sent: PeerMessage): boolean {
+  #send(to: number, bytes: Uint8Array, priority: Priority, sent: PeerMessage): boolean {
     const { checker, network } = this.#options;
     if (this.#disk.wasRestored && !this.#mayTakePart(to, sent)) return false;
     if (sent.type === "paxos") checker.leaves(this.number, sent.message);
     else checker.sent(sent.type);
-    return network().send(this.number, to, bytes, sent.type === "paxos", lane);
+    return network().send(this.number, to, bytes, sent.type === "paxos", priority);
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { Lane } from "../../engine/transport/send-queue.ts";
+import type { Priority } from "../../engine/transport/send-queue.ts";
 import { linkVersion } from "../../engine/transport/handshake.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { bytesPerMs, type LatencyProfile, FAST_PROFILE, oneWayMs, periodAt } from "./latency-profile.ts";
@@ -165,7 +165,7 @@ export class Network {
    * link is a connection and duplicates nothing, and other requests between members, such as forwarded writes, rely on
    * that.
    */
-  send(from: number, to: number, bytes: Uint8Array, mayRepeat: boolean, lane: Lane = "bulk"): boolean {
+  send(from: number, to: number, bytes: Uint8Array, mayRepeat: boolean, priority: Priority = "bulk"): boolean {
     const pair = this.#pair(from, to);
     if (!pair.up) return false;
     this.messages += 1;
@@ -173,9 +173,9 @@ export class Network {
     if (mayRepeat && lateness > 0 && this.#befalls("lateness", lateness)) this.#deliverLate(from, to, bytes);
     if (this.#cuts.size > 0 && this.#isCut(from, to)) return true;
     if (loss > 0 && this.#befalls("loss", loss)) return true;
-    this.#deliverLater(from, to, bytes, lane);
+    this.#deliverLater(from, to, bytes, priority);
     if (mayRepeat && repetition > 0 && this.#befalls("repetition", repetition))
-      this.#deliverLater(from, to, bytes, lane);
+      this.#deliverLater(from, to, bytes, priority);
     return true;
   }
 
@@ -200,17 +200,17 @@ export class Network {
     });
   }
 
-  #deliverLater(from: number, to: number, bytes: Uint8Array, lane: Lane): void {
+  #deliverLater(from: number, to: number, bytes: Uint8Array, priority: Priority): void {
     const pair = this.#pair(from, to);
     const { connection } = pair;
-    const arrivalMs = this.#transmit(from, to, bytes.length, lane);
+    const arrivalMs = this.#transmit(from, to, bytes.length, priority);
     this.#world.after(arrivalMs - this.#world.nowMs, () => {
       if (pair.connection === connection && this.#end(to).reachable) this.#end(to).receive(from, bytes);
     });
   }
 
   /** Queues `bytes` on a path, and returns when they arrive. */
-  #transmit(from: number, to: number, bytes: number, lane: Lane): number {
+  #transmit(from: number, to: number, bytes: number, priority: Priority): number {
     const { latencyMs, jitterMs, reordering } = this.#faults();
     const { nowMs } = this.#world;
     const path = this.#path(from, to);
@@ -218,12 +218,12 @@ export class Network {
     const [rate, delayMs] = [bytesPerMs(period, from, to), oneWayMs(period, from, to)];
     const queuedMs = Math.max(nowMs, this.#busyUntilMs[path] as number) + bytes / rate;
     this.#busyUntilMs[path] = queuedMs;
-    const leftMs = lane === "urgent" ? Math.min(queuedMs, nowMs + 2 * delayMs + BUFFERED_MS) : queuedMs;
+    const leftMs = priority === "urgent" ? Math.min(queuedMs, nowMs + 2 * delayMs + BUFFERED_MS) : queuedMs;
     const earliestMs = leftMs + delayMs + latencyMs + jitterMs * this.#random.next() ** 3;
     if (rate === Infinity && reordering > 0 && this.#befalls("reordering", reordering)) return earliestMs;
     const before = leftMs < queuedMs ? this.#lastUrgentArrivalMs : this.#lastArrivalMs;
     const arrivalMs = Math.max(earliestMs, before[path] as number);
-    if (lane === "urgent") this.#lastUrgentArrivalMs[path] = arrivalMs;
+    if (priority === "urgent") this.#lastUrgentArrivalMs[path] = arrivalMs;
     this.#lastArrivalMs[path] = Math.max(arrivalMs, this.#lastArrivalMs[path] as number);
     return arrivalMs;
   }

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { FIRST, REST, WHOLE, itemHeader } from "../../../src/engine/transport/frame-format.ts";
 import { MessageAssembler } from "../../../src/engine/transport/message-assembler.ts";
-import { type Lane, SendQueue } from "../../../src/engine/transport/send-queue.ts";
+import { type Priority, SendQueue } from "../../../src/engine/transport/send-queue.ts";
 import { bytes, text } from "./member.ts";
 
 const FRAME_BYTES = 64;
@@ -50,9 +50,9 @@ describe("a send queue", () => {
     expect(queue.hasBulk).toBe(true);
   });
 
-  it("keeps messages whole and in their lane's order, in frames within the size limit", () => {
+  it("keeps messages whole and in order within a priority, in frames within the size limit", () => {
     const message = fc.record({
-      lane: fc.constantFrom<Lane>("urgent", "bulk"),
+      priority: fc.constantFrom<Priority>("urgent", "bulk"),
       length: fc.oneof(fc.nat(80), fc.nat(1_000)),
       flushes: fc.nat(3),
     });
@@ -66,8 +66,8 @@ describe("a send queue", () => {
           expect(frame.bytes.length).toBeLessThanOrEqual(frameBytes);
           got.push(...assembler.read(frame.bytes).map(text));
         };
-        const sent = messages.map(({ lane, length, flushes }, index) => {
-          const lead = `${lane === "urgent" && length + 4 <= frameBytes ? "u" : "b"}${index}:`;
+        const sent = messages.map(({ priority, length, flushes }, index) => {
+          const lead = `${priority === "urgent" && length + 4 <= frameBytes ? "u" : "b"}${index}:`;
           const body = lead.padEnd(length, "x").slice(0, Math.max(length, lead.length));
           queue.push(bytes(body), lead.startsWith("u") && body.length + 4 <= frameBytes ? "urgent" : "bulk");
           for (let flush = 0; flush < flushes && queue.messages > 0; flush++) pump();
@@ -75,8 +75,8 @@ describe("a send queue", () => {
         });
         while (queue.messages > 0) pump();
         expect(queue.bytes).toBe(0);
-        for (const lane of ["u", "b"]) {
-          expect(got.filter((body) => body.startsWith(lane))).toEqual(sent.filter((body) => body.startsWith(lane)));
+        for (const priority of ["u", "b"]) {
+          expect(got.filter((body) => body.startsWith(priority))).toEqual(sent.filter((body) => body.startsWith(priority)));
         }
       }),
     );

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { Job } from "../../../src/net/scheduler/job.ts";
-import { Lane } from "../../../src/net/scheduler/lane.ts";
+import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import type { CallContext } from "../../../src/etcd/call-context.ts";
 import { NO_USERS } from "../../../src/etcd/users/identity.ts";
 import { type LoginOptions, readLogins } from "../../../src/etcd/users/login-options.ts";
@@ -12,7 +12,7 @@ import { hashToken } from "../../../src/etcd/users/tokens.ts";
 import { TokenTable } from "../../../src/store/etcd-users/token-table.ts";
 
 const ALICE = { user: "alice", revision: 3 };
-const call = { job: new Job(new Lane("client")), signal: new AbortController().signal } as CallContext;
+const call = { job: new Job(new TaskQueue("client")), signal: new AbortController().signal } as CallContext;
 const directory = mkdtempSync(join(tmpdir(), "synod-jwt-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 const PAIRS = { rsa: generateKeyPairSync("rsa", { modulusLength: 2048 }), ed: generateKeyPairSync("ed25519") };

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { LIMITS } from "../../../src/base/limits.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { Job } from "../../../src/net/scheduler/job.ts";
-import { Lane } from "../../../src/net/scheduler/lane.ts";
+import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import { scheduler, UNAUTHENTICATED } from "../../../src/net/scheduler/scheduler.ts";
 import type { Steps } from "../../../src/store/steps.ts";
 
@@ -18,13 +18,13 @@ class Reads {
   mostRunning = 0;
   #running = 0;
 
-  run(lane: Lane | Job, steps = EXPENSIVE): Promise<string> {
-    const job = lane instanceof Job ? lane : new Job(lane);
+  run(taskQueue: TaskQueue | Job, steps = EXPENSIVE): Promise<string> {
+    const job = taskQueue instanceof Job ? taskQueue : new Job(taskQueue);
     return new Promise((resolve) =>
       job.read(
         () => this.#work(steps),
         (outcome) => {
-          this.ended.push(job.lane.party);
+          this.ended.push(job.taskQueue.party);
           resolve(outcome instanceof SynodError ? outcome.code : outcome);
         },
       ),
@@ -51,18 +51,18 @@ test.each([
   ["strangers", () => UNAUTHENTICATED, 1],
 ])("few expensive reads of %s run at once, and all are answered", async (_, partyOf, most) => {
   const reads = new Reads();
-  const outcomes = await Promise.all(times(200, (index) => reads.run(new Lane(partyOf(index)))));
+  const outcomes = await Promise.all(times(200, (index) => reads.run(new TaskQueue(partyOf(index)))));
   expect(new Set(outcomes)).toEqual(new Set(["done"]));
   expect(reads.mostRunning).toBe(most);
 });
 
 test("a read does not wait for the queue of another connection, and a cheap one not for its own", async () => {
   const reads = new Reads();
-  const lanes = times(3, () => new Lane("a"));
-  const flood = lanes.flatMap((lane) => times(100, () => reads.run(lane)));
+  const taskQueues = times(3, () => new TaskQueue("a"));
+  const flood = taskQueues.flatMap((taskQueue) => times(100, () => reads.run(taskQueue)));
   await flood[0];
-  await reads.run(new Lane("a"));
-  await reads.run(lanes[0] as Lane, 2);
+  await reads.run(new TaskQueue("a"));
+  await reads.run(taskQueues[0] as TaskQueue, 2);
   expect(reads.ended.length).toBeLessThan(30);
   await Promise.all(flood);
 });
@@ -70,13 +70,13 @@ test("a read does not wait for the queue of another connection, and a cheap one 
 test("the queue is bounded, but has room for other connections; the reads of a closed one are dropped", async () => {
   const reads = new Reads();
   const connection = { destroyed: false };
-  const lane = new Lane("a", connection);
-  const holders = times(2, () => new Job(lane));
+  const taskQueue = new TaskQueue("a", connection);
+  const holders = times(2, () => new Job(taskQueue));
   for (const job of holders) job.keepSeat();
   await Promise.all(holders.map((job) => reads.run(job)));
-  const waiting = times(MAX_WAITING_READS, () => reads.run(lane));
-  expect(await reads.run(lane)).toBe("SYNOD_ERR_BUSY");
-  expect(await reads.run(new Lane("a"))).toBe("done");
+  const waiting = times(MAX_WAITING_READS, () => reads.run(taskQueue));
+  expect(await reads.run(taskQueue)).toBe("SYNOD_ERR_BUSY");
+  expect(await reads.run(new TaskQueue("a"))).toBe("done");
   const { steps } = reads;
   connection.destroyed = true;
   for (const job of holders) job.end();
@@ -86,11 +86,11 @@ test("the queue is bounded, but has room for other connections; the reads of a c
 
 test("a job that ends leaves the queue without waiting for a seat", async () => {
   const reads = new Reads();
-  const lane = new Lane(UNAUTHENTICATED);
-  const [seated, cancelled] = [new Job(lane), new Job(lane)];
+  const taskQueue = new TaskQueue(UNAUTHENTICATED);
+  const [seated, cancelled] = [new Job(taskQueue), new Job(taskQueue)];
   await seated.takeSeat();
-  const [dropped, next] = [reads.run(cancelled), reads.run(lane)];
-  await lane.call(() => cancelled.end());
+  const [dropped, next] = [reads.run(cancelled), reads.run(taskQueue)];
+  await taskQueue.call(() => cancelled.end());
   expect(await dropped).toBe("SYNOD_ERR_BUSY");
   seated.end();
   expect(await next).toBe("done");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Flow, Scheduler, UNAUTHENTICATED } from "../../../src/net/scheduler/scheduler.ts";
+import { type ScheduledQueue, Scheduler, UNAUTHENTICATED } from "../../../src/net/scheduler/scheduler.ts";
 
 const STEP_MS = 0.1;
 
@@ -19,14 +19,14 @@ class Loop {
 
   /** A connection that always has work. */
   busy(party: string, isHeavy = false): { usedMs: number } {
-    const [flow, meter] = [flowOf(party), { usedMs: 0 }];
+    const [queue, meter] = [queueOf(party), { usedMs: 0 }];
     const step = (): void => {
       this.nowMs += STEP_MS;
       meter.usedMs += STEP_MS;
-      if (isHeavy) this.scheduler.markAsHeavy(flow);
-      this.scheduler.defer(flow, step);
+      if (isHeavy) this.scheduler.markAsHeavy(queue);
+      this.scheduler.defer(queue, step);
     };
-    this.scheduler.defer(flow, step);
+    this.scheduler.defer(queue, step);
     return meter;
   }
 
@@ -46,7 +46,7 @@ class Loop {
   }
 }
 
-const flowOf = (party: string): Flow => ({ party, tasks: [], usedMs: 0, queuedIn: null, heavyQuanta: 0 });
+const queueOf = (party: string): ScheduledQueue => ({ party, tasks: [], usedMs: 0, queuedIn: null, heavyQuanta: 0 });
 const times = <T>(length: number, make: () => T): T[] => Array.from({ length }, make);
 
 test("a single client gets all the time, in short turns", () => {
@@ -79,7 +79,7 @@ test.each(["a", "b"])("a quiet connection of party %s is served at once beside 1
   const loop = new Loop();
   times(1_000, () => loop.busy("a"));
   loop.runUntil(1_000);
-  const quiet = flowOf(party);
+  const quiet = queueOf(party);
   for (let request = 0; request < 20; request++) {
     let isServed = false;
     loop.scheduler.defer(quiet, () => (isServed = true));
@@ -93,7 +93,7 @@ test("an endless row of new connections does not starve an old one", () => {
   const loop = new Loop();
   const old = loop.busy("a");
   const arrive = (): void =>
-    loop.scheduler.defer(flowOf("a"), () => {
+    loop.scheduler.defer(queueOf("a"), () => {
       loop.nowMs += 0.5;
       arrive();
     });
@@ -112,7 +112,7 @@ test("work runs directly only while nothing is queued and the turn has time left
   expect(other.scheduler.hasTime()).toBe(false);
 });
 
-test("heavy flows rest as long as the throttle says, and still share their time fairly", () => {
+test("heavy queues rest as long as the throttle says, and still share their time fairly", () => {
   const loop = new Loop();
   loop.restMs = 24;
   const crowd = times(10, () => loop.busy("a", true));
@@ -124,7 +124,7 @@ test("heavy flows rest as long as the throttle says, and still share their time 
   for (const { usedMs } of crowd) expect(Math.abs((usedMs / totalMs) * 100 - 1)).toBeLessThan(0.2);
 });
 
-test("other flows get the time while heavy ones rest", () => {
+test("other queues get the time while heavy ones rest", () => {
   const loop = new Loop();
   loop.restMs = 24;
   const [heavy, light] = [loop.busy("a", true), loop.busy("a")];

@@ -6,7 +6,7 @@ import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import { LIMITS, MIN_MEMORY_MIB } from "../../../src/base/limits.ts";
 import { strangerAt } from "../../../src/base/shares.ts";
 import { planMemory } from "../../../src/engine/member/memory-plan.ts";
-import { Lane } from "../../../src/net/scheduler/lane.ts";
+import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import { Seats } from "../../../src/net/scheduler/seats.ts";
 import type { AccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
@@ -84,14 +84,14 @@ async function overHttp(path: string, maxConnections = 10_000): Promise<Take> {
   };
 }
 
-function laneAt(address: string): Lane {
-  const lane = new Lane(strangerAt(address));
-  lane.markAsUnauthenticated();
-  return lane;
+function taskQueueAt(address: string): TaskQueue {
+  const taskQueue = new TaskQueue(strangerAt(address));
+  taskQueue.markAsUnauthenticated();
+  return taskQueue;
 }
 
 function waitingForSeats(): Take {
-  const [seats, greedy, neighbour] = [new Seats(1, 20), laneAt(GREEDY), laneAt(NEIGHBOUR)];
+  const [seats, greedy, neighbour] = [new Seats(1, 20), taskQueueAt(GREEDY), taskQueueAt(NEIGHBOUR)];
   seats.take(greedy);
   return (address) => seats.request(address === GREEDY ? greedy : neighbour, () => {}) !== null;
 }
@@ -249,9 +249,9 @@ it("the sessions that scripts on many addresses have abandoned are evicted befor
 
 it("a login does not wait behind all connections of another address", () => {
   const [seats, order] = [new Seats(1, 20), [] as string[]];
-  const leaveFirst = seats.take(laneAt(GREEDY));
+  const leaveFirst = seats.take(taskQueueAt(GREEDY));
   for (const address of [GREEDY, GREEDY, GREEDY, NEIGHBOUR])
-    seats.request(laneAt(address), (leave) => {
+    seats.request(taskQueueAt(address), (leave) => {
       order.push(address);
       leave();
     });

@@ -7,7 +7,7 @@ import { readReply, type Reply } from "../../../src/api/replies.ts";
 import type { WatchOptions } from "../../../src/api/watch-messages.ts";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
-import { Lane } from "../../../src/net/scheduler/lane.ts";
+import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import { ALL_KEYS, ONE_KEY } from "../../../src/store/key-range.ts";
 import { MemoryAccounting } from "../../../src/net/memory-accounting/accounting.ts";
 import { LinkWatches } from "../../../src/server/http/link-watches.ts";
@@ -147,7 +147,7 @@ it("a watch that ends gets the pending shared changes, but no later ones", () =>
       ended: () => {},
       schedule: () => {},
     },
-    new Lane("client"),
+    new TaskQueue("client"),
   );
   for (const id of [1, 2]) watches.open(id, EVERYTHING);
   const batch = { next: { revision: 3, skip: 0 }, changes: [] };

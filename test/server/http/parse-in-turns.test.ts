@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { parseInTurns, waitForSeat } from "../../../src/server/http/parse-in-turns.ts";
 import { LIMITS } from "../../../src/base/limits.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
-import { laneOf } from "../../../src/net/scheduler/lane.ts";
+import { taskQueueOf } from "../../../src/net/scheduler/task-queue.ts";
 import type { Steps } from "../../../src/store/steps.ts";
 
 function* endless(): Steps<never> {
@@ -16,16 +16,16 @@ function* endless(): Steps<never> {
 function send(client: string): { socket: Socket; body: WeakRef<object>; outcome: Promise<unknown> } {
   const [socket, body] = [new Socket(), {}];
   const { promise: outcome, resolve } = Promise.withResolvers<unknown>();
-  laneOf(socket).identify(client);
+  taskQueueOf(socket).identify(client);
   parseInTurns(socket, body, endless, resolve);
   return { socket, body: new WeakRef(body), outcome };
 }
 
 it("a body that waits for a seat is dropped as soon as its client has gone", async () => {
   const seated = Array.from({ length: LIMITS.runningReads.value }, (_, index) => send(`client ${index}`));
-  for (const { socket } of seated) await laneOf(socket).call(() => {});
+  for (const { socket } of seated) await taskQueueOf(socket).call(() => {});
   const late = send("late");
-  await laneOf(late.socket).call(() => {});
+  await taskQueueOf(late.socket).call(() => {});
   await once(late.socket.destroy(), "close");
   await nextTurn();
   collectGarbage();
@@ -42,7 +42,7 @@ it("a neighbour's work does not wait until a flood of long bodies is parsed", as
     order.push("body");
   }
   const flood = Array.from({ length: 40 }, () => new Promise((done) => parseInTurns(new Socket(), null, parse, done)));
-  const neighbour = laneOf(new Socket());
+  const neighbour = taskQueueOf(new Socket());
   neighbour.identify("neighbour");
   await Promise.all([...flood, neighbour.call(() => order.push("neighbour"))]);
   expect(order.indexOf("neighbour")).toBeLessThanOrEqual(LIMITS.runningReads.value);

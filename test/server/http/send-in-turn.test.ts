@@ -19,7 +19,7 @@ it.for(["watches", "usage", "leases", "leases/1"])("a burst of GET /v1/%s lets t
   } as never;
   const lease = { id: 1n, ttlMs: slow, remainingMs: 0 };
   const answer = { type: "lease", revision: 1, lease, leases: [lease], keys: [], more: false } as const;
-  const read: Service["read"] = (_query, _consistency, done, job) => job?.lane.defer(() => done(answer));
+  const read: Service["read"] = (_query, _consistency, done, job) => job?.taskQueue.defer(() => done(answer));
   const gate = openGate(Object.assign(new FakeService(), { read }));
   const lists = { load: () => [slow], openWatches: () => ({ clients: [slow], more: false }) };
   const { port } = await startApi({

@@ -1,18 +1,18 @@
 import { expect, it } from "vitest";
 import { answerInTurns } from "../../../src/server/service/answer-in-turns.ts";
 import { Job } from "../../../src/net/scheduler/job.ts";
-import { Lane } from "../../../src/net/scheduler/lane.ts";
+import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import { getQuery } from "../../../src/store/queries.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 
 it("many reads that arrive together yield the event loop, and are answered in order", async () => {
-  const lane = new Lane("client");
+  const taskQueue = new TaskQueue("client");
   const state = new StoreState();
   const answered: number[] = [];
   const done = Promise.withResolvers<void>();
   for (let read = 0; read < 100; read++) {
-    answerInTurns(new Job(lane), { state, logTimeMs: 0 }, getQuery(Buffer.from("a")), () => {
+    answerInTurns(new Job(taskQueue), { state, logTimeMs: 0 }, getQuery(Buffer.from("a")), () => {
       for (const untilMs = performance.now() + 1; performance.now() < untilMs;);
       if (answered.push(read) === 100) done.resolve();
     });
@@ -32,7 +32,7 @@ it.each([
 ] as const)("a lease's remaining time follows the member's log time, not the state's: %o", async (query, expected) => {
   const state = new StoreState();
   state.apply(1, encodeCommand({ type: "grantLease", id: 7n, ttlMs: 60_000, nonce: 1, retry: NO_RETRY }));
-  const job = new Job(new Lane("client"));
+  const job = new Job(new TaskQueue("client"));
   const answer = await new Promise((done) => answerInTurns(job, { state, logTimeMs: 20_000 }, query, done));
   expect(answer).toMatchObject(expected);
 });

@@ -3,7 +3,7 @@ import type { MemberInfo } from "../../../paxos/configuration.ts";
 import type { MemberId } from "../../../paxos/ids.ts";
 import type { Message, OutgoingMessage } from "../../../paxos/messages.ts";
 import type { PeerCodec } from "./peer-codec.ts";
-import { laneOf, type PeerMessage } from "./peer-messages.ts";
+import { priorityOf, type PeerMessage } from "./peer-messages.ts";
 
 /** A member's interface to its peer links. src/engine/transport implements it. */
 export interface PeerLinks {
@@ -11,7 +11,7 @@ export interface PeerLinks {
    * Returns false if the message was dropped, because there is no link or too much is queued. `decoded` is the same
    * message for observers.
    */
-  send(to: MemberId, message: Uint8Array, lane: "urgent" | "bulk", decoded: PeerMessage): boolean;
+  send(to: MemberId, message: Uint8Array, priority: "urgent" | "bulk", decoded: PeerMessage): boolean;
   flush(): void;
   /** The bytes that wait to be sent to a peer. */
   queuedBytes?(peer: MemberId): number;
@@ -106,7 +106,7 @@ export class LinkedPeers {
   }
 
   #sendBytes(to: MemberId, message: PeerMessage, bytes: Uint8Array): boolean {
-    const sent = !this.blocks(to, message) && this.#links.send(to, bytes, laneOf(message), message);
+    const sent = !this.blocks(to, message) && this.#links.send(to, bytes, priorityOf(message), message);
     if (!sent) this.#dropped(message.type);
     return sent;
   }

@@ -236,8 +236,8 @@ function readHandle(reader: ByteReader): SnapshotHandle {
   };
 }
 
-/** The lane for a message. Votes and heartbeats overtake bulk data (rule 26, bounded work). */
-export function laneOf(message: PeerMessage): "urgent" | "bulk" {
+/** The priority for a message. Votes and heartbeats overtake bulk data (rule 26, bounded work). */
+export function priorityOf(message: PeerMessage): "urgent" | "bulk" {
   const { type } = message;
   if (type === "paxos") return isUrgent(message.message) ? "urgent" : "bulk";
   return type === "forward" || type === "forwarded" || type === "snapshotChunk" ? "bulk" : "urgent";

@@ -2,11 +2,11 @@ import { assert } from "../../../base/codec/assert.ts";
 import { Shares } from "../../../base/shares.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../state/weight.ts";
 
-/** A lane takes writes until it holds this much weight. The last one may overshoot, so a lane never blocks for good. */
-const LANE_WEIGHT = FULL_WEIGHT / 2;
-/** A party that holds less than `MODEST_WEIGHT` of a lane may go on until the lane holds `MAX_LANE_WEIGHT`. */
-const MODEST_WEIGHT = LANE_WEIGHT / 4;
-const MAX_LANE_WEIGHT = 4 * FULL_WEIGHT;
+/** A cost class takes writes until it holds this much weight. The last one may overshoot, so a cost class never blocks for good. */
+const CLASS_WEIGHT = FULL_WEIGHT / 2;
+/** A party that holds less than `MODEST_WEIGHT` of a cost class may go on until the cost class holds `MAX_CLASS_WEIGHT`. */
+const MODEST_WEIGHT = CLASS_WEIGHT / 4;
+const MAX_CLASS_WEIGHT = 4 * FULL_WEIGHT;
 
 export interface PacedWrite {
   readonly command: Uint8Array;
@@ -16,13 +16,13 @@ export interface PacedWrite {
   party: string;
 }
 
-/** The weight of the writes in a lane: of all of them, and by party. */
-interface Lane {
+/** The weight of the writes in a cost class: of all of them, and by party. */
+interface CostClass {
   weight: number;
   readonly parties: Shares;
 }
 
-const emptyLane = (): Lane => ({ weight: 0, parties: new Shares() });
+const emptyCostClass = (): CostClass => ({ weight: 0, parties: new Shares() });
 
 const bytesInWindow = ({ command: { length } }: PacedWrite): number => (weightOfSize(length) === 0 ? length : 0);
 
@@ -35,11 +35,11 @@ export function partyOf(command: Uint8Array, senderBytes: number): string {
  * Limits the weight of the writes that are proposed or forwarded, and not applied (rule 26, bounded work). The budget
  * of the state machine bounds one command. This bounds how many expensive ones the next write can find ahead of it.
  *
- * Ordinary, light and heavy writes have a lane each, so no kind can starve another. A party that keeps a lane full does
+ * Ordinary, light and heavy writes have a cost class each, so no kind can starve another. A party that keeps a cost class full does
  * not shut out the others. Writes that are too small to have a weight for their size share a window of bytes.
  */
 export class WritePacer {
-  readonly #lanes = { ordinary: emptyLane(), light: emptyLane(), heavy: emptyLane() };
+  readonly #classes = { ordinary: emptyCostClass(), light: emptyCostClass(), heavy: emptyCostClass() };
   #freeBytes: number;
 
   constructor(windowBytes: number) {
@@ -51,11 +51,11 @@ export class WritePacer {
     return this.#freeBytes <= 0 && bytesInWindow(write) > 0;
   }
 
-  /** Whether the lane of this write has room for it. */
+  /** Whether the cost class of this write has room for it. */
   hasRoomFor({ weight, party }: PacedWrite): boolean {
-    const lane = this.#laneOf(weight);
-    const isModest = lane.parties.of(party) < MODEST_WEIGHT;
-    return lane.weight < (isModest ? MAX_LANE_WEIGHT : LANE_WEIGHT);
+    const costClass = this.#costClassOf(weight);
+    const isModest = costClass.parties.of(party) < MODEST_WEIGHT;
+    return costClass.weight < (isModest ? MAX_CLASS_WEIGHT : CLASS_WEIGHT);
   }
 
   add(write: PacedWrite): void {
@@ -69,14 +69,14 @@ export class WritePacer {
   }
 
   #count({ weight, party }: PacedWrite, change: number): void {
-    const lane = this.#laneOf(weight);
-    lane.weight += change;
-    assert(lane.weight >= 0, "a write leaves its lane with the weight that it brought");
-    lane.parties.add(party, change);
+    const costClass = this.#costClassOf(weight);
+    costClass.weight += change;
+    assert(costClass.weight >= 0, "a write leaves its cost class with the weight that it brought");
+    costClass.parties.add(party, change);
   }
 
-  #laneOf(weight: number): Lane {
-    if (weight < LIGHT_WEIGHT) return this.#lanes.ordinary;
-    return weight === LIGHT_WEIGHT ? this.#lanes.light : this.#lanes.heavy;
+  #costClassOf(weight: number): CostClass {
+    if (weight < LIGHT_WEIGHT) return this.#classes.ordinary;
+    return weight === LIGHT_WEIGHT ? this.#classes.light : this.#classes.heavy;
   }
 }

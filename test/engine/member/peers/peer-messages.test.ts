@@ -10,7 +10,7 @@ import { ERRORS, type ErrorCode } from "../../../../src/base/errors/table.ts";
 import {
   decodePeerMessage,
   encodePeerMessage,
-  laneOf,
+  priorityOf,
   type PeerMessage,
 } from "../../../../src/engine/member/peers/peer-messages.ts";
 import { slot } from "../../../../src/paxos/ids.ts";
@@ -224,7 +224,7 @@ describe("messages between members", () => {
   });
 });
 
-describe("the lane of a message", () => {
+describe("the priority of a message", () => {
   const [ballot, at] = [{ round: 1, memberId: memberIdOf(1) }, slot(1)];
   const handle = {
     slot: at,
@@ -259,7 +259,7 @@ describe("the lane of a message", () => {
   ];
 
   it("is urgent for votes, heartbeats and small messages, and bulk for those with values (rule 26, bounded work)", () => {
-    expect(urgent.map(laneOf)).toEqual(urgent.map(() => "urgent"));
-    expect(bulk.map(laneOf)).toEqual(bulk.map(() => "bulk"));
+    expect(urgent.map(priorityOf)).toEqual(urgent.map(() => "urgent"));
+    expect(bulk.map(priorityOf)).toEqual(bulk.map(() => "bulk"));
   });
 });

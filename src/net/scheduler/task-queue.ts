@@ -1,23 +1,23 @@
 import type { Socket } from "node:net";
 import { strangerAt } from "../../base/shares.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
-import { type Flow, type Party, scheduler, UNAUTHENTICATED } from "./scheduler.ts";
+import { type ScheduledQueue, type Party, scheduler, UNAUTHENTICATED } from "./scheduler.ts";
 
 /** A request up to this size takes so little time to parse that it need not wait for a turn. */
 export const SMALL_REQUEST_BYTES = 4 * 1024;
 
-const lanes = new WeakMap<Socket, Lane>();
+const taskQueues = new WeakMap<Socket, TaskQueue>();
 
-/** The lane of a client's connection. Its party is the client's address until `identify` names another. */
-export function laneOf(stream: Socket): Lane {
+/** The task queue of a client's connection. Its party is the client's address until `identify` names another. */
+export function taskQueueOf(stream: Socket): TaskQueue {
   const socket = tcpSocketOf(stream);
-  let lane = lanes.get(socket);
-  if (lane === undefined) lanes.set(socket, (lane = new Lane(strangerAt(socket.remoteAddress), socket)));
-  return lane;
+  let taskQueue = taskQueues.get(socket);
+  if (taskQueue === undefined) taskQueues.set(socket, (taskQueue = new TaskQueue(strangerAt(socket.remoteAddress), socket)));
+  return taskQueue;
 }
 
 /** The way into the scheduler for one connection, or for one kind of the member's own work. */
-export class Lane implements Flow {
+export class TaskQueue implements ScheduledQueue {
   party: string;
   /** Its first party. For a connection, that is the client's address. */
   readonly origin: string;
@@ -34,12 +34,12 @@ export class Lane implements Flow {
     this.#connection = connection;
   }
 
-  /** Whether the client has gone. The lane still runs its tasks, because some of them clean up. */
+  /** Whether the client has gone. The task queue still runs its tasks, because some of them clean up. */
   get isClosed(): boolean {
     return this.#connection.destroyed;
   }
 
-  /** From now on, the lane shares its time with the other lanes of this identity. */
+  /** From now on, the task queue shares its time with the other task queues of this identity. */
   identify(identity: string): void {
     this.party = identity;
     this.#isIdentified = true;
@@ -50,7 +50,7 @@ export class Lane implements Flow {
     if (!this.#isIdentified) this.party = UNAUTHENTICATED;
   }
 
-  /** Runs `task` in the lane's turn, never synchronously. It must not throw, and should take under a millisecond. */
+  /** Runs `task` in the task queue's turn, never synchronously. It must not throw, and should take under a millisecond. */
   defer(task: () => void): void {
     scheduler.defer(this, task);
   }
@@ -68,7 +68,7 @@ export class Lane implements Flow {
     });
   }
 
-  /** Calls `step` until it returns false: at once while there is time, and then in the lane's turns. */
+  /** Calls `step` until it returns false: at once while there is time, and then in the task queue's turns. */
   repeat(step: () => boolean): void {
     const proceed = (): void => {
       while (step()) if (!scheduler.hasTime(this)) return this.defer(proceed);
