@@ -1,9 +1,9 @@
-/** A client that is alone gets four fifths of a pool. The next one gets four fifths of the rest. */
+/** A flow that is alone gets four fifths of a pool. The next one gets four fifths of the rest. */
 const HELD_PER_FREE = 4;
 const ADDRESS = "address:";
 
 /**
- * The rule for shared pools: a client gets more only while it holds less than four times what is still free. It decides
+ * The rule for shared pools: a flow gets more only while it holds less than four times what is still free. It decides
  * the results of commands, so a change needs a new version of the state (rule 25a, rolling updates).
  */
 export function isWithinShare(held: number, free: number): boolean {
@@ -11,21 +11,21 @@ export function isWithinShare(held: number, free: number): boolean {
 }
 
 /**
- * The name of a client without an identity. A host can use any address of its public IPv6 network, so those count as
+ * The flow of an unauthenticated client, such as `address:10.0.0.7`. A host can use any address of its public IPv6 network, so those count as
  * one. Private addresses count singly, because the pods of a node have the same network.
  */
-export function strangerAt(address = ""): string {
+export function addressFlow(address = ""): string {
   if (!/^[23]\w{3}:/.test(address)) return ADDRESS + address.replace(/^::ffff:(?=\d+\.)/, "");
   const [head = [], tail = []] = address.split("::").map((half) => half.split(":"));
   const groups = [...head, ...Array.from({ length: 8 - head.length - tail.length }, () => "0"), ...tail];
   return `${ADDRESS}${groups.slice(0, 4).join(":")}::/64`;
 }
 
-export function isStranger(client: string): boolean {
-  return client.startsWith(ADDRESS);
+export function isAddressFlow(flow: string): boolean {
+  return flow.startsWith(ADDRESS);
 }
 
-/** How much of one pool each client holds. */
+/** How much of one pool each flow holds. */
 export class Shares {
   readonly #amounts = new Map<string, number>();
   #total = 0;
@@ -34,27 +34,27 @@ export class Shares {
     return this.#total;
   }
 
-  of(client: string): number {
-    return this.#amounts.get(client) ?? 0;
+  of(flow: string): number {
+    return this.#amounts.get(flow) ?? 0;
   }
 
-  /** Whether a client may take more of a pool of this size. */
-  admits(client: string, size: number): boolean {
-    return isWithinShare(this.of(client), size - this.#total);
+  /** Whether a flow may take more of a pool of this size. */
+  admits(flow: string, size: number): boolean {
+    return isWithinShare(this.of(flow), size - this.#total);
   }
 
-  add(client: string, change: number): void {
-    const amount = this.of(client) + change;
+  add(flow: string, change: number): void {
+    const amount = this.of(flow) + change;
     this.#total += change;
-    if (amount === 0) this.#amounts.delete(client);
-    else this.#amounts.set(client, amount);
+    if (amount === 0) this.#amounts.delete(flow);
+    else this.#amounts.set(flow, amount);
   }
 
-  /** The client that holds most. The name breaks a tie, because the order of the map differs after a restore. */
+  /** The flow that holds most. The name breaks a tie, because the order of the map differs after a restore. */
   get largest(): string {
     let [name, most] = ["", 0];
-    for (const [client, amount] of this.#amounts)
-      if (amount > most || (amount === most && client < name)) [name, most] = [client, amount];
+    for (const [flow, amount] of this.#amounts)
+      if (amount > most || (amount === most && flow < name)) [name, most] = [flow, amount];
     return name;
   }
 }

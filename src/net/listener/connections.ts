@@ -18,8 +18,8 @@ interface Entry {
   phase: Phase;
   /** Unanswered requests. */
   requests: number;
-  /** The client in whose share it counts while it is busy. */
-  client: string | null;
+  /** The flow in whose share it counts while it is busy. */
+  flow: string | null;
   /** The newest unanswered request. */
   newest: { readonly complete: boolean } | null;
   /** When the connection was made, its newest request began, or it became idle. */
@@ -62,7 +62,7 @@ export class Connections {
 
   /** Accepts a new connection, and closes another one if there are too many. */
   add(socket: Socket): void {
-    this.#entries.set(socket, { phase: "silent", requests: 0, client: null, newest: null, sinceMs: performance.now() });
+    this.#entries.set(socket, { phase: "silent", requests: 0, flow: null, newest: null, sinceMs: performance.now() });
     this.#waiting.silent.add(socket);
     socket.once("close", () => this.#forget(socket));
     this.#accounting.of(socket);
@@ -134,16 +134,16 @@ export class Connections {
     return this.#entries.get(tcpSocketOf(socket))?.phase === "silent";
   }
 
-  /** Counts a busy connection in a client's share. Returns false if its request must be refused. */
-  admit(requestSocket: Socket, client: string): boolean {
+  /** Counts a busy connection in a flow's share. Returns false if its request must be refused. */
+  admit(requestSocket: Socket, flow: string): boolean {
     const entry = this.#entries.get(tcpSocketOf(requestSocket));
-    if (entry === undefined || entry.client !== null) return true;
-    if (!this.#shares.admits(client, this.#limit - Math.min(RESERVED, Math.ceil(this.#limit / 2)))) {
+    if (entry === undefined || entry.flow !== null) return true;
+    if (!this.#shares.admits(flow, this.#limit - Math.min(RESERVED, Math.ceil(this.#limit / 2)))) {
       this.#onLimit();
       return false;
     }
-    entry.client = client;
-    this.#shares.add(client, 1);
+    entry.flow = flow;
+    this.#shares.add(flow, 1);
     this.#freeMemory();
     return true;
   }
@@ -175,9 +175,9 @@ export class Connections {
   }
 
   #leaveShare(entry: Entry | undefined): void {
-    if (entry === undefined || entry.client === null) return;
-    this.#shares.add(entry.client, -1);
-    entry.client = null;
+    if (entry === undefined || entry.flow === null) return;
+    this.#shares.add(entry.flow, -1);
+    entry.flow = null;
   }
 
   #forget(socket: Socket): void {

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { strangerAt } from "../../base/shares.ts";
+import { addressFlow } from "../../base/shares.ts";
 import { CHUNK_BYTES, type MemoryAccounting } from "../memory-accounting/accounting.ts";
 
 /** Callers that do not wait may fill this share of the memory for unauthenticated ones. The queue needs the rest. */
@@ -44,7 +44,7 @@ export class HandshakeQueue {
 
   /** Calls `begin` in the socket's turn, with all its bytes unread. Never calls it if the client has gone. */
   add(socket: Socket, begin: () => void): void {
-    const address = strangerAt(socket.remoteAddress);
+    const address = addressFlow(socket.remoteAddress);
     const queue = this.#waiting.get(address) ?? { starts: new Set(), sinceMs: performance.now() };
     const putBack = this.#readAhead(socket);
     const close = (): void => void socket.destroy();

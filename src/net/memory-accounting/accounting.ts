@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { strangerAt } from "../../base/shares.ts";
+import { addressFlow } from "../../base/shares.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
 
 /** The limit for a server that admits nobody, such as one for probes. Its callers get a quarter of this. */
@@ -23,7 +23,7 @@ const LAST_KEPT_SHARE = 3 / 4;
 const NEW_WORK_SHARE = 3 / 4;
 
 /** The accounts of one identity, or of one address. */
-class Client {
+class FlowAccounts {
   used = 0;
   readonly accounts = new Set<Account>();
   readonly name: string;
@@ -39,20 +39,20 @@ class Client {
 class Side {
   used = 0;
   accounts = 0;
-  readonly clients = new Map<string, Client>();
+  readonly flows = new Map<string, FlowAccounts>();
 
-  join(name: string, account: Account): Client {
-    const client = this.clients.get(name) ?? new Client(name, this);
-    this.clients.set(name, client);
-    client.accounts.add(account);
+  join(name: string, account: Account): FlowAccounts {
+    const flow = this.flows.get(name) ?? new FlowAccounts(name, this);
+    this.flows.set(name, flow);
+    flow.accounts.add(account);
     this.accounts += 1;
-    return client;
+    return flow;
   }
 
-  leave(client: Client, account: Account): void {
-    client.accounts.delete(account);
+  leave(flow: FlowAccounts, account: Account): void {
+    flow.accounts.delete(account);
     this.accounts -= 1;
-    if (client.accounts.size === 0) this.clients.delete(client.name);
+    if (flow.accounts.size === 0) this.flows.delete(flow.name);
   }
 }
 
@@ -107,7 +107,7 @@ export class MemoryAccounting {
     return this.kept + MODEST_BYTES > this.limit * LAST_KEPT_SHARE;
   }
 
-  /** Closes connections until the limits hold. The client that holds the most loses its largest connection. */
+  /** Closes connections until the limits hold. The flow that holds the most loses its largest connection. */
   settle(): void {
     for (;;) {
       const isFull = this.used > this.limit;
@@ -121,7 +121,7 @@ export class MemoryAccounting {
   }
 
   #evict(side: Side, weigh: (account: Account) => number): void {
-    const { accounts } = heaviest(side.clients.values(), ({ used }) => used);
+    const { accounts } = heaviest(side.flows.values(), ({ used }) => used);
     this.onLimit();
     heaviest(accounts, weigh).evict();
   }
@@ -141,7 +141,7 @@ export class Account {
   readonly #socket: Socket;
   /** How often this account holds each buffer. */
   readonly #held = new Map<ArrayBufferLike, number>();
-  #client: Client;
+  #flow: FlowAccounts;
   #kept = 0;
   #closed = false;
 
@@ -149,7 +149,7 @@ export class Account {
     this.accounting = accounting;
     this.number = ++accounting.opened;
     this.#socket = socket;
-    this.#client = accounting.unauthenticated.join(strangerAt(socket.remoteAddress), this);
+    this.#flow = accounting.unauthenticated.join(addressFlow(socket.remoteAddress), this);
     socket.once("close", () => this.close());
     if (socket.destroyed) this.close();
     this.keep(CONNECTION_BYTES);
@@ -160,21 +160,21 @@ export class Account {
   }
 
   get isUnauthenticated(): boolean {
-    return this.#client.side === this.accounting.unauthenticated;
+    return this.#flow.side === this.accounting.unauthenticated;
   }
 
   /**
-   * Moves an unauthenticated connection to the client with this identity, or without one to the client at its address.
+   * Moves an unauthenticated connection to the flow with this identity, or without one to the flow at its address.
    * Returns false, and moves nothing, if there is no room for another connection.
    */
   admit(identity: string | null): boolean {
     if (this.#closed || !this.isUnauthenticated) return !this.#closed;
     const { accounting, used } = this;
-    const name = identity ?? this.#client.name;
-    if (!this.#hasRoomToKeep(this.#kept, accounting.admitted.clients.get(name)?.used ?? 0)) return this.refuse();
+    const name = identity ?? this.#flow.name;
+    if (!this.#hasRoomToKeep(this.#kept, accounting.admitted.flows.get(name)?.used ?? 0)) return this.refuse();
     this.#count(-used);
-    accounting.unauthenticated.leave(this.#client, this);
-    this.#client = accounting.admitted.join(name, this);
+    accounting.unauthenticated.leave(this.#flow, this);
+    this.#flow = accounting.admitted.join(name, this);
     this.#count(used);
     accounting.kept += this.#kept;
     return true;
@@ -192,15 +192,15 @@ export class Account {
     if (this.used + bytes <= MODEST_BYTES) return true;
     const fits = used + bytes <= kept + (limit - kept) * NEW_WORK_SHARE;
     if (this.isUnauthenticated) return fits && unauthenticated.used + bytes <= unauthenticatedLimit * NEW_WORK_SHARE;
-    const { clients, accounts } = this.#client.side;
-    const isFair = this.#client.used + bytes <= limit / 2 / clients.size || this.used + bytes <= limit / 2 / accounts;
+    const { flows, accounts } = this.#flow.side;
+    const isFair = this.#flow.used + bytes <= limit / 2 / flows.size || this.used + bytes <= limit / 2 / accounts;
     return fits || isFair;
   }
 
   /** Like `admits`, for memory that stays in use. Enough is always left for requests and responses. */
   mayKeep(bytes: number): boolean {
     if (this.#closed || this.isUnauthenticated) return this.admits(bytes);
-    return this.#hasRoomToKeep(bytes, this.#client.used) || this.refuse();
+    return this.#hasRoomToKeep(bytes, this.#flow.used) || this.refuse();
   }
 
   /** A negative number releases memory. */
@@ -242,7 +242,7 @@ export class Account {
     for (const buffer of this.#held.keys()) this.#drop(buffer);
     if (!this.isUnauthenticated) this.accounting.kept -= this.#kept;
     this.charge(-this.used);
-    this.#client.side.leave(this.#client, this);
+    this.#flow.side.leave(this.#flow, this);
     this.#closed = true;
   }
 
@@ -251,10 +251,10 @@ export class Account {
     this.#socket.destroy();
   }
 
-  #hasRoomToKeep(bytes: number, clientBytes: number): boolean {
+  #hasRoomToKeep(bytes: number, flowBytes: number): boolean {
     const { limit, kept, admitted } = this.accounting;
     if (kept + bytes <= limit * (this.#kept + bytes <= MODEST_BYTES ? LAST_KEPT_SHARE : KEPT_SHARE)) return true;
-    return clientBytes + bytes <= (limit * (1 - LAST_KEPT_SHARE)) / (admitted.clients.size + 1);
+    return flowBytes + bytes <= (limit * (1 - LAST_KEPT_SHARE)) / (admitted.flows.size + 1);
   }
 
   #drop(buffer: ArrayBufferLike): void {
@@ -270,8 +270,8 @@ export class Account {
 
   #count(bytes: number): void {
     this.used += bytes;
-    this.#client.used += bytes;
-    this.#client.side.used += bytes;
+    this.#flow.used += bytes;
+    this.#flow.side.used += bytes;
     this.accounting.used += bytes;
   }
 

@@ -10,7 +10,7 @@ const QUANTUM_MS = 0.5;
 /** For how many of its quanta a queue counts as heavy after its last piece of heavy work. */
 const HEAVY_QUANTA = 8;
 
-/** The party of all callers that have shown no credentials although they are required. */
+/** The flow of all callers that have shown no credentials although they are required. */
 export const UNAUTHENTICATED = "unauthenticated";
 /** Their time counts this many times, so they get a small share while others have work. */
 const UNAUTHENTICATED_COST = 8;
@@ -18,16 +18,16 @@ const UNAUTHENTICATED_COST = 8;
 /** The queued work of one connection. Only the scheduler changes the fields after `tasks`. */
 export interface ScheduledQueue {
   /** An identity, an address, or `UNAUTHENTICATED`. It may change. */
-  readonly party: string;
+  readonly flow: string;
   readonly tasks: (() => void)[];
   usedMs: number;
-  /** The party on whose clock `usedMs` counts. */
-  queuedIn: Party | null;
+  /** The flow on whose clock `usedMs` counts. */
+  queuedIn: Flow | null;
   /** The queue is heavy while this is above 0. */
   heavyQuanta: number;
 }
 
-export interface Party {
+export interface Flow {
   readonly name: string;
   readonly queues: FairQueue<ScheduledQueue>;
   usedMs: number;
@@ -43,14 +43,14 @@ export interface EventLoop {
 }
 
 /**
- * Shares the event loop's time: equally among the parties that have work, and within a party equally among its queues.
+ * Shares the event loop's time: equally among the flows that have work, and within a flow equally among its queues.
  * Timers and messages of other members never pass through here, so they wait for one slice at most.
  */
 export class Scheduler {
   readonly #loop: EventLoop;
-  readonly #ready = new FairQueue<Party>();
-  /** The parties that are ready or running. */
-  readonly #parties = new Map<string, Party>();
+  readonly #ready = new FairQueue<Flow>();
+  /** The flows that are ready or running. */
+  readonly #flows = new Map<string, Flow>();
   #running: ScheduledQueue | null = null;
   /** When the running queue or this turn's direct work must stop. Null before the first work of a turn. */
   #untilMs: number | null = null;
@@ -95,17 +95,17 @@ export class Scheduler {
   }
 
   #enqueue(queue: ScheduledQueue): void {
-    let party = this.#parties.get(queue.party);
-    if (party === undefined) {
-      // A party that comes back after a rest keeps its place, and so do its queues.
-      party =
-        queue.queuedIn?.name === queue.party ? queue.queuedIn : { name: queue.party, queues: new FairQueue(), usedMs: 0 };
-      this.#parties.set(party.name, party);
-      this.#ready.push(party);
+    let flow = this.#flows.get(queue.flow);
+    if (flow === undefined) {
+      // A flow that comes back after a rest keeps its place, and so do its queues.
+      flow =
+        queue.queuedIn?.name === queue.flow ? queue.queuedIn : { name: queue.flow, queues: new FairQueue(), usedMs: 0 };
+      this.#flows.set(flow.name, flow);
+      this.#ready.push(flow);
     }
-    if (queue.queuedIn !== party) queue.usedMs = 0;
-    queue.queuedIn = party;
-    party.queues.push(queue);
+    if (queue.queuedIn !== flow) queue.usedMs = 0;
+    queue.queuedIn = flow;
+    flow.queues.push(queue);
   }
 
   #runSlice(): void {
@@ -128,21 +128,21 @@ export class Scheduler {
   }
 
   #runQuantum(): void {
-    const party = this.#ready.pop();
-    const queue = party.queues.pop();
+    const flow = this.#ready.pop();
+    const queue = flow.queues.pop();
     const startMs = this.#nowMs();
     const rests = this.#resting !== null && queue.heavyQuanta > 0;
     if (rests) this.#resting?.push(queue);
     else this.#run(queue, startMs + QUANTUM_MS);
     const usedMs = this.#nowMs() - startMs;
-    const [hasMore, stays] = [queue.tasks.length > 0 && !rests, queue.party === party.name];
-    party.queues.charge(queue, usedMs, hasMore && stays);
+    const [hasMore, stays] = [queue.tasks.length > 0 && !rests, queue.flow === flow.name];
+    flow.queues.charge(queue, usedMs, hasMore && stays);
     this.#ready.charge(
-      party,
-      party.name === UNAUTHENTICATED ? usedMs * UNAUTHENTICATED_COST : usedMs,
-      party.queues.size > 0,
+      flow,
+      flow.name === UNAUTHENTICATED ? usedMs * UNAUTHENTICATED_COST : usedMs,
+      flow.queues.size > 0,
     );
-    if (party.queues.size === 0) this.#parties.delete(party.name);
+    if (flow.queues.size === 0) this.#flows.delete(flow.name);
     if (hasMore && !stays) this.#enqueue(queue);
   }
 

@@ -12,18 +12,18 @@ export type Withdraw = () => boolean;
 type Seated = (leave: Leave) => void;
 
 /**
- * Bounds how much of one kind of work runs at once. Parties take turns for a free seat, and so do the task queues of a party.
- * If there are several seats, no party gets all of them, and unauthenticated callers get one.
+ * Bounds how much of one kind of work runs at once. Flows take turns for a free seat, and so do the task queues of a flow.
+ * If there are several seats, no flow gets all of them, and unauthenticated callers get one.
  */
 export class Seats {
   readonly #size: number;
   readonly #maxWaiting: number;
-  readonly #taken = new Set<{ readonly taskQueue: TaskQueue; readonly party: string }>();
+  readonly #taken = new Set<{ readonly taskQueue: TaskQueue; readonly flow: string }>();
   /** Both maps are in the order of the next turns. */
   readonly #waiting = new Map<string, Map<TaskQueue, Set<Seated>>>();
   readonly #shares = new Shares();
 
-  /** Beyond a party's share of `maxWaiting`, only its task queues that have none waiting may add one. */
+  /** Beyond a flow's share of `maxWaiting`, only its task queues that have none waiting may add one. */
   constructor(size: number, maxWaiting: number) {
     this.#size = size;
     this.#maxWaiting = maxWaiting;
@@ -31,7 +31,7 @@ export class Seats {
 
   /** Takes a seat, or returns null if none is free for this task queue. */
   take(taskQueue: TaskQueue): Leave | null {
-    return this.#admitsParty(taskQueue.party) && this.#admitsTaskQueue(taskQueue) ? this.#seat(taskQueue) : null;
+    return this.#admitsFlow(taskQueue.flow) && this.#admitsTaskQueue(taskQueue) ? this.#seat(taskQueue) : null;
   }
 
   /**
@@ -40,25 +40,25 @@ export class Seats {
    */
   request(taskQueue: TaskQueue, seated: Seated): Withdraw | null {
     // Strangers wait by their address, so that the logins of one do not hold up all others.
-    const party = taskQueue.party === UNAUTHENTICATED ? taskQueue.origin : taskQueue.party;
-    const taskQueues = this.#waiting.get(party) ?? new Map<TaskQueue, Set<Seated>>();
+    const flow = taskQueue.flow === UNAUTHENTICATED ? taskQueue.origin : taskQueue.flow;
+    const taskQueues = this.#waiting.get(flow) ?? new Map<TaskQueue, Set<Seated>>();
     const requests = taskQueues.get(taskQueue) ?? new Set();
-    if (!this.#shares.admits(party, this.#maxWaiting) && requests.size > 0) return null;
+    if (!this.#shares.admits(flow, this.#maxWaiting) && requests.size > 0) return null;
     requests.add(seated);
-    this.#waiting.set(party, taskQueues.set(taskQueue, requests));
-    this.#shares.add(party, 1);
+    this.#waiting.set(flow, taskQueues.set(taskQueue, requests));
+    this.#shares.add(flow, 1);
     this.#seatNext();
     return () => {
       if (!requests.delete(seated)) return false;
-      this.#shares.add(party, -1);
+      this.#shares.add(flow, -1);
       if (requests.size === 0) taskQueues.delete(taskQueue);
-      if (taskQueues.size === 0) this.#waiting.delete(party);
+      if (taskQueues.size === 0) this.#waiting.delete(flow);
       return true;
     };
   }
 
   #seat(taskQueue: TaskQueue): Leave {
-    const seat = { taskQueue, party: taskQueue.party };
+    const seat = { taskQueue, flow: taskQueue.flow };
     this.#taken.add(seat);
     return () => {
       this.#taken.delete(seat);
@@ -69,17 +69,17 @@ export class Seats {
   /** Returns whether somebody got a seat. */
   #seatNext(): boolean {
     if (this.#taken.size === this.#size) return false;
-    for (const [party, taskQueues] of this.#waiting) {
+    for (const [flow, taskQueues] of this.#waiting) {
       for (const [taskQueue, requests] of taskQueues) {
-        if (!this.#admitsParty(taskQueue.party)) break;
+        if (!this.#admitsFlow(taskQueue.flow)) break;
         if (!this.#admitsTaskQueue(taskQueue)) continue;
         const seated = requests.values().next().value as Seated;
         requests.delete(seated);
-        this.#shares.add(party, -1);
+        this.#shares.add(flow, -1);
         taskQueues.delete(taskQueue);
         if (requests.size > 0) taskQueues.set(taskQueue, requests);
-        this.#waiting.delete(party);
-        if (taskQueues.size > 0) this.#waiting.set(party, taskQueues);
+        this.#waiting.delete(flow);
+        if (taskQueues.size > 0) this.#waiting.set(flow, taskQueues);
         seated(this.#seat(taskQueue));
         return true;
       }
@@ -87,9 +87,9 @@ export class Seats {
     return false;
   }
 
-  #admitsParty(party: string): boolean {
-    const limit = party === UNAUTHENTICATED ? 1 : Math.max(1, this.#size - 1);
-    return this.#taken.size < this.#size && [...this.#taken].filter((seat) => seat.party === party).length < limit;
+  #admitsFlow(flow: string): boolean {
+    const limit = flow === UNAUTHENTICATED ? 1 : Math.max(1, this.#size - 1);
+    return this.#taken.size < this.#size && [...this.#taken].filter((seat) => seat.flow === flow).length < limit;
   }
 
   #admitsTaskQueue(taskQueue: TaskQueue): boolean {

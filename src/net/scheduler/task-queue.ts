@@ -1,36 +1,36 @@
 import type { Socket } from "node:net";
-import { strangerAt } from "../../base/shares.ts";
+import { addressFlow } from "../../base/shares.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
-import { type ScheduledQueue, type Party, scheduler, UNAUTHENTICATED } from "./scheduler.ts";
+import { type ScheduledQueue, type Flow, scheduler, UNAUTHENTICATED } from "./scheduler.ts";
 
 /** A request up to this size takes so little time to parse that it need not wait for a turn. */
 export const SMALL_REQUEST_BYTES = 4 * 1024;
 
 const taskQueues = new WeakMap<Socket, TaskQueue>();
 
-/** The task queue of a client's connection. Its party is the client's address until `identify` names another. */
+/** The task queue of a client's connection. Its flow is the client's address until `identify` names another. */
 export function taskQueueOf(stream: Socket): TaskQueue {
   const socket = tcpSocketOf(stream);
   let taskQueue = taskQueues.get(socket);
-  if (taskQueue === undefined) taskQueues.set(socket, (taskQueue = new TaskQueue(strangerAt(socket.remoteAddress), socket)));
+  if (taskQueue === undefined) taskQueues.set(socket, (taskQueue = new TaskQueue(addressFlow(socket.remoteAddress), socket)));
   return taskQueue;
 }
 
 /** The way into the scheduler for one connection, or for one kind of the member's own work. */
 export class TaskQueue implements ScheduledQueue {
-  party: string;
-  /** Its first party. For a connection, that is the client's address. */
+  flow: string;
+  /** Its first flow. For a connection, that is the client's address. */
   readonly origin: string;
   readonly tasks: (() => void)[] = [];
   usedMs = 0;
-  queuedIn: Party | null = null;
+  queuedIn: Flow | null = null;
   heavyQuanta = 0;
   readonly #connection: { readonly destroyed: boolean };
   #isIdentified = false;
 
-  constructor(party: string, connection: { readonly destroyed: boolean } = { destroyed: false }) {
-    this.party = party;
-    this.origin = party;
+  constructor(flow: string, connection: { readonly destroyed: boolean } = { destroyed: false }) {
+    this.flow = flow;
+    this.origin = flow;
     this.#connection = connection;
   }
 
@@ -41,13 +41,13 @@ export class TaskQueue implements ScheduledQueue {
 
   /** From now on, the task queue shares its time with the other task queues of this identity. */
   identify(identity: string): void {
-    this.party = identity;
+    this.flow = identity;
     this.#isIdentified = true;
   }
 
   /** The client lacks the required credentials. This changes nothing if it has shown some on this connection. */
   markAsUnauthenticated(): void {
-    if (!this.#isIdentified) this.party = UNAUTHENTICATED;
+    if (!this.#isIdentified) this.flow = UNAUTHENTICATED;
   }
 
   /** Runs `task` in the task queue's turn, never synchronously. It must not throw, and should take under a millisecond. */

@@ -1,6 +1,6 @@
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey } from "jose";
 import { busyAtLimit } from "../../base/limit-errors.ts";
-import { Shares, strangerAt } from "../../base/shares.ts";
+import { Shares, addressFlow } from "../../base/shares.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -43,7 +43,7 @@ export class Authenticator {
     const known = this.#verified.get(hash);
     if (known !== undefined) return this.#unlessExpired(known);
     if (this.#file.tokenKeys === undefined || !token.includes(".")) throw refused("this cluster does not know it");
-    return this.#checks.get(hash) ?? this.#check(token, hash, strangerAt(address));
+    return this.#checks.get(hash) ?? this.#check(token, hash, addressFlow(address));
   }
 
   /** Whether this version of the file still accepts a principal's token, ignoring its expiry. */
@@ -63,16 +63,16 @@ export class Authenticator {
     return trust;
   }
 
-  #check(token: string, hash: string, client: string): Promise<Principal> {
-    if (!this.#shares.admits(client, LIMITS.tokenChecks.value)) throw busyAtLimit("tokenChecks");
+  #check(token: string, hash: string, flow: string): Promise<Principal> {
+    if (!this.#shares.admits(flow, LIMITS.tokenChecks.value)) throw busyAtLimit("tokenChecks");
     const result = this.#verify(token)
       .then((account) => this.#remember(hash, account))
       .finally(() => {
         this.#checks.delete(hash);
-        this.#shares.add(client, -1);
+        this.#shares.add(flow, -1);
       });
     this.#checks.set(hash, result);
-    this.#shares.add(client, 1);
+    this.#shares.add(flow, 1);
     return result;
   }
 

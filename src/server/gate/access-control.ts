@@ -19,7 +19,7 @@ export interface Caller {
   /** Callers with the same identity share their turns and their memory. Null if the caller has none. */
   readonly identity: string | null;
   /** Its identity, or else its address. Shares, load and watches count under this name. */
-  readonly client: string;
+  readonly flow: string;
   /** Throws a `SynodError` unless the caller has this permission. `action` names the request in the log. */
   require(need: Need, action: string): void;
   /** The requests of all clients to this member. Throws a `SynodError` unless the caller may read all keys. */

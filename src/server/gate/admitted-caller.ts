@@ -1,4 +1,4 @@
-import { strangerAt } from "../../base/shares.ts";
+import { addressFlow } from "../../base/shares.ts";
 import type { Caller, Need } from "./access-control.ts";
 import type { Service } from "../../api/service.ts";
 import type { CallerPermissions, ClientLoad, OpenWatches } from "../../api/types.ts";
@@ -34,7 +34,7 @@ export class AdmittedCaller implements Caller, Authority {
   readonly service: Service;
   readonly identity: string | null;
   readonly scope: string | null;
-  readonly client: string;
+  readonly flow: string;
   revocations = 0;
   readonly #host: CallerHost;
   readonly #address: string | undefined;
@@ -50,7 +50,7 @@ export class AdmittedCaller implements Caller, Authority {
     this.scope = "name" in principal ? nameOf(principal) : null;
     this.#host = host;
     this.#address = address;
-    this.client = this.identity ?? strangerAt(address);
+    this.flow = this.identity ?? addressFlow(address);
     this.#policy = host.policy;
     this.#permissions = host.policy.permissionsOf(principal);
     this.#reviewed = this.#permissions;
@@ -82,7 +82,7 @@ export class AdmittedCaller implements Caller, Authority {
   }
 
   get counters(): ReturnType<LoadTable["of"]> {
-    return this.#host.load.of(this.client);
+    return this.#host.load.of(this.flow);
   }
 
   load(): readonly ClientLoad[] {
@@ -91,7 +91,7 @@ export class AdmittedCaller implements Caller, Authority {
   }
 
   openWatches(): OpenWatches {
-    return this.watches.list(this.permissions.read.isAll ? undefined : this.client);
+    return this.watches.list(this.permissions.read.isAll ? undefined : this.flow);
   }
 
   ownPermissions(): CallerPermissions {

@@ -1,4 +1,4 @@
-import { isStranger } from "../../base/shares.ts";
+import { isAddressFlow } from "../../base/shares.ts";
 import type { ResetOptions } from "../../api/types.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import type { Fork } from "../../engine/state/commands.ts";
@@ -85,14 +85,14 @@ export class AuthorizedService implements Service {
 
   /** Puts the caller and its limits before a command, unless they cannot affect it. */
   #owned(command: Uint8Array): Uint8Array {
-    const { scope, client, permissions } = this.#caller;
+    const { scope, flow, permissions } = this.#caller;
     const { write, maxLeases, quotas } = permissions;
     const traits = traitsOf(command);
     const creates = traits === COMMANDS.openSession || hasIdempotencyKey(command);
     // The leader lets the transactions of different owners take turns.
     const needsOwner =
       creates || traits === COMMANDS.grantLease || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
-    const name = scope ?? (creates && isStranger(client) ? client : null);
+    const name = scope ?? (creates && isAddressFlow(flow) ? flow : null);
     if (name === null || !needsOwner) return command;
     if (this.#owner?.permissions !== permissions)
       this.#owner = { permissions, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };
@@ -119,9 +119,9 @@ export class AuthorizedService implements Service {
   watch(request: WatchRequest, reader: WatchReader): Watch {
     const denial = authorizeRange(this.#caller.permissions, "read", request);
     if (denial !== null) throw this.#caller.deny(denial);
-    const { client, permissions, watches, counters, revocations } = this.#caller;
+    const { flow, permissions, watches, counters, revocations } = this.#caller;
     counters.watches += 1;
-    if (permissions.maxWatches !== null && watches.count(client) >= permissions.maxWatches) {
+    if (permissions.maxWatches !== null && watches.count(flow) >= permissions.maxWatches) {
       const message = `This client has reached the maxWatches of its access rule, which is ${permissions.maxWatches}. Close a watch, or raise maxWatches.`;
       throw atLimit("ruleWatches", new SynodError("SYNOD_ERR_QUOTA", message));
     }
@@ -133,13 +133,13 @@ export class AuthorizedService implements Service {
       },
     });
     const range = { start: request.start, end: request.end };
-    watches.add(client, range);
+    watches.add(flow, range);
     const unsubscribe = this.#caller.onRevoked(() => {
       close();
       reader.ended(revokedError());
     });
     const forget = (): void => {
-      watches.delete(client, range);
+      watches.delete(flow, range);
       unsubscribe();
     };
     const close = (): void => {

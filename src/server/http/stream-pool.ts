@@ -19,15 +19,15 @@ export class StreamPool<Stream extends { heartbeat(): void }> {
 
   /** Throws `SYNOD_ERR_BUSY` beyond the caller's share. */
   open(caller: Caller, create: (onEnd: () => void) => Stream): Stream {
-    const { client } = caller;
-    if (!needsNoShare(caller) && !this.#shares.admits(client, SIZES[this.#limit])) throw busyAtLimit(this.#limit);
+    const { flow } = caller;
+    if (!needsNoShare(caller) && !this.#shares.admits(flow, SIZES[this.#limit])) throw busyAtLimit(this.#limit);
     // A stream can end while it is created.
     let onEnd: (() => void) | null = () => (onEnd = null);
     const stream = create(() => onEnd?.());
     if (onEnd === null) return stream;
-    onEnd = () => this.#streams.delete(stream) && this.#shares.add(client, -1);
+    onEnd = () => this.#streams.delete(stream) && this.#shares.add(flow, -1);
     this.#streams.add(stream);
-    this.#shares.add(client, 1);
+    this.#shares.add(flow, 1);
     return stream;
   }
 

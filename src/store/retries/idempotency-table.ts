@@ -1,4 +1,4 @@
-import { isStranger, Shares } from "../../base/shares.ts";
+import { isAddressFlow, Shares } from "../../base/shares.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
@@ -156,7 +156,7 @@ export class IdempotencyTable implements StateTable {
 
 /** A stranger's retry can come from another address, so all strangers have the same keys. */
 function scopeOf(owner: string): string {
-  return isStranger(owner) ? "" : owner;
+  return isAddressFlow(owner) ? "" : owner;
 }
 
 function firstOf(entries: OrderedMap<number, IdempotencyEntry>): IdempotencyEntry | undefined {

@@ -12,7 +12,7 @@ const EXPENSIVE = 40;
 
 /** Reads that take a tenth of a millisecond for each step. */
 class Reads {
-  /** The parties of the reads, in the order of their ends. */
+  /** The flows of the reads, in the order of their ends. */
   readonly ended: string[] = [];
   steps = 0;
   mostRunning = 0;
@@ -24,7 +24,7 @@ class Reads {
       job.read(
         () => this.#work(steps),
         (outcome) => {
-          this.ended.push(job.taskQueue.party);
+          this.ended.push(job.taskQueue.flow);
           resolve(outcome instanceof SynodError ? outcome.code : outcome);
         },
       ),
@@ -46,12 +46,12 @@ class Reads {
 const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
 
 test.each([
-  ["many parties", (index: number) => `party ${index}`, MAX_RUNNING_READS],
-  ["one party", () => "a", MAX_RUNNING_READS - 1],
+  ["many flows", (index: number) => `flow ${index}`, MAX_RUNNING_READS],
+  ["one flow", () => "a", MAX_RUNNING_READS - 1],
   ["strangers", () => UNAUTHENTICATED, 1],
-])("few expensive reads of %s run at once, and all are answered", async (_, partyOf, most) => {
+])("few expensive reads of %s run at once, and all are answered", async (_, flowOf, most) => {
   const reads = new Reads();
-  const outcomes = await Promise.all(times(200, (index) => reads.run(new TaskQueue(partyOf(index)))));
+  const outcomes = await Promise.all(times(200, (index) => reads.run(new TaskQueue(flowOf(index)))));
   expect(new Set(outcomes)).toEqual(new Set(["done"]));
   expect(reads.mostRunning).toBe(most);
 });

@@ -18,8 +18,8 @@ class Loop {
   });
 
   /** A connection that always has work. */
-  busy(party: string, isHeavy = false): { usedMs: number } {
-    const [queue, meter] = [queueOf(party), { usedMs: 0 }];
+  busy(flow: string, isHeavy = false): { usedMs: number } {
+    const [queue, meter] = [queueOf(flow), { usedMs: 0 }];
     const step = (): void => {
       this.nowMs += STEP_MS;
       meter.usedMs += STEP_MS;
@@ -46,7 +46,7 @@ class Loop {
   }
 }
 
-const queueOf = (party: string): ScheduledQueue => ({ party, tasks: [], usedMs: 0, queuedIn: null, heavyQuanta: 0 });
+const queueOf = (flow: string): ScheduledQueue => ({ flow, tasks: [], usedMs: 0, queuedIn: null, heavyQuanta: 0 });
 const times = <T>(length: number, make: () => T): T[] => Array.from({ length }, make);
 
 test("a single client gets all the time, in short turns", () => {
@@ -57,7 +57,7 @@ test("a single client gets all the time, in short turns", () => {
   expect(loop.longestTurnMs).toBeLessThan(4);
 });
 
-test("more connections give a party no more time, and make no turn longer", () => {
+test("more connections give a flow no more time, and make no turn longer", () => {
   const loop = new Loop();
   const crowd = times(100, () => loop.busy("a"));
   const single = loop.busy("b");
@@ -75,11 +75,11 @@ test("strangers share a small part", () => {
   expect(known.usedMs / loop.nowMs).toBeCloseTo(8 / 9, 1);
 });
 
-test.each(["a", "b"])("a quiet connection of party %s is served at once beside 1,000 busy ones of party a", (party) => {
+test.each(["a", "b"])("a quiet connection of flow %s is served at once beside 1,000 busy ones of flow a", (flow) => {
   const loop = new Loop();
   times(1_000, () => loop.busy("a"));
   loop.runUntil(1_000);
-  const quiet = queueOf(party);
+  const quiet = queueOf(flow);
   for (let request = 0; request < 20; request++) {
     let isServed = false;
     loop.scheduler.defer(quiet, () => (isServed = true));
@@ -116,7 +116,7 @@ test("heavy queues rest as long as the throttle says, and still share their time
   const loop = new Loop();
   loop.restMs = 24;
   const crowd = times(10, () => loop.busy("a", true));
-  const singles = [..."bcdefghij"].map((party) => loop.busy(party, true));
+  const singles = [..."bcdefghij"].map((flow) => loop.busy(flow, true));
   loop.runUntil(9_000);
   const totalMs = [...crowd, ...singles].reduce((sum, { usedMs }) => sum + usedMs, 0);
   expect(totalMs / loop.nowMs).toBeCloseTo(1 / 9, 1);

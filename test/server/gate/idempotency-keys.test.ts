@@ -12,7 +12,7 @@ function writerOf(machine: Machine, scope: string | null, permissions: Permissio
   const member: Pick<Service, "write"> = { write: (command, done) => done(machine.apply(command)) };
   const caller = {
     scope,
-    client: scope ?? "address:10.0.0.1",
+    flow: scope ?? "address:10.0.0.1",
     permissions,
     counters: { writes: 0, writtenBytes: 0 },
   } as Authority;

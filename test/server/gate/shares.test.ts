@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { Service } from "../../../src/api/service.ts";
 import { onLimitReached } from "../../../src/base/limit-reached.ts";
 import { LIMITS, MIN_MEMORY_MIB } from "../../../src/base/limits.ts";
-import { strangerAt } from "../../../src/base/shares.ts";
+import { addressFlow } from "../../../src/base/shares.ts";
 import { planMemory } from "../../../src/engine/member/memory-plan.ts";
 import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import { Seats } from "../../../src/net/scheduler/seats.ts";
@@ -37,7 +37,7 @@ function writerAt(
 ): Write {
   let result: Result;
   const member: Pick<Service, "write"> = { write: (command) => void (result = machine.apply(command)) };
-  const caller = { scope, client: strangerAt(address), permissions, counters: {} } as Authority;
+  const caller = { scope, flow: addressFlow(address), permissions, counters: {} } as Authority;
   return (command) => {
     new AuthorizedService(member as Service, caller).write(command, () => {});
     return result;
@@ -71,7 +71,7 @@ async function overHttp(path: string, maxConnections = 10_000): Promise<Take> {
   const open = openGate(service);
   const admit: AccessControl["admit"] = (request) => {
     const client = request.headers.from as string;
-    return { ...(open.admit(request) as Caller), identity: client, client };
+    return { ...(open.admit(request) as Caller), identity: client, flow: client };
   };
   const { port } = await startApi({ gate: { ...open, admit }, maxConnections }, service);
   return async (client) => {
@@ -85,7 +85,7 @@ async function overHttp(path: string, maxConnections = 10_000): Promise<Take> {
 }
 
 function taskQueueAt(address: string): TaskQueue {
-  const taskQueue = new TaskQueue(strangerAt(address));
+  const taskQueue = new TaskQueue(addressFlow(address));
   taskQueue.markAsUnauthenticated();
   return taskQueue;
 }
@@ -266,5 +266,5 @@ it.each([
   ["2001::1:2:3:4:5", "2001:0:0:1::", true],
   ["fd00::1", "fd00::2", false],
 ])("%s and %s are one stranger: %s", (one, other, same) => {
-  expect(strangerAt(one) === strangerAt(other)).toBe(same);
+  expect(addressFlow(one) === addressFlow(other)).toBe(same);
 });

@@ -283,7 +283,7 @@ export function openGate(service: Service): AccessControl {
   const caller: Caller = {
     service,
     identity: null,
-    client: "anonymous",
+    flow: "anonymous",
     require: () => {},
     load: () => [],
     openWatches: () => ({ clients: [], more: false }),

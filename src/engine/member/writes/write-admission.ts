@@ -12,7 +12,7 @@ import type { Context } from "../context.ts";
 import { MAX_UNSYNCED_BYTES } from "../health/member-health.ts";
 import type { MemoryQuota } from "../quota/memory-quota.ts";
 import type { SnapshotTaker } from "../snapshots/snapshot-taker.ts";
-import { partyOf, WritePacer } from "./write-pacer.ts";
+import { flowOf, WritePacer } from "./write-pacer.ts";
 import type { Write, WriteDone, WriteSource } from "./write.ts";
 
 type Needs = Pick<
@@ -166,10 +166,10 @@ export class WriteAdmission {
     // A small write counts with this size, so that one number stands for both limits.
     const leastBytes = Math.ceil(maxBytes / maxWrites);
     const freeBytes = Math.min((maxWrites - this.#held) * leastBytes, maxBytes - this.#heldBytes);
-    const party = freeBytes < maxBytes / 2 ? partyOf(command, this.#context.commands.senderBytes(command)) : null;
+    const flow = freeBytes < maxBytes / 2 ? flowOf(command, this.#context.commands.senderBytes(command)) : null;
     const isFull =
       this.#heldBytes + command.length > maxBytes ||
-      (party !== null && !isWithinShare(this.#shares.of(party), freeBytes));
+      (flow !== null && !isWithinShare(this.#shares.of(flow), freeBytes));
     const goesFirst = (isFull || this.#exceedsWindow) && this.#context.commands.isUrgent(command);
     if (isFull && !(goesFirst && this.#held < maxWrites + URGENT_RESERVE.value))
       return done(busyAtLimit("pendingWrites"));
@@ -179,21 +179,21 @@ export class WriteAdmission {
     this.#waiting.push({
       order: goesFirst ? 0 : this.#nextOrder,
       command,
-      done: party === null ? done : this.#countUntil(done, party, Math.max(command.length, leastBytes)),
+      done: flow === null ? done : this.#countUntil(done, flow, Math.max(command.length, leastBytes)),
       acceptedAtMs: this.#context.clock.nowMs(),
       source,
       weight: 0,
-      party: "",
+      flow: "",
       maybeExecuted: false,
       answered: false,
     });
     this.#nextOrder += 1;
   }
 
-  #countUntil(done: WriteDone, party: string, bytes: number): WriteDone {
-    this.#shares.add(party, bytes);
+  #countUntil(done: WriteDone, flow: string, bytes: number): WriteDone {
+    this.#shares.add(flow, bytes);
     return (outcome) => {
-      this.#shares.add(party, -bytes);
+      this.#shares.add(flow, -bytes);
       done(outcome);
     };
   }
@@ -295,7 +295,7 @@ export class WriteAdmission {
     if (!hasRoomFor(write, pacer)) return false;
     // The leader paces the work of a write. At a follower only its size counts, because later writes share its link.
     write.weight = leader === null ? this.#context.state.weigh(write.command) : weightOfSize(write.command.length);
-    if (write.weight > 0) write.party ||= partyOf(write.command, this.#context.commands.senderBytes(write.command));
+    if (write.weight > 0) write.flow ||= flowOf(write.command, this.#context.commands.senderBytes(write.command));
     if (!hasRoomFor(write, pacer)) return false;
     pacer.add(write);
     return true;

@@ -4,7 +4,7 @@ import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../state/weight.ts";
 
 /** A cost class takes writes until it holds this much weight. The last one may overshoot, so a cost class never blocks for good. */
 const CLASS_WEIGHT = FULL_WEIGHT / 2;
-/** A party that holds less than `MODEST_WEIGHT` of a cost class may go on until the cost class holds `MAX_CLASS_WEIGHT`. */
+/** A flow that holds less than `MODEST_WEIGHT` of a cost class may go on until the cost class holds `MAX_CLASS_WEIGHT`. */
 const MODEST_WEIGHT = CLASS_WEIGHT / 4;
 const MAX_CLASS_WEIGHT = 4 * FULL_WEIGHT;
 
@@ -12,22 +12,22 @@ export interface PacedWrite {
   readonly command: Uint8Array;
   /** The latest estimate; see `weightOf`. */
   weight: number;
-  /** See `partyOf`. It matters only if the write has a weight. */
-  party: string;
+  /** See `flowOf`. It matters only if the write has a weight. */
+  flow: string;
 }
 
-/** The weight of the writes in a cost class: of all of them, and by party. */
+/** The weight of the writes in a cost class: of all of them, and by flow. */
 interface CostClass {
   weight: number;
-  readonly parties: Shares;
+  readonly flows: Shares;
 }
 
-const emptyCostClass = (): CostClass => ({ weight: 0, parties: new Shares() });
+const emptyCostClass = (): CostClass => ({ weight: 0, flows: new Shares() });
 
 const bytesInWindow = ({ command: { length } }: PacedWrite): number => (weightOfSize(length) === 0 ? length : 0);
 
-/** Tells the identities behind commands apart. All clients without one are the same party. */
-export function partyOf(command: Uint8Array, senderBytes: number): string {
+/** Tells the identities behind commands apart. All clients without one are the same flow. */
+export function flowOf(command: Uint8Array, senderBytes: number): string {
   return senderBytes === 0 ? "" : command.subarray(0, senderBytes).join();
 }
 
@@ -35,7 +35,7 @@ export function partyOf(command: Uint8Array, senderBytes: number): string {
  * Limits the weight of the writes that are proposed or forwarded, and not applied (rule 26, bounded work). The budget
  * of the state machine bounds one command. This bounds how many expensive ones the next write can find ahead of it.
  *
- * Ordinary, light and heavy writes have a cost class each, so no kind can starve another. A party that keeps a cost class full does
+ * Ordinary, light and heavy writes have a cost class each, so no kind can starve another. A flow that keeps a cost class full does
  * not shut out the others. Writes that are too small to have a weight for their size share a window of bytes.
  */
 export class WritePacer {
@@ -52,9 +52,9 @@ export class WritePacer {
   }
 
   /** Whether the cost class of this write has room for it. */
-  hasRoomFor({ weight, party }: PacedWrite): boolean {
+  hasRoomFor({ weight, flow }: PacedWrite): boolean {
     const costClass = this.#costClassOf(weight);
-    const isModest = costClass.parties.of(party) < MODEST_WEIGHT;
+    const isModest = costClass.flows.of(flow) < MODEST_WEIGHT;
     return costClass.weight < (isModest ? MAX_CLASS_WEIGHT : CLASS_WEIGHT);
   }
 
@@ -68,11 +68,11 @@ export class WritePacer {
     if (write.weight > 0) this.#count(write, -write.weight);
   }
 
-  #count({ weight, party }: PacedWrite, change: number): void {
+  #count({ weight, flow }: PacedWrite, change: number): void {
     const costClass = this.#costClassOf(weight);
     costClass.weight += change;
     assert(costClass.weight >= 0, "a write leaves its cost class with the weight that it brought");
-    costClass.parties.add(party, change);
+    costClass.flows.add(flow, change);
   }
 
   #costClassOf(weight: number): CostClass {

@@ -31,7 +31,7 @@ export const ANSWERED: Write = {
   acceptedAtMs: Infinity,
   source: null,
   weight: 0,
-  party: "",
+  flow: "",
   maybeExecuted: false,
   answered: true,
 };
