@@ -52,7 +52,7 @@ export class Connector {
   readonly #owner: ConnectorOwner;
   readonly #cluster: ClusterChoice;
   /** The other cluster that the last warning was about. */
-  #stranger: string | null = null;
+  #otherCluster: string | null = null;
   /** The number of denials since the last connection opened. */
   #denials = 0;
   #wasAdmitted = false;
@@ -229,8 +229,8 @@ export class Connector {
       this.#opening.clear();
       for (const connection of this.#all) connection.cut("the client has moved to another cluster");
       this.#owner.onMoved(own, other);
-    } else if (other !== this.#stranger) {
-      this.#stranger = other;
+    } else if (other !== this.#otherCluster) {
+      this.#otherCluster = other;
       const message = `${url} leads to cluster ${other}. This client keeps looking for its own cluster, ${own}.`;
       this.#owner.events.warn(new SynodError("SYNOD_ERR_UNREACHABLE", message, { cluster: other }));
     }

@@ -108,15 +108,15 @@ it("an idle client hears of a cluster that an empty member bootstraps later", as
 });
 
 it("a failover passes another cluster by, and says so", async () => {
-  const [first, stranger, second] = [await member(OLD), await member(NEW), await member(OLD)];
+  const [first, outsider, second] = [await member(OLD), await member(NEW), await member(OLD)];
   second.service.state = first.service.state;
-  await stranger.api.close();
-  const { client, moves, warnings } = connect([first, stranger, second], systemClock);
+  await outsider.api.close();
+  const { client, moves, warnings } = connect([first, outsider, second], systemClock);
   await client.put("k", "1");
-  await startApi({}, stranger.service, stranger.port);
+  await startApi({}, outsider.service, outsider.port);
   await first.api.close();
   await client.put("k", "2");
-  expect([moves, stranger.service.requests]).toEqual([[], 0]);
+  expect([moves, outsider.service.requests]).toEqual([[], 0]);
   expect(warnings.join()).toContain(`leads to cluster ${NEW}`);
 });
 

@@ -50,7 +50,7 @@ describe("commands in the documentation", () => {
     );
   });
 
-  // The names on npm do not belong to this project, so npm would fetch a stranger's code.
+  // The names on npm do not belong to this project, so npm would fetch somebody else's code.
   it("never fetch synod from npm by its name", () => {
     const text = ["**/*.md", "helm/**/NOTES.txt", "{src,examples}/**/*.{ts,tsx}"].map(read).join("\n");
     const fetches =

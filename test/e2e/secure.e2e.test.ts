@@ -37,7 +37,7 @@ describe("a cluster without any security settings", () => {
   let elsewhere: Place;
   /** Pods with credentials: one in the cluster's namespace, and one in another. */
   let neighbor: Exec;
-  let stranger: Exec;
+  let outsider: Exec;
 
   const secret = (name: string): Files => filesOf({ ...cluster.view.secrets.named(name), kind: "Secret" });
   const connect = (): Files => cluster.view.configMaps.named("synod-connect")?.data ?? {};
@@ -76,7 +76,7 @@ describe("a cluster without any security settings", () => {
     // The rule gives that namespace the ConfigMap which its pod mounts.
     await allow([{ namespace: elsewhere.namespace, may: "read" }]);
     const start = (where: Place): Promise<Exec> => startClientPod(where, IMAGE, cluster);
-    [neighbor, stranger] = await Promise.all([start(place), start(elsewhere)]);
+    [neighbor, outsider] = await Promise.all([start(place), start(elsewhere)]);
     await allow(null);
     return () => elsewhere.remove(false);
   });
@@ -145,7 +145,7 @@ describe("a cluster without any security settings", () => {
   });
 
   test("lets another namespace use a prefix for as long as a rule says so", async () => {
-    const put = (key: string): Promise<string> => stranger("synod", "kv", "put", key, "1");
+    const put = (key: string): Promise<string> => outsider("synod", "kv", "put", key, "1");
     await allow([{ namespace: elsewhere.namespace, serviceAccount: "app", prefix: "locks/", may: "write" }]);
     expect(await put("locks/a")).toMatch(/^revision/);
     await expect(put("a")).rejects.toThrow("SYNOD_ERR_FORBIDDEN");
@@ -162,8 +162,8 @@ describe("a cluster without any security settings", () => {
     const apiServer = "$KUBERNETES_SERVICE_HOST/$KUBERNETES_SERVICE_PORT";
     expect(await dial(member, apiServer, 30)).toBe("open");
     for (const [access, allowed, refused] of [
-      [[{ namespace: elsewhere.namespace, may: "read" }], stranger, neighbor],
-      [null, neighbor, stranger],
+      [[{ namespace: elsewhere.namespace, may: "read" }], outsider, neighbor],
+      [null, neighbor, outsider],
     ] as const) {
       await allow(access);
       const policy = JSON.parse(await cluster.kubectl("get", "networkpolicy/synod", "-ojson")) as NetworkPolicyObject;

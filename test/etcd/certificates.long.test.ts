@@ -40,8 +40,8 @@ test("a client certificate has the permissions of its common name", async () => 
   await expect(client.call("KV/Txn", nested)).rejects.toThrow(denied);
   await expect(client.call("KV/Range", { key, range_end: Buffer.of(0) })).rejects.toThrow(denied);
   await expect(client.call("Lock/Lock", { name: Buffer.from("other") })).rejects.toThrow(denied);
-  const stranger = clientWith(await issueClientCertificate(ca, "stranger"));
-  await expect(stranger.call("Cluster/MemberList")).rejects.toThrow(denied);
+  const outsider = clientWith(await issueClientCertificate(ca, "outsider"));
+  await expect(outsider.call("Cluster/MemberList")).rejects.toThrow(denied);
 });
 
 test("a reader of all keys may export them and run read-only transactions, but not change members", async () => {

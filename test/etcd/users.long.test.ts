@@ -193,7 +193,7 @@ test("a token works in the JSON gateway, opens no root call, and ends with its p
 
 test("the common name of a client certificate is the user, within the access rules of its connection", async () => {
   const rules = [
-    ...["root", "alice", "stranger"].map((commonName) => ({ commonName, may: "write" })),
+    ...["root", "alice", "outsider"].map((commonName) => ({ commonName, may: "write" })),
     { commonName: "x", prefix: "a/", may: "write" },
   ];
   const cluster = await SecureCluster.create({ ...FILES, "access.json": JSON.stringify({ ...ACCESS, rules }) });
@@ -203,12 +203,12 @@ test("the common name of a client certificate is the user, within the access rul
   const url = (await cluster.admin().status()).etcd ?? "";
   const as = async (name: string): Promise<GrpcClient> =>
     connect(url, { ca: ca.cert, servername: "localhost", ...(await issueClientCertificate(ca, name)) });
-  const [root, alice, stranger] = [await as("root"), await as("alice"), await as("stranger")];
-  await stranger.call("KV/Put", OWN);
+  const [root, alice, outsider] = [await as("root"), await as("alice"), await as("outsider")];
+  await outsider.call("KV/Put", OWN);
   await protect(root);
   await alice.call("KV/Put", OWN);
   await expect(alice.call("KV/Put", FOREIGN)).rejects.toThrow(DENIED);
-  await expect(stranger.call("KV/Range", OWN)).rejects.toThrow(DENIED);
+  await expect(outsider.call("KV/Range", OWN)).rejects.toThrow(DENIED);
   await expect(root.call("KV/Put", FOREIGN, await logIn(root, "alice"))).rejects.toThrow(DENIED);
 
   const limited = await as("x");

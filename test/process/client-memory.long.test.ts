@@ -133,7 +133,7 @@ it("a watch gets a revision that is larger than the memory for clients, and then
   expect(members.peakMibOf("a")).toBeLessThan(MEMORY_MIB);
 });
 
-it("a connection without an etcd user stays a stranger's once authentication is enabled", async () => {
+it("a connection without an etcd user stays unauthenticated once authentication is enabled", async () => {
   const root = grpc();
   await root.call("Auth/UserAdd", { name: "root", password: "secret" });
   await root.call("Auth/UserGrantRole", { user: "root", role: "root" });

@@ -48,7 +48,7 @@ const messages = (owner: MemberId): Message[] => [
   },
 ];
 
-it("a stranger cannot stop a cluster without a key, move its ballot, or make a member count as a copy", () =>
+it("an unauthenticated client cannot stop a cluster without a key, move its ballot, or make a member count as a copy", () =>
   withCluster({ nodes: 3, disk: "real", electionTimeoutMs: 5_000 }, async (cluster) => {
     const { url, name: leader } = await cluster.leader();
     expect((await put(url, "k", "v")).status).toBe(200);

@@ -25,7 +25,7 @@ export interface OtherControllersOptions {
  * the oldest wins.
  *
  * Anybody can write a Lease in a namespace of their own. So a Lease counts only in the cluster's namespace, or in the
- * one that the cluster's status names. A real controller can write that status, and a stranger cannot.
+ * one that the cluster's status names. A real controller can write that status, and an impostor cannot.
  */
 export class OtherControllers {
   readonly #options: OtherControllersOptions;
@@ -63,7 +63,7 @@ export class OtherControllers {
   }
 }
 
-/** A stranger's Lease can be huge. */
+/** An impostor's Lease can be huge. */
 function trimmed(lease: Lease): Lease {
   const { namespace, creationTimestamp } = lease.metadata ?? {};
   const annotations = { [MANAGES_ANNOTATION]: managedBy(lease) ?? "" };

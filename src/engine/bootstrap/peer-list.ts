@@ -55,11 +55,11 @@ export function describeMismatch(self: MemberId, peers: readonly Peer[], configu
   if (!isMember(configuration, self))
     return `The cluster has removed or replaced the member in this directory. To empty the directory, run this with its endpoint: synod member reset ${self}`;
   const members = allMembers(configuration);
-  const strangers = without(peers, members);
+  const nonMembers = without(peers, members);
   const unlisted = without(members, peers);
   const sentences: string[] = [];
-  if (strangers.length > 0)
-    sentences.push(`Its cluster lacks the listed ${formatPeers(strangers)}. Check that no second cluster runs there.`);
+  if (nonMembers.length > 0)
+    sentences.push(`Its cluster lacks the listed ${formatPeers(nonMembers)}. Check that no second cluster runs there.`);
   if (unlisted.length > 0)
     sentences.push(
       `Its list lacks ${formatPeers(unlisted)}. With an empty directory, it would not look for data there.`,

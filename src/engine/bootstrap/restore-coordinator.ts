@@ -126,11 +126,11 @@ export class Gatherer {
    */
   async #release(begin: () => Promise<void>): Promise<string | null> {
     const { note, record, listed, ask } = this.#parts;
-    const [{ answers, missing }, strangers] = await Promise.all([survey(this.#others, ask), this.#findStrangers()]);
-    const reports = [...answers.map(({ report }) => report), ...strangers];
+    const [{ answers, missing }, unlisted] = await Promise.all([survey(this.#others, ask), this.#findUnlisted()]);
+    const reports = [...answers.map(({ report }) => report), ...unlisted];
     const asked = [...listed, ...[...record.configuration.voters, ...note.peers].map(({ address }) => address)];
     const matters = (report: Report): boolean => !this.#isOfAncestor(report) || mayServe(report, reports, asked);
-    const rival = strangers.find(matters);
+    const rival = unlisted.find(matters);
     if (rival !== undefined)
       return `It would begin a second cluster: ${describeRival(rival)} ${ONE_STATE} If that cluster is gone for good, restart this member.`;
     const objections = answers.flatMap((answer) => (matters(answer.report) ? (this.#objection(answer) ?? []) : []));
@@ -151,7 +151,7 @@ export class Gatherer {
   async #watchBystanders(): Promise<null> {
     const isYoung = isOnProbation(this.#parts.wallMs() - (this.#releasedAtMs ?? 0));
     if (this.#bystanders.length === 0 || !isYoung) return this.#finish();
-    const rival = (await this.#findStrangers()).find((report) => this.#isTwin(report));
+    const rival = (await this.#findUnlisted()).find((report) => this.#isTwin(report));
     const { members, removed, pending } = await this.#parts.membership.members();
     if (members.length + removed.length > 1) return this.#finish();
     if (rival !== undefined && pending === false)
@@ -160,7 +160,7 @@ export class Gatherer {
   }
 
   /** The bystanders that run in another cluster, under any name. */
-  async #findStrangers(): Promise<Report[]> {
+  async #findUnlisted(): Promise<Report[]> {
     const { record } = this.#parts;
     const reports = await Promise.all(this.#bystanders.map((address) => this.#askBystander(address)));
     return reports

@@ -3,7 +3,7 @@ import { fromUtf8 } from "../../base/codec/utf8.ts";
 
 /** The identity behind a command. It owns the sessions that it opens. */
 export interface Sender {
-  /** An identity, or the address of a stranger. Empty for a member's own commands. */
+  /** An identity, or the address of an unauthenticated client. Empty for a member's own commands. */
   readonly name: string;
   /** Whether it may use only what it owns. */
   readonly confined: boolean;

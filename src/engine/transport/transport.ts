@@ -307,8 +307,8 @@ export class Transport {
       return this.#onUnproven(connection, "the peer requires a key, but this member has none");
     const local = this.#options.hello();
     const checked = checkHello(frame, local, dialled?.memberId ?? null);
-    const stranger = "code" in checked ? checked.hello : null;
-    if (dialled === null && stranger !== null && stranger.cluster !== local.cluster)
+    const refusedHello = "code" in checked ? checked.hello : null;
+    if (dialled === null && refusedHello !== null && refusedHello.cluster !== local.cluster)
       this.#listener.onCall?.(decodeHello(frame));
     if (this.#state === "closed") return;
     if (this.#options.listensOnly === true)

@@ -21,7 +21,7 @@ export function awaitsAdmission({ votes, autoPromote, clientUrls, etcdId, member
 
 /**
  * Takes the next steps that turn a reservation into a member (rule 17, learner first). Each step is durable and can be
- * repeated, so the next leader resumes. The cluster calls the newcomer, so no stranger can ask to join.
+ * repeated, so the next leader resumes. The cluster calls the newcomer, so no outsider can ask to join.
  */
 export async function admit(parts: AdmissionParts, listed: Listed): Promise<void> {
   const { info, clientUrls } = listed;

@@ -55,7 +55,7 @@ async function logIn({ name, password }: PasswordRequest, context: CallContext):
   const caller = { user: name, revision: users.revision };
   const stored = users.user(name)?.passwordHash ?? "";
   if (!(await member.passwords.matches(password, stored, context))) throw new AuthError("wrongPassword");
-  // Strangers share little memory, and the next ones need it for their logins.
+  // Unauthenticated clients share little memory, and the next ones need it for their logins.
   context.call.account.admit(`user:${name}`);
   const token = await member.tokens.issue(caller, context);
   return { header: member.header(), token };

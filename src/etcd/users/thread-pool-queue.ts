@@ -9,7 +9,7 @@ export interface Asker {
   readonly signal: AbortSignal;
 }
 
-/** Runs work for the thread pool one at a time, so that strangers cannot fill the pool. Connections take turns. */
+/** Runs work for the thread pool one at a time, so that unauthenticated clients cannot fill the pool. Connections take turns. */
 export class Turns {
   readonly #seats: Seats;
   readonly #limit: LimitName;

@@ -195,7 +195,7 @@ const CA_FLAG = '--cacert "$SYNOD_CREDENTIALS/ca.crt"';
 const SECURE_CURL = `curl ${CA_FLAG} --oauth2-bearer "$(cat "$SYNOD_CREDENTIALS/token")"`;
 const SECURE_ETCDCTL = `etcdctl ${CA_FLAG} --cert "$SYNOD_CREDENTIALS/tls.crt" --key "$SYNOD_CREDENTIALS/tls.key"`;
 
-/** Unless npm started this process, npx may not find synod here, and would fetch a stranger's package. */
+/** Unless npm started this process, npx may not find synod here, and would fetch somebody else's package. */
 export function programName(): string {
   return process.env["npm_command"] === undefined ? "synod" : "npx synod";
 }

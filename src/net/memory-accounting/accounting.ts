@@ -11,10 +11,10 @@ export const CHUNK_BYTES = 512;
 /** An account of this size is never refused, so probes and lease renewals always get through. */
 const MODEST_BYTES = 128 * 1024;
 
-/** The share of the limit for unauthenticated callers, and what is left of it while the memory for clients is full. */
+/** The share of the limit for unauthenticated clients, and what is left of it while the memory for clients is full. */
 const UNAUTHENTICATED_SHARE = 1 / 4;
 const LAST_UNAUTHENTICATED_SHARE = 1 / 16;
-/** Unauthenticated callers get no more than this, however large the member is. It has room for 256 TLS handshakes. */
+/** Unauthenticated clients get no more than this, however large the member is. It has room for 256 TLS handshakes. */
 const MAX_UNAUTHENTICATED_BYTES = 16 * 1024 * 1024;
 /** The share that connections and watches may keep, and the share up to which modest accounts may keep more. */
 const KEPT_SHARE = 5 / 8;
@@ -35,7 +35,7 @@ class FlowAccounts {
   }
 }
 
-/** All unauthenticated callers, or all admitted clients. */
+/** All unauthenticated clients, or all admitted clients. */
 class Side {
   used = 0;
   accounts = 0;

@@ -13,7 +13,7 @@ type Seated = (leave: Leave) => void;
 
 /**
  * Bounds how much of one kind of work runs at once. Flows take turns for a free seat, and so do the task queues of a flow.
- * If there are several seats, no flow gets all of them, and unauthenticated callers get one.
+ * If there are several seats, no flow gets all of them, and unauthenticated clients get one.
  */
 export class Seats {
   readonly #size: number;
@@ -39,7 +39,7 @@ export class Seats {
    * wait. Withdraw the request when its client has gone, because the memory accounting no longer counts what it holds.
    */
   request(taskQueue: TaskQueue, seated: Seated): Withdraw | null {
-    // Strangers wait by their address, so that the logins of one do not hold up all others.
+    // Unauthenticated clients wait by their address, so that the logins of one do not hold up all others.
     const flow = taskQueue.flow === UNAUTHENTICATED ? taskQueue.origin : taskQueue.flow;
     const taskQueues = this.#waiting.get(flow) ?? new Map<TaskQueue, Set<Seated>>();
     const requests = taskQueues.get(taskQueue) ?? new Set();

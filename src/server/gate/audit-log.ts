@@ -13,7 +13,7 @@ export interface AuditOutput {
   readonly metrics: { refused(reason: RefusalReason): void; servedPlain(): void };
 }
 
-/** Each reason has its own budget, so that anonymous callers cannot drown out the refusals of known clients. */
+/** Each reason has its own budget, so that anonymous clients cannot drown out the refusals of known clients. */
 const LINES_PER_SECOND = 10;
 /** A recurring request is logged once in this many seconds. Beyond this many callers, each request is. */
 const RECURRING = { seconds: 600, callers: 100 };

@@ -154,7 +154,7 @@ export class IdempotencyTable implements StateTable {
   }
 }
 
-/** A stranger's retry can come from another address, so all strangers have the same keys. */
+/** Unauthenticated clients share one set of keys, because a retry can come from another address. */
 function scopeOf(owner: string): string {
   return isAddressFlow(owner) ? "" : owner;
 }

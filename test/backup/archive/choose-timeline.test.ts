@@ -38,7 +38,7 @@ it("prunes no timeline that a person has replaced with a third one", async () =>
   expect(await c.keep(0)).toBe(0);
 });
 
-it("takes an end in another archive for no end here, although a stranger has its revision", async () => {
+it("takes an end in another archive for no end here, although an unrelated cluster has its revision", async () => {
   const b = await (await archived("Bsss")).successor("b", 2);
   const copy = await archived("Bs");
   await archived("Bsss", copy, "c");

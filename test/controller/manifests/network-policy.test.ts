@@ -28,9 +28,9 @@ const PLACES: Readonly<Record<string, Place>> = {
   "a member": MEMBER,
   "a member of another cluster in another namespace": { namespace: "other", labels: memberLabels("demo") },
   "a client of the namespace": { namespace: "prod", labels: { app: "shop" } },
-  "a stranger": { namespace: "other", labels: { app: "shop" } },
-  "a stranger with the controller's labels": { namespace: "other", labels: controllerLabels() },
-  "a stranger with the label of Prometheus": { namespace: "other", labels: { "app.kubernetes.io/name": "prometheus" } },
+  "an outsider": { namespace: "other", labels: { app: "shop" } },
+  "an outsider with the controller's labels": { namespace: "other", labels: controllerLabels() },
+  "an outsider with the label of Prometheus": { namespace: "other", labels: { "app.kubernetes.io/name": "prometheus" } },
   "the controller": { namespace: "synod", labels: controllerLabels() },
   "the chart's demo": { namespace: "prod", labels: chartLabels("demo") },
   "the chart's test": { namespace: "prod", labels: chartLabels("test") },
@@ -103,9 +103,9 @@ describe("the network policy", () => {
     ["a member", 7_400, true],
     ["a client of the namespace", 7_400, true],
     ["the controller", 7_400, true],
-    ["a stranger", 7_400, false],
-    ["a stranger with the controller's labels", 7_400, false],
-    ["a stranger with the label of Prometheus", 7_400, false],
+    ["an outsider", 7_400, false],
+    ["an outsider with the controller's labels", 7_400, false],
+    ["an outsider with the label of Prometheus", 7_400, false],
     ["Prometheus", 7_400, true],
     ["another agent for metrics", 7_400, false],
     ["a test in another namespace", 7_400, false],
@@ -122,7 +122,7 @@ describe("the network policy", () => {
     ["DNS", "TCP", 53, true],
     ["the API server", "TCP", 6_443, false],
     ["the API server", "TCP", 443, false],
-    ["a stranger", "TCP", 7_400, false],
+    ["an outsider", "TCP", 7_400, false],
     ["a client of the namespace", "TCP", 80, false],
   ])("allows members to connect to %s by %s on port %i: %s", (whom, protocol, port, allowed) => {
     expect(isReached(whom, protocol, port)).toBe(allowed);
@@ -134,7 +134,7 @@ describe("the network policy", () => {
       monitoring: [{ namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "monitoring" } } }],
     };
     expect(
-      ["a client of the namespace", "another agent for metrics", "a member", "the controller", "a stranger"].map(
+      ["a client of the namespace", "another agent for metrics", "a member", "the controller", "an outsider"].map(
         (who) => reaches(spec, who),
       ),
     ).toEqual([false, true, true, true, false]);
@@ -145,7 +145,7 @@ describe("the network policy", () => {
   });
 
   it("allows no client if the list of clients is empty", () => {
-    expect(["a client of the namespace", "a stranger", "a member"].map((who) => reaches({ clients: [] }, who))).toEqual(
+    expect(["a client of the namespace", "an outsider", "a member"].map((who) => reaches({ clients: [] }, who))).toEqual(
       [false, false, true],
     );
   });
@@ -162,7 +162,7 @@ describe("the network policy", () => {
         installation({ metricsNamespaces: ["monitoring"] }),
       )?.spec ?? {};
     const rules = ingress.map(({ from, ports }) => ({ peers: from, ports }));
-    const callers = ["a stranger", "a client of the namespace", "Prometheus"];
+    const callers = ["an outsider", "a client of the namespace", "Prometheus"];
     expect(callers.map((who) => isAllowed(rules, place(who), "TCP", port))).toEqual(expected);
   });
 

@@ -57,10 +57,10 @@ it.each([0, 3])("knows the commands that only a leader makes, after a prefix of 
 
 it("lets no confined sender close the session of another", () => {
   class Shared extends Counter {
-    sendAsStranger = (command: Uint8Array) => this.executeEngineCommand(command, { name: "eve", confined: true });
+    sendAsOtherOwner = (command: Uint8Array) => this.executeEngineCommand(command, { name: "eve", confined: true });
   }
   const state = new Shared(machine);
   state.apply(1, encodeEngineCommand({ type: "openSession" }));
-  state.sendAsStranger(encodeEngineCommand({ type: "closeSession", session: 1 }));
+  state.sendAsOtherOwner(encodeEngineCommand({ type: "closeSession", session: 1 }));
   expect(state.apply(2, add({ session: 1, sequence: 1, acknowledged: 0 }, 7))).toMatchObject({ total: 7 });
 });

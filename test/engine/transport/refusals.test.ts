@@ -79,10 +79,10 @@ describe("a transport refuses a link", () => {
   // Only Linux has more than one loopback address.
   it.skipIf(process.platform !== "linux")("unless those connections come from another address", async () => {
     const a = await member({ number: 1, limits: { pendingHandshakes: 1 } });
-    const stranger = new WebSocket(`ws://${a.info.address}${PEER_PATH}`, { localAddress: "127.0.0.2" });
-    await once(stranger, "open");
+    const outsider = new WebSocket(`ws://${a.info.address}${PEER_PATH}`, { localAddress: "127.0.0.2" });
+    await once(outsider, "open");
     await RawPeer.dial(a);
-    stranger.terminate();
+    outsider.terminate();
   });
 
   it("and the dialler is told", async () => {

@@ -48,15 +48,15 @@ describe.skipIf(findEtcd() === null)("beside etcd", () => {
     const client = connect(url);
     await client.call("KV/Put", { ...OWN, value: Buffer.from("before") });
     const watch = ["etcdctl", `--endpoints=${url}`, "--dial-timeout=1m", "watch", "a/1", "--rev=1"];
-    const [alice, stranger] = [start([...watch, "--user=alice:alice"]), start(watch)];
-    for (const watcher of [alice, stranger]) await watcher.says(/before/);
+    const [alice, outsider] = [start([...watch, "--user=alice:alice"]), start(watch)];
+    for (const watcher of [alice, outsider]) await watcher.says(/before/);
     const early = client.open("Maintenance/Snapshot");
     await protect(client);
     await client.call("KV/Put", { ...OWN, value: Buffer.from("secret") }, await logIn(client, "root"));
     await alice.says(/secret/);
     expect(alice.output.match(/^PUT$/gm)).toHaveLength(2);
-    await stranger.ended;
-    expect(stranger.output).not.toContain("secret");
+    await outsider.ended;
+    expect(outsider.output).not.toContain("secret");
     early.send({});
     await expect(early.next()).rejects.toThrow(NO_USER);
 

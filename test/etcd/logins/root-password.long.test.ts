@@ -36,7 +36,7 @@ test("the port of a secure member is never open without its root password", asyn
   await expect(client.call("KV/Put", OWN)).rejects.toThrow(NO_USER);
   const first = await logIn(client, "root", "sesame-1");
   await client.call("KV/Put", OWN, first);
-  // Together they need more memory than strangers get.
+  // Together they need more memory than unauthenticated clients get.
   const crowd: GrpcClient[] = [];
   while (crowd.length < 400) {
     crowd.push(...Array.from({ length: 20 }, () => open(url)));

@@ -69,11 +69,11 @@ it.each(CALLS)("the leader reads no huge answer to %s", async (call) => {
 });
 
 it("a forgotten reservation does not capture the newcomer of another cluster", async () => {
-  const [a, stranger, url] = [await initialMember(), await initialMember(), await freeUrl("http")];
-  await add(stranger, url);
+  const [a, outsider, url] = [await initialMember(), await initialMember(), await freeUrl("http")];
+  await add(outsider, url);
   // etcd accepts another name for the same host.
   const b = await start(url, joining("b", url, a.url.replace("127.0.0.1", "localhost")));
-  await expect.poll(() => b.service.identity().cluster ?? stranger.log(), PATIENCE).toContain("no member of this");
+  await expect.poll(() => b.service.identity().cluster ?? outsider.log(), PATIENCE).toContain("no member of this");
   await add(a, url);
   expect((await started(b)).service.identity().cluster).toBe(a.service.identity().cluster);
 });

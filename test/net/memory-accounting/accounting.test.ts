@@ -6,7 +6,7 @@ import { type Account, MemoryAccounting } from "../../../src/net/memory-accounti
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Without a name, the connection is a stranger's. */
+/** Without a name, the connection is unauthenticated. */
 function connect(accounting: MemoryAccounting, name?: string): Account {
   const account = accounting.of(new Socket());
   if (name !== undefined) account.admit(name);
@@ -34,13 +34,13 @@ it("closes connections of the client that holds the most, even if each of them i
   expect(greedy.filter(({ isClosed }) => !isClosed)).toHaveLength(27);
 });
 
-it("gives all strangers one small budget, and closes old ones to let a new one in", () => {
+it("gives all unauthenticated clients one small budget, and closes old ones to let a new one in", () => {
   const accounting = new MemoryAccounting(16 * MIB);
   const client = connect(accounting, "client");
   client.charge(8 * MIB);
-  const strangers = Array.from({ length: 1_000 }, () => connect(accounting));
+  const unauthenticated = Array.from({ length: 1_000 }, () => connect(accounting));
   expect(accounting.unauthenticated.used).toBe(4 * MIB);
-  expect([client, strangers[0], strangers.at(-1)].map((account) => account?.isClosed)).toEqual([false, true, false]);
+  expect([client, unauthenticated[0], unauthenticated.at(-1)].map((account) => account?.isClosed)).toEqual([false, true, false]);
   client.charge(6 * MIB);
   expect(client.isClosed).toBe(false);
 });

@@ -108,7 +108,7 @@ it.each(["write", "end"] as const)("counts what %s sends until the client has re
   const socket = (await rawSocket(port)).pause();
   socket.write(`${HEAD}\r\n`);
   await eventually(() => responses.length === 1, "the request arrives");
-  // More than the kernel buffers, and less than the share of strangers.
+  // More than the kernel buffers, and less than the share of unauthenticated clients.
   responses[0]?.[method]("x".repeat(12 * 1024 * KIB));
   expect(accounting.used).toBeGreaterThan(12 * 1024 * KIB);
   socket.resume();

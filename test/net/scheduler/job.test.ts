@@ -48,7 +48,7 @@ const times = <T>(length: number, make: (index: number) => T): T[] => Array.from
 test.each([
   ["many flows", (index: number) => `flow ${index}`, MAX_RUNNING_READS],
   ["one flow", () => "a", MAX_RUNNING_READS - 1],
-  ["strangers", () => UNAUTHENTICATED, 1],
+  ["unauthenticated clients", () => UNAUTHENTICATED, 1],
 ])("few expensive reads of %s run at once, and all are answered", async (_, flowOf, most) => {
   const reads = new Reads();
   const outcomes = await Promise.all(times(200, (index) => reads.run(new TaskQueue(flowOf(index)))));

@@ -67,7 +67,7 @@ test("more connections give a flow no more time, and make no turn longer", () =>
   expect(loop.longestTurnMs).toBeLessThan(4);
 });
 
-test("strangers share a small part", () => {
+test("unauthenticated clients share a small part", () => {
   const loop = new Loop();
   times(100, () => loop.busy(UNAUTHENTICATED));
   const known = loop.busy("a");

@@ -65,8 +65,8 @@ describe("three embedded members", () => {
 
   it("admit no client without the key", async () => {
     expect((await fetch(`http://${cluster.addressOf("a")}/v1/kv/color`)).status).toBe(426);
-    await using stranger = new SynodClient({ endpoints: [cluster.addressOf("a")], credentials: { key: newKey() } });
-    await expect(stranger.get("color")).rejects.toThrow("did not prove that it has this cluster key");
+    await using outsider = new SynodClient({ endpoints: [cluster.addressOf("a")], credentials: { key: newKey() } });
+    await expect(outsider.get("color")).rejects.toThrow("did not prove that it has this cluster key");
   });
 
   it.each<[string, Partial<MemberOptions>]>([

@@ -92,7 +92,7 @@ describe("a secure member", () => {
   });
 
   // Only Linux has more than one loopback address.
-  it.skipIf(process.platform !== "linux")("keeps a slow client's handshake during a flood of strangers", async () => {
+  it.skipIf(process.platform !== "linux")("keeps a slow client's handshake during a flood of unauthenticated clients", async () => {
     const cluster = await create(FILES);
     await cluster.start(["a"]);
     const slow = connect({ ...addressOf(cluster), ca: ca.cert, servername: "localhost" });
@@ -104,7 +104,7 @@ describe("a secure member", () => {
         .on("error", () => {})
         .resume()
         .write(HALF_HELLO);
-    await until("strangers are closed", async () => (flood.filter(({ closed }) => closed).length >= 45 ? null : "no"));
+    await until("unauthenticated clients are closed", async () => (flood.filter(({ closed }) => closed).length >= 45 ? null : "no"));
     expect(slow.closed).toBe(false);
     slow.write(`GET /v1/status HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer ${secret("all")}\r\n\r\n`);
     expect(String(await once(slow, "data"))).toMatch(/^HTTP\/1.1 200 /);

@@ -22,7 +22,7 @@ const WRITERS = ["all", "locks"];
 const READERS = [...WRITERS, "reader"];
 const LEASE_USERS = [...WRITERS, "jobs"];
 const KNOWN = [...READERS, "jobs", "backup"];
-const EVERYBODY = [...KNOWN, "nobody", "stranger"];
+const EVERYBODY = [...KNOWN, "nobody", "outsider"];
 
 /** Who gets past the gate at each route. Requests are about `locks/a`, or about a lease that does not exist. */
 const ROUTES: readonly (readonly [route: string, allowed: readonly string[], body?: object])[] = [

@@ -265,6 +265,6 @@ it.each([
   ["2001:db8::1", "2001:db8:0:1::1", false],
   ["2001::1:2:3:4:5", "2001:0:0:1::", true],
   ["fd00::1", "fd00::2", false],
-])("%s and %s are one stranger: %s", (one, other, same) => {
+])("%s and %s are one flow: %s", (one, other, same) => {
   expect(addressFlow(one) === addressFlow(other)).toBe(same);
 });

@@ -11,7 +11,7 @@ it.each(["content-length: 1000", "transfer-encoding: chunked"])(
   },
 );
 
-it("responses to strangers may use only a small part of the memory for clients", async () => {
+it("responses to unauthenticated clients may use only a small part of the memory for clients", async () => {
   const { url, service } = await startApi({ accounting: new MemoryAccounting(16 * 1024 * 1024) });
   const statusWith = async (bytes: number): Promise<number> => {
     service.metrics = async () => ({ contentType: "text/plain", text: "#".repeat(bytes) });

@@ -79,9 +79,9 @@ it("counters in one thread bootstrap a cluster, replace a lost disk, and obey sy
   expect(await metricsOf(a)).not.toMatch(/synod_(keys|revision|leases|watches)/);
   await c.stop();
 
-  const stranger = await start("c", { peers }, "other");
-  await expect.poll(() => stranger.service.status().waiting, PATIENCE).toContain('a runs the state machine "counter"');
-  await stranger.stop();
+  const outsider = await start("c", { peers }, "other");
+  await expect.poll(() => outsider.service.status().waiting, PATIENCE).toContain('a runs the state machine "counter"');
+  await outsider.stop();
 
   const empty = await start("c", { peers });
   await ready(empty);

@@ -46,7 +46,7 @@ def before_call(context, case, kwargs):
     if "Idempotency-Key" in case.headers:
         case.headers["Idempotency-Key"] = str(uuid.uuid4())
     for fields in objects_in(case.body):
-        # A member connects to the addresses that it gets, and a test must not call strangers.
+        # A member connects to the addresses that it gets, and a test must not call other people's hosts.
         if "address" in fields:
             fields["address"] = "127.0.0.1:2"
         # A lease that expires between two requests would look like a lost one.
