@@ -63,7 +63,7 @@ export async function measureNeighbours(
   );
 }
 
-/** Both clients have the same address and no identity. The well-behaved one uses the leader's JSON gateway. */
+/** Both clients have the same address and no credentials. The well-behaved one uses the leader's JSON gateway. */
 async function measure(system: System, attack: readonly string[], seconds: number): Promise<Outcome> {
   const url = system.etcdUrls()[system.members.indexOf(await system.leader())] as string;
   await fillForCatalogue(url);

@@ -3,7 +3,7 @@ import type { Command, RetryToken } from "../store/commands.ts";
 export type { LeaseStatus, Query, QueryResult } from "../store/queries.ts";
 export type { Change, KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../store/records.ts";
 export type {
-  CallerPermissions,
+  OwnPermissions,
   ClientLoad,
   ClientWatches,
   Consistency,

@@ -11,7 +11,7 @@ export async function useCredentials(command: Command): Promise<void> {
   const flags = command.opts<EndpointFlags & KeyFlags & { readonly credentials?: string }>();
   if (flags.credentials !== undefined) {
     setDefaultCredentials(flags.credentials);
-    // A command under a lock must write as the identity that holds the lock.
+    // A command under a lock must write as the principal that holds the lock.
     addVariable("SYNOD_CREDENTIALS", resolve(flags.credentials));
   }
   const credentials = defaultCredentials();

@@ -27,7 +27,7 @@ export interface Coverage {
 
 export interface Viewer {
   readonly cluster: string;
-  readonly identity: string | null;
+  readonly principal: string | null;
   /** The prefixes that the viewer may read. */
   readonly read: readonly string[];
   /** The start of a shell command that reaches this cluster. */

@@ -31,7 +31,7 @@ function Console({ address }: { readonly address: Address }) {
             </a>
           ))}
         </nav>
-        <p class="viewer">{[viewer?.cluster, viewer?.identity, "read-only"].filter(Boolean).join(" · ")}</p>
+        <p class="viewer">{[viewer?.cluster, viewer?.principal, "read-only"].filter(Boolean).join(" · ")}</p>
       </header>
       <main>
         <h1>{title}</h1>

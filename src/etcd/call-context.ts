@@ -10,9 +10,9 @@ import { taskQueueOf } from "../net/scheduler/task-queue.ts";
 import type { COMMANDS } from "../store/command-table.ts";
 import { type Command, encodeCommand, NO_RETRY } from "../store/commands.ts";
 import { refused, type Result } from "../store/results.ts";
-import { type UserCaller, withCaller } from "../store/etcd-users/caller.ts";
+import { type EtcdPrincipal, withEtcdPrincipal } from "../store/etcd-users/etcd-principal.ts";
 import { AuthError } from "./users/auth-error.ts";
-import { Identity } from "./users/identity.ts";
+import { CallAuth } from "./users/call-auth.ts";
 import { EtcdError, hasCode } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { exceedsQuota, refuseOverQuota } from "./quota.ts";
@@ -29,7 +29,7 @@ export class CallContext {
   /** This service enforces the access rules for the call's connection. */
   readonly service: Service;
   readonly call: Call;
-  readonly identity: Identity;
+  readonly callAuth: CallAuth;
   /** All reads and other long work of the call run in this job's turns. */
   readonly job: Job;
   #ending: AbortController | null = null;
@@ -41,7 +41,7 @@ export class CallContext {
     this.member = member;
     this.service = service;
     this.call = call;
-    this.identity = new Identity(member, call);
+    this.callAuth = new CallAuth(member, call);
     this.job = new Job(taskQueueOf(call.socket));
   }
 
@@ -53,7 +53,7 @@ export class CallContext {
   }
 
   /** Executes a valid command. Its retry token, if any, is replaced with one from the member's session. */
-  write<C extends Command>(command: C, caller: UserCaller = this.identity.caller): Promise<ResultOf<C>> {
+  write<C extends Command>(command: C, principal: EtcdPrincipal = this.callAuth.principal): Promise<ResultOf<C>> {
     const session = "retry" in command ? this.member.session() : null;
     const retry = session?.begin(command) ?? NO_RETRY;
     const bytes = encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C));
@@ -61,18 +61,18 @@ export class CallContext {
       session?.end(retry, refused("SYNOD_ERR_NO_SPACE"));
       return refuseOverQuota(this.member);
     }
-    return this.#send<C>(withCaller(caller, bytes), (outcome) => session?.end(retry, outcome)).catch(
+    return this.#send<C>(withEtcdPrincipal(principal, bytes), (outcome) => session?.end(retry, outcome)).catch(
       (error: unknown) => {
         // The cluster evicted the member's session before it executed the write. The next attempt gets a new session.
-        if (hasCode(error, "SYNOD_ERR_SESSION_EXPIRED")) return this.write(command, caller);
+        if (hasCode(error, "SYNOD_ERR_SESSION_EXPIRED")) return this.write(command, principal);
         throw error;
       },
     );
   }
 
   /**
-   * The leader can only merge renewals that have no caller. Omitting the caller is safe even in a race with `auth
-   * enable`, because a renewal changes no key. But only a command with a caller can renew an inherited lease.
+   * The leader can only merge renewals that have no etcd principal. Omitting the principal is safe even in a race with `auth
+   * enable`, because a renewal changes no key. But only a command with an etcd principal can renew an inherited lease.
    */
   renew(id: LeaseId): Promise<{ readonly ttlMs: number }> {
     const command = { type: "renewLease", id } as const;
@@ -99,11 +99,11 @@ export class CallContext {
   }
 
   read<Q extends Query>(query: Q, consistency: Consistency = "linearizable"): Promise<AnswerTo<Q>> {
-    if (this.identity.checkQuery(query) === null) return this.readAndConvert(query, consistency, unchanged);
+    if (this.callAuth.checkQuery(query) === null) return this.readAndConvert(query, consistency, unchanged);
     // This member may not have applied the grant yet.
     const caughtUp = consistency === "local" ? Promise.resolve() : this.member.catchUp();
     return caughtUp.then(() => {
-      const reason = this.identity.checkQuery(query);
+      const reason = this.callAuth.checkQuery(query);
       if (reason !== null) throw new AuthError(reason);
       return this.readAndConvert(query, consistency, unchanged);
     });
@@ -121,7 +121,7 @@ export class CallContext {
     return new Promise((resolve, reject) => {
       const done = (outcome: QueryResult | SynodError): void => {
         if (outcome instanceof SynodError) return reject(outcome);
-        const reason = this.identity.checkResult(query, outcome);
+        const reason = this.callAuth.checkResult(query, outcome);
         if (reason === null) resolve(convert(outcome as AnswerTo<Q>));
         else reject(new AuthError(reason));
       };
@@ -131,7 +131,7 @@ export class CallContext {
 
   watch(request: WatchRequest, reader: WatchReader): Watch {
     const guarded: Pick<Service, "watch"> = {
-      watch: (...watch) => this.member.watches.watch(this.service, this.identity, ...watch),
+      watch: (...watch) => this.member.watches.watch(this.service, this.callAuth, ...watch),
     };
     return chargedWatch(this.call.account, guarded, request, reader);
   }

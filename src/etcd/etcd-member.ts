@@ -4,7 +4,7 @@ import type { Alarm } from "../store/alarms.ts";
 import type { MemberAttributes } from "./members/attributes.ts";
 import type { MemberRules } from "./members/checks.ts";
 import { catchUp } from "./read-barrier.ts";
-import { type AuthState, NO_USERS } from "./users/identity.ts";
+import { type AuthState, NO_USERS } from "./users/call-auth.ts";
 import type { Logins } from "./users/login-options.ts";
 import type { Passwords } from "./users/passwords.ts";
 import { RootPassword } from "./users/root-password.ts";

@@ -109,7 +109,7 @@ async function list(_request: unknown, context: CallContext): Promise<object> {
 
 /** As in etcd, a user may list the leases only if it may read all their keys. Each read checks its own result. */
 async function requireReadableKeys(context: CallContext, leases: readonly LeaseStatus[]): Promise<void> {
-  if (context.identity.checkRange(ALL_KEYS) === null) return;
+  if (context.callAuth.checkRange(ALL_KEYS) === null) return;
   for (const { id } of leases) {
     const query = { type: "lease", id, keys: true } as const;
     await context.job.taskQueue.call(() => context.signal.throwIfAborted());

@@ -58,9 +58,9 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
 }
 
 /** A connection takes its turns as its etcd user, or else as the name in its certificate. */
-function assignFlow({ member, identity, call, job: { taskQueue } }: CallContext): void {
+function assignFlow({ member, callAuth, call, job: { taskQueue } }: CallContext): void {
   const { enabled } = member.auth.users;
-  const user = enabled ? identity.caller.user : "";
+  const user = enabled ? callAuth.principal.user : "";
   const name = commonNameOf(call.socket);
   if (user !== "") taskQueue.identify(`user:${user}`);
   else if (name !== null) taskQueue.identify(`commonName:${name}`);

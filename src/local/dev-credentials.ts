@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ACCESS_FILE, type AccessFile, CA_FILE, sha256, TLS_FILE } from "../security/access/access-file.ts";
 import { joinPem } from "../security/certificates/pem.ts";
 
-const IDENTITY = "developer";
+const PRINCIPAL = "developer";
 
 /** The directory with the credentials for clients of a secure local cluster. */
 export function credentialsIn(keyDir: string): string {
@@ -17,12 +17,12 @@ export async function secureKeyDir(keyDir: string, host: string): Promise<void> 
     await import("../security/certificates/issue.ts");
   const ca = await createCa("synod dev");
   const server = await issueServerCertificate(ca, ["localhost", host]);
-  const client = await issueClientCertificate(ca, IDENTITY);
+  const client = await issueClientCertificate(ca, PRINCIPAL);
   const token = randomBytes(32).toString("hex");
   const access: AccessFile = {
     clients: "Require",
-    tokens: [{ name: IDENTITY, sha256: sha256(token) }],
-    rules: [{ token: IDENTITY }, { commonName: IDENTITY }].flatMap((subject) => [
+    tokens: [{ name: PRINCIPAL, sha256: sha256(token) }],
+    rules: [{ token: PRINCIPAL }, { commonName: PRINCIPAL }].flatMap((subject) => [
       { ...subject, may: "write" },
       { ...subject, may: "backup" },
     ]),

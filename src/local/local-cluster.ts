@@ -23,7 +23,7 @@ export interface LocalClusterOptions extends NodeProcessesOptions {
   readonly fresh?: boolean;
   /** Runs the members without a key. Then anybody who reaches their ports can change the cluster. */
   readonly keyless?: boolean;
-  /** Requires TLS and an identity from clients; see `credentials`. The cluster must have a key. */
+  /** Requires TLS and credentials from clients; see `credentials`. The cluster must have a key. */
   readonly secure?: boolean;
   /** Lets every node serve etcd's API on a second port. */
   readonly etcd?: boolean;

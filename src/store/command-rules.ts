@@ -2,7 +2,7 @@ import type { CommandRules } from "../engine/state-machine.ts";
 import { COMMANDS, isSafeToRetry, needsLogTime, stateVersionOf, traitsOf } from "./command-table.ts";
 import { growsState } from "./growth.ts";
 import { joinRenewals } from "./leases/joined-renewals.ts";
-import { commandStart } from "./etcd-users/caller.ts";
+import { commandStart } from "./etcd-users/etcd-principal.ts";
 
 /** Describes the store's commands to the engine. */
 export const STORE_COMMANDS: CommandRules = {

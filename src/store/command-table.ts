@@ -1,7 +1,7 @@
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
 import { ENGINE_COMMANDS } from "../engine/state/commands.ts";
 import type { Result } from "./results.ts";
-import { commandStart } from "./etcd-users/caller.ts";
+import { commandStart } from "./etcd-users/etcd-principal.ts";
 
 /** The properties of a command type that other parts of synod need to know. */
 interface CommandTraits {
@@ -129,7 +129,7 @@ export const COMMANDS = {
     metric: "alarm",
   },
   setForkAlarm: { ...ENGINE_COMMANDS.setForkAlarm, since: 1, result: "forkAlarmSet", metric: "alarm" },
-  // Code 14 is `CALLER_CODE`, and 15 is `OWNER_CODE`.
+  // Code 14 is `ETCD_PRINCIPAL_CODE`, and 15 is `OWNER_CODE`.
   swapAttributes: {
     code: 16,
     since: 1,

@@ -3,7 +3,7 @@ import { CommandFields } from "./command-fields.ts";
 import { COMMANDS, traitsOf } from "./command-table.ts";
 import { readTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
-import { withoutCaller } from "./etcd-users/caller.ts";
+import { withoutEtcdPrincipal } from "./etcd-users/etcd-principal.ts";
 import { growsUsers } from "./etcd-users/user-change.ts";
 
 /**
@@ -12,7 +12,7 @@ import { growsUsers } from "./etcd-users/user-change.ts";
  * Decoding a transaction takes time, so call this only when out of space.
  */
 export function growsState(bytes: Uint8Array): boolean {
-  const command = withoutCaller(bytes);
+  const command = withoutEtcdPrincipal(bytes);
   if (traitsOf(command)?.growsState !== true) return false;
   if (command[0] === COMMANDS.changeUsers.code) return growsUsers(command.subarray(1));
   if (command[0] !== COMMANDS.transaction.code) return true;

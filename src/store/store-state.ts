@@ -42,7 +42,7 @@ import { KeyStore } from "./mvcc/key-store.ts";
 import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
 import { weightOfCommand } from "./transactions/weight.ts";
-import { CALLER_CODE, callerOf, withoutCaller } from "./etcd-users/caller.ts";
+import { ETCD_PRINCIPAL_CODE, principalOf, withoutEtcdPrincipal } from "./etcd-users/etcd-principal.ts";
 import { applyUserRules, isReadOnly } from "./etcd-users/check-permissions.ts";
 import type { TokenTable } from "./etcd-users/token-table.ts";
 import type { Users } from "./etcd-users/user-table.ts";
@@ -81,7 +81,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
   /** The owner of the current command. */
   #owner: Owner = NOBODY;
   /** Whether the current command comes from the etcd port. */
-  #hasCaller = false;
+  #hasEtcdPrincipal = false;
   /** One command can end many leases, each in its own revision. A restore may have to stop between them. */
   #lastRevision = Infinity;
 
@@ -248,22 +248,22 @@ export class StoreState extends ReplicatedState<StoreResult> {
     const hasOwner = bytes[0] === OWNER_CODE;
     this.#owner = hasOwner ? ownerOf(bytes) : NOBODY;
     const command = hasOwner ? bytes.subarray(ownerEnd(bytes)) : bytes;
-    this.#hasCaller = command[0] === CALLER_CODE;
-    if (this.#hasCaller) return this.#applyForCaller(command);
+    this.#hasEtcdPrincipal = command[0] === ETCD_PRINCIPAL_CODE;
+    if (this.#hasEtcdPrincipal) return this.#applyForEtcdPrincipal(command);
     this.#fields.parse(command);
     return this.#applyParsed(command);
   }
 
   /** Permissions are checked as of this point in the log, not as of the time the request arrived. */
-  #applyForCaller(bytes: Uint8Array): Execution<StoreResult> {
-    const command = withoutCaller(bytes);
+  #applyForEtcdPrincipal(bytes: Uint8Array): Execution<StoreResult> {
+    const command = withoutEtcdPrincipal(bytes);
     this.#fields.parse(command);
     const { revision, enabled } = this.users;
-    const caller = callerOf(bytes);
+    const principal = principalOf(bytes);
     // etcd lets every user grant leases. One that may write no key must not be able to fill the quota with them.
-    if (this.#fields.code === COMMANDS.grantLease.code && !this.#owner.confined && isReadOnly(this.users, caller))
-      this.#owner = { ...this.#owner, name: `user:${caller.user}`, maxKeptBytes: LIMITS.keptBytes.value };
-    const result = applyUserRules(this.#tables, caller, command);
+    if (this.#fields.code === COMMANDS.grantLease.code && !this.#owner.confined && isReadOnly(this.users, principal))
+      this.#owner = { ...this.#owner, name: `user:${principal.user}`, maxKeptBytes: LIMITS.keptBytes.value };
+    const result = applyUserRules(this.#tables, principal, command);
     if (this.users.revision !== revision || this.users.enabled !== enabled) this.#tables.archive.usersSlot = this.slot;
     return result ?? this.#applyParsed(command);
   }
@@ -302,7 +302,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
         this.#tables.archive.swap(watermarkOf(command));
         return { type: "archiveMarked" };
       case COMMANDS.changeUsers.code:
-        // Only a command with a caller can change users.
+        // Only a command with an etcd principal can change users.
         return refused("SYNOD_ERR_BAD_REQUEST");
     }
   }
@@ -314,7 +314,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
   #earlier(command: Uint8Array): StoreResult | null {
     const earlier = this.#repetition(command);
     const { alarms } = this.#tables;
-    if (earlier !== null || !this.#hasCaller || alarms.size === 0) return earlier;
+    if (earlier !== null || !this.#hasEtcdPrincipal || alarms.size === 0) return earlier;
     if (alarms.has("CORRUPT")) return this.#record(refused("SYNOD_ERR_CORRUPT"));
     return alarms.has("NOSPACE") && growsState(command)
       ? this.#record(atLimit("etcdQuota", refused("SYNOD_ERR_NO_SPACE")))
@@ -335,7 +335,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
 
   /** A command from the etcd port uses the member's own session. */
   get #retryOwner(): Owner {
-    return this.#hasCaller ? NOBODY : this.#owner;
+    return this.#hasEtcdPrincipal ? NOBODY : this.#owner;
   }
 
   #record(result: StoreResult): StoreResult {
@@ -452,7 +452,7 @@ export class StoreState extends ReplicatedState<StoreResult> {
   #renewLease(id: LeaseId): StoreResult {
     const lease = this.#tables.leases.usableBy(this.#owner, id);
     if (typeof lease === "string") return refused(lease);
-    if (lease.inherited && !this.#hasCaller) return refused("SYNOD_ERR_LEASE_INHERITED");
+    if (lease.inherited && !this.#hasEtcdPrincipal) return refused("SYNOD_ERR_LEASE_INHERITED");
     this.#tables.leases.renew(lease, this.logTimeMs);
     return { type: "leaseRenewed", id: lease.id, ttlMs: lease.ttlMs };
   }

@@ -20,7 +20,7 @@ class Interrupting extends FakeService {
   }
 }
 
-/** Writes as an identity whose rule has `maxBytes`, and allows one lease. */
+/** Writes as a principal whose rule has `maxBytes`, and allows one lease. */
 class Limited extends FakeService {
   maxBytes = 1;
 

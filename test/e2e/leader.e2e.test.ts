@@ -88,7 +88,7 @@ describe("changes of leader", () => {
       };
       expect(await (await fetch(view.consoleLink)).text()).toContain("<title>synod console</title>");
       expect(await inConsole("viewer")).toMatchObject({
-        identity: expect.stringMatching(/^serviceAccount:/),
+        principal: expect.stringMatching(/^serviceAccount:/),
         synod: expect.stringContaining("--kubernetes"),
       });
       await expect

@@ -4,7 +4,7 @@ import { MemoryAccounting } from "../../src/net/memory-accounting/accounting.ts"
 import { CallContext } from "../../src/etcd/call-context.ts";
 import type { EtcdMember } from "../../src/etcd/etcd-member.ts";
 import type { Call } from "../../src/net/grpc/call.ts";
-import { ANONYMOUS } from "../../src/store/etcd-users/caller.ts";
+import { ANONYMOUS } from "../../src/store/etcd-users/etcd-principal.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 
 it("a call with reserved memory stops waiting for its write when the client hangs up", async () => {

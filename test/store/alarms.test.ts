@@ -2,16 +2,16 @@ import { expect, it } from "vitest";
 import { LIMITS } from "../../src/base/limits.ts";
 import { ALARM_KINDS, type Alarm } from "../../src/store/alarms.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
-import { ANONYMOUS, withCaller } from "../../src/store/etcd-users/caller.ts";
+import { ANONYMOUS, withEtcdPrincipal } from "../../src/store/etcd-users/etcd-principal.ts";
 import { bytesOfSnapshot, Machine, put, restore } from "./helpers.ts";
 
 const setAlarm = (kind: Alarm["kind"], raised: boolean, member = 0n): Uint8Array =>
-  withCaller(ANONYMOUS, encodeCommand({ type: "setAlarm", alarm: { kind, member }, raised }));
+  withEtcdPrincipal(ANONYMOUS, encodeCommand({ type: "setAlarm", alarm: { kind, member }, raised }));
 
 function putInSession(sequence: number): Uint8Array {
   const retry = { kind: "session", session: 1, sequence, acknowledged: 0 } as const;
   const key = Uint8Array.of(1);
-  return withCaller(ANONYMOUS, encodeCommand({ type: "put", key, value: key, prevRevision: null, retry }));
+  return withEtcdPrincipal(ANONYMOUS, encodeCommand({ type: "put", key, value: key, prevRevision: null, retry }));
 }
 
 it.each(ALARM_KINDS)("a repeated write keeps its first result when %s comes or goes", (kind) => {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { StateTables } from "../../src/store/all-tables.ts";
 import { NO_WATERMARK } from "../../src/store/archive-table.ts";
 import { type Command, encodeCommand } from "../../src/store/commands.ts";
-import { withCaller } from "../../src/store/etcd-users/caller.ts";
+import { withEtcdPrincipal } from "../../src/store/etcd-users/etcd-principal.ts";
 import type { StoreState } from "../../src/store/store-state.ts";
 import { bytesOfSnapshot, contents, Machine, put, restore, withKey } from "./helpers.ts";
 
@@ -17,7 +17,7 @@ function oldCluster(): Machine {
     { kind: "logIn", tokenHash: "token", expiresAtMs: 2 * NOW_MS },
   ] as const) {
     const root = { user: "root", revision: machine.state.users.revision };
-    machine.apply(withCaller(root, encodeCommand({ type: "changeUsers", change })));
+    machine.apply(withEtcdPrincipal(root, encodeCommand({ type: "changeUsers", change })));
   }
   for (const command of [
     { type: "timestamp", wallMs: NOW_MS - 1 },

@@ -1659,7 +1659,7 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                     clients:
-                      description: With Require, clients need TLS and an identity. With Accept, clients without them may read and write all keys. The default is Require. The members restart one at a time when it changes.
+                      description: With Require, clients need TLS and credentials. With Accept, clients without them may read and write all keys. The default is Require. The members restart one at a time when it changes.
                       type: string
                       enum:
                         - Accept

@@ -1,4 +1,4 @@
-import type { CallerPermissions } from "../../api/types.ts";
+import type { OwnPermissions } from "../../api/types.ts";
 import { RawClient } from "../../client/raw-client.ts";
 import { byteStringOf, keyFromText } from "../../store/key.ts";
 import { memberAt, type Node, whyNobody } from "./members.ts";
@@ -11,24 +11,24 @@ const PERMISSIONS_MS = 5_000;
 export class Inspector {
   readonly #nodes: () => readonly Node[];
   #connected: { readonly endpoints: string; readonly client: RawClient } | undefined;
-  #permissions: { readonly atMs: number; readonly answer: Promise<CallerPermissions> } | undefined;
+  #permissions: { readonly atMs: number; readonly answer: Promise<OwnPermissions> } | undefined;
 
   constructor(nodes: () => readonly Node[]) {
     this.#nodes = nodes;
   }
 
   /** The prefixes are byte strings. */
-  async permissions(): Promise<Pick<CallerPermissions, "identity" | "read">> {
+  async permissions(): Promise<Pick<OwnPermissions, "principal" | "read">> {
     if (this.#permissions === undefined || performance.now() - this.#permissions.atMs > PERMISSIONS_MS)
       this.#permissions = {
         atMs: performance.now(),
         answer: Promise.any(this.#nodes().map(({ url }) => memberAt(url).permissions())),
       };
-    const { identity, read } = await this.#permissions.answer.catch(({ errors }: AggregateError) => {
+    const { principal, read } = await this.#permissions.answer.catch(({ errors }: AggregateError) => {
       this.#permissions = undefined;
       throw whyNobody(errors);
     });
-    return { identity, read: read.map((prefix) => byteStringOf(keyFromText(prefix))) };
+    return { principal, read: read.map((prefix) => byteStringOf(keyFromText(prefix))) };
   }
 
   async reader(signal: AbortSignal): Promise<Reader> {

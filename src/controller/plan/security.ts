@@ -7,7 +7,7 @@ const FILES = ["access", "tls", "ca"] as const;
 /** Time between passes until all members have loaded the new files. */
 const POLL_MS = 1_000;
 
-const SECURE = holds("Clients need TLS and an identity.");
+const SECURE = holds("Clients need TLS and credentials.");
 const PLAIN_ETCD: Verdict = {
   status: "False",
   reason: "PlainClientsAccepted",

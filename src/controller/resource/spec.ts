@@ -260,7 +260,7 @@ const security = object("The permissions of clients, and the cluster's certifica
     { maxItems: 256 },
   ),
   clients: oneOf(
-    `With Require, clients need TLS and an identity. With Accept, clients without them may read and write all keys. The
+    `With Require, clients need TLS and credentials. With Accept, clients without them may read and write all keys. The
     default is Require. The members restart one at a time when it changes.`,
     ["Accept", "Require"],
   ),

@@ -4,7 +4,7 @@ import { isMemberId, isMemberName } from "../../paxos/ids.ts";
 import { defaultFetch } from "../../security/credentials/fetch-with.ts";
 import { type Answer, type Call, type Fetch, send } from "./http-call.ts";
 import type {
-  CallerPermissions,
+  OwnPermissions,
   ClientLoad,
   MemberIdentity,
   Members,
@@ -72,7 +72,7 @@ export class MemberClient {
     return this.#read("/v1/members");
   }
 
-  permissions(): Promise<CallerPermissions> {
+  permissions(): Promise<OwnPermissions> {
     return this.#read("/v1/permissions");
   }
 

@@ -229,7 +229,7 @@ export interface Status {
 
 /** The requests of one client to one member. The numbers grow, but a member may reset them at any time. */
 export interface ClientLoad {
-  /** An identity such as `token:billing`, or `address:…` for a client without one. */
+  /** A principal such as `token:billing`, or `address:…` for a client without one. */
   readonly client: string;
   readonly reads: number;
   readonly writes: number;
@@ -239,9 +239,9 @@ export interface ClientLoad {
   readonly watches: number;
 }
 
-/** The identity of a caller, and the prefixes of the keys that it may use. The empty prefix covers all keys. */
-export interface CallerPermissions {
-  readonly identity: string | null;
+/** The principal of a client, and the prefixes of the keys that it may use. The empty prefix covers all keys. */
+export interface OwnPermissions {
+  readonly principal: string | null;
   readonly read: readonly string[];
   readonly write: readonly string[];
 }

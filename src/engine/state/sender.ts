@@ -1,9 +1,9 @@
 import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { fromUtf8 } from "../../base/codec/utf8.ts";
 
-/** The identity behind a command. It owns the sessions that it opens. */
+/** The principal behind a command. It owns the sessions that it opens. */
 export interface Sender {
-  /** An identity, or the address of an unauthenticated client. Empty for a member's own commands. */
+  /** A principal, or the address of an unauthenticated client. Empty for a member's own commands. */
   readonly name: string;
   /** Whether it may use only what it owns. */
   readonly confined: boolean;

@@ -26,10 +26,10 @@ export async function runReadOnly(
   transaction: ReadOnly,
   serializable: boolean,
 ): Promise<TransactionResult> {
-  const { member, identity } = context;
+  const { member, callAuth } = context;
   await member.catchUpFor(serializable);
   for (const range of [...transaction.compares, ...transaction.success, ...transaction.failure])
-    identity.requireRange(range);
+    callAuth.requireRange(range);
   const revision = member.host.revision();
   try {
     return await runAt(context, transaction, revision);

@@ -2,7 +2,7 @@ import protobuf from "protobufjs";
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { bytesOf, byteStringOf } from "../../store/key.ts";
-import { decodeName } from "../../store/etcd-users/caller.ts";
+import { decodeName } from "../../store/etcd-users/etcd-principal.ts";
 import { byStart, exclusiveEnd } from "../../store/etcd-users/key-spans.ts";
 import { ACCESS_TYPES, type Permission } from "../../store/etcd-users/user-change.ts";
 import { type Role, ROOT, type User, type UserList } from "../../store/etcd-users/user-table.ts";

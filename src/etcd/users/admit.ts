@@ -8,7 +8,7 @@ import { AuthError, type Reason } from "./auth-error.ts";
 type Audience = "anyone" | "named" | "users" | "root";
 
 /**
- * The allowed callers of each method or service while authentication is enabled. Unlisted methods need the root role.
+ * The allowed principals of each method or service while authentication is enabled. Unlisted methods need the root role.
  * The `CallContext` and the state machine check access to individual keys.
  */
 const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
@@ -48,13 +48,13 @@ export function restricted(method: Method): Method {
     return audience === "root" ? whileRoot(context, method.serve(context)) : method.serve(context);
   };
   const serve = (context: CallContext): CallListener => {
-    const { member, identity } = context;
+    const { member, callAuth } = context;
     if (isLocal) return new WaitingCall(context, serveNow, member.catchUpIfPossible());
     const { enabled } = member.auth.users;
     if (audience === "root" || (enabled && check(context, audience) !== null))
       return new WaitingCall(context, serveNow, member.catchUp());
     // A watch does no read that would bring permissions up to date, so catch up when its stream opens.
-    const inDoubt = identity.hasInvalidToken || (enabled && method.streams);
+    const inDoubt = callAuth.hasInvalidToken || (enabled && method.streams);
     // A watch also waits for the member's start, or for an election. It must not fail here with "no leader", because
     // the Go client would give it up.
     if (isWatch && (inDoubt || !member.hasCaughtUp || !member.hasLeader))
@@ -100,23 +100,23 @@ function rootPassword({ member: { rootPassword: root } }: CallContext): Promise<
 }
 
 function signature(context: CallContext): Promise<void> | undefined {
-  const { member, identity } = context;
-  return identity.hasInvalidToken ? member.tokens.verify?.(identity.token, context) : undefined;
+  const { member, callAuth } = context;
+  return callAuth.hasInvalidToken ? member.tokens.verify?.(callAuth.token, context) : undefined;
 }
 
 /** While authentication is enabled, a connection is unauthenticated until one of its calls has a valid user. */
-function admitConnection({ call, member, identity }: CallContext): void {
-  if (!call.account.isUnauthenticated || typeof identity.permissions === "string") return;
-  if (!call.account.admit(member.auth.users.enabled ? `user:${identity.caller.user}` : null))
+function admitConnection({ call, member, callAuth }: CallContext): void {
+  if (!call.account.isUnauthenticated || typeof callAuth.permissions === "string") return;
+  if (!call.account.admit(member.auth.users.enabled ? `user:${callAuth.principal.user}` : null))
     throw new EtcdError(
       Code.unavailable,
       "The member has no memory for more connections. Reuse one client, close unused ones, or give the members more memory.",
     );
 }
 
-function check({ identity }: CallContext, audience: Audience): Reason | null {
+function check({ callAuth }: CallContext, audience: Audience): Reason | null {
   if (audience === "anyone") return null;
-  const { permissions } = identity;
+  const { permissions } = callAuth;
   if (audience === "named" && permissions === "permissionDenied") return null;
   if (typeof permissions === "string") return permissions;
   return audience === "root" && !permissions.root ? "permissionDenied" : null;

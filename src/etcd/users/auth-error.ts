@@ -7,7 +7,7 @@ export type Reason = Denial | "invalidToken" | "wrongPassword" | "noPermission" 
 /** Clients recognize these errors by their exact text. `tableFull` and the last two are synod's own. */
 const ERRORS: Record<Reason, readonly [keyof typeof Code, string]> = {
   noUser: ["invalidArgument", "user name is empty"],
-  staleCaller: ["invalidArgument", "revision of auth store is old"],
+  stalePrincipal: ["invalidArgument", "revision of auth store is old"],
   permissionDenied: ["permissionDenied", "permission denied"],
   notEnabled: ["failedPrecondition", "authentication is not enabled"],
   noRootUser: ["failedPrecondition", "root user does not exist"],

@@ -1,7 +1,7 @@
 import { atLimit } from "../../base/limit-reached.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { byteStringOf } from "../../store/key.ts";
-import { MAX_NAME_BYTES } from "../../store/etcd-users/caller.ts";
+import { MAX_NAME_BYTES } from "../../store/etcd-users/etcd-principal.ts";
 import { ACCESS_TYPES, type Permission, type UserChange } from "../../store/etcd-users/user-change.ts";
 import { ROOT } from "../../store/etcd-users/user-table.ts";
 import { EtcdError } from "../errors.ts";

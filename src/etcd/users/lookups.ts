@@ -46,9 +46,9 @@ export async function getRole({ role: name }: RoleRequest, context: CallContext)
 async function readUsers(context: CallContext, isOwn: (self: User) => boolean = () => false): Promise<Users> {
   await context.member.catchUp();
   const { users } = context.member.auth;
-  const { permissions, caller } = context.identity;
+  const { permissions, principal } = context.callAuth;
   if (typeof permissions === "string") throw new AuthError(permissions);
-  const self = users.user(caller.user);
+  const self = users.user(principal.user);
   if (self !== undefined && isOwn(self)) return users;
   if (!permissions.root) throw new AuthError("permissionDenied");
   // Permissions reveal key names, so the access rules must let this connection read all keys.

@@ -52,11 +52,11 @@ async function logIn({ name, password }: PasswordRequest, context: CallContext):
   await member.catchUp();
   const { users } = member.auth;
   if (!users.enabled) throw new AuthError("notEnabled");
-  const caller = { user: name, revision: users.revision };
+  const principal = { user: name, revision: users.revision };
   const stored = users.user(name)?.passwordHash ?? "";
   if (!(await member.passwords.matches(password, stored, context))) throw new AuthError("wrongPassword");
   // Unauthenticated clients share little memory, and the next ones need it for their logins.
   context.call.account.admit(`user:${name}`);
-  const token = await member.tokens.issue(caller, context);
+  const token = await member.tokens.issue(principal, context);
   return { header: member.header(), token };
 }

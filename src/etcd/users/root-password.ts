@@ -7,9 +7,9 @@ import { Job } from "../../net/scheduler/job.ts";
 import { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
 import { encodeCommand } from "../../store/commands.ts";
-import { withCaller } from "../../store/etcd-users/caller.ts";
+import { withEtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
 import { ROOT } from "../../store/etcd-users/user-table.ts";
-import type { AuthState } from "./identity.ts";
+import type { AuthState } from "./call-auth.ts";
 import { MAX_NEW_PASSWORD_BYTES, type Passwords } from "./passwords.ts";
 
 const MAX_FILE_BYTES = 1_024;
@@ -95,7 +95,7 @@ export class RootPassword {
     const { passwords, host, auth } = this.#member;
     const hadPassword = auth.users.enabled;
     const change = { kind: "requireRoot", passwordHash: await passwords.hash(password, this.#asker) } as const;
-    const command = withCaller({ user: ROOT, revision }, encodeCommand({ type: "changeUsers", change }));
+    const command = withEtcdPrincipal({ user: ROOT, revision }, encodeCommand({ type: "changeUsers", change }));
     const outcome = await new Promise<WriteOutcome>((resolve) => host.service.write(command, resolve));
     if (outcome instanceof SynodError) throw outcome;
     if (outcome.type === "denied" && outcome.reason === "tableFull")

@@ -2,7 +2,7 @@ import type { KeyObject } from "node:crypto";
 import { type JWTPayload, jwtVerify, SignJWT } from "jose";
 import { limitReached } from "../../base/limit-reached.ts";
 import { LIMITS } from "../../base/limits.ts";
-import { MAX_NAME_BYTES, type UserCaller } from "../../store/etcd-users/caller.ts";
+import { MAX_NAME_BYTES, type EtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
 import { MAX_TOKENS } from "../../store/etcd-users/token-table.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { EtcdError } from "../errors.ts";
@@ -17,7 +17,7 @@ export interface JwtSettings {
   readonly ttlMs: number;
 }
 
-type Login = UserCaller & { readonly expiresAtMs: number };
+type Login = EtcdPrincipal & { readonly expiresAtMs: number };
 
 /** JWTs with etcd's claims, so that each of the two accepts the other's tokens. */
 export class SignedTokens implements Tokens {
@@ -30,7 +30,7 @@ export class SignedTokens implements Tokens {
     this.#settings = settings;
   }
 
-  async issue({ user, revision }: UserCaller, asker: Asker): Promise<string> {
+  async issue({ user, revision }: EtcdPrincipal, asker: Asker): Promise<string> {
     const { algorithm, signingKey, ttlMs } = this.#settings;
     if (signingKey === null)
       throw new EtcdError(Code.unknown, "auth: JWT token provider cannot sign tokens, because it has no private key");
@@ -42,7 +42,7 @@ export class SignedTokens implements Tokens {
     );
   }
 
-  callerOf(token: string): UserCaller | null {
+  principalOf(token: string): EtcdPrincipal | null {
     const login = this.#verified.get(hashToken(token));
     return login !== undefined && Date.now() < login.expiresAtMs ? login : null;
   }

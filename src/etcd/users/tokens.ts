@@ -1,23 +1,23 @@
 import { hash, randomBytes } from "node:crypto";
 import type { Command } from "../../store/commands.ts";
 import type { StoreState } from "../../store/store-state.ts";
-import type { UserCaller } from "../../store/etcd-users/caller.ts";
+import type { EtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
 import type { Token } from "../../store/etcd-users/token-table.ts";
 import type { Asker } from "./thread-pool-queue.ts";
 
 const TOKEN_BYTES = 24;
 
 interface LoginCall extends Asker {
-  write(command: Command, caller: UserCaller): Promise<unknown>;
+  write(command: Command, principal: EtcdPrincipal): Promise<unknown>;
 }
 
 /** One kind of token, as etcd's `--auth-token` chooses it. */
 export interface Tokens {
-  /** Returns a token for a caller whose password is checked. */
-  issue(caller: UserCaller, context: LoginCall): Promise<string>;
+  /** Returns a token for an etcd principal whose password is checked. */
+  issue(principal: EtcdPrincipal, context: LoginCall): Promise<string>;
   /** Null if the token is unknown or has expired. */
-  callerOf(token: string, state: Pick<StoreState, "tokens">): UserCaller | null;
-  /** Makes a token known to `callerOf`, if its signature is good. */
+  principalOf(token: string, state: Pick<StoreState, "tokens">): EtcdPrincipal | null;
+  /** Makes a token known to `principalOf`, if its signature is good. */
   verify?(token: string, asker: Asker): Promise<void>;
 }
 
@@ -34,14 +34,14 @@ export class SimpleTokens implements Tokens {
     this.#ttlMs = ttlMs;
   }
 
-  async issue(caller: UserCaller, context: LoginCall): Promise<string> {
+  async issue(principal: EtcdPrincipal, context: LoginCall): Promise<string> {
     const token = randomBytes(TOKEN_BYTES).toString("base64url");
     const change = { kind: "logIn", tokenHash: hashToken(token), expiresAtMs: Date.now() + this.#ttlMs } as const;
-    await context.write({ type: "changeUsers", change }, caller);
+    await context.write({ type: "changeUsers", change }, principal);
     return token;
   }
 
-  callerOf(token: string, { tokens }: Pick<StoreState, "tokens">): UserCaller | null {
+  principalOf(token: string, { tokens }: Pick<StoreState, "tokens">): EtcdPrincipal | null {
     const [login, nowMs] = [tokens.get(hashToken(token)), Date.now()];
     if (login === undefined || nowMs >= (this.#extendedToMs.get(login) ?? login.expiresAtMs)) return null;
     this.#extendedToMs.set(login, nowMs + this.#ttlMs);

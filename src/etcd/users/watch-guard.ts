@@ -2,7 +2,7 @@ import type { Service } from "../../api/service.ts";
 import type { ChangeBatch, HistoryPosition, Watch, WatchReader, WatchRequest } from "../../store/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { TaskQueue } from "../../net/scheduler/task-queue.ts";
-import type { AuthState, Identity } from "./identity.ts";
+import type { AuthState, CallAuth } from "./call-auth.ts";
 
 /** About the longest delay before an idle watch ends after its user loses read permission, in milliseconds. */
 const SWEEP_MS = 250;
@@ -21,9 +21,9 @@ export class WatchGuard {
   }
 
   /** Like `Service.watch`. Throws an `AuthError` unless the user may read the whole range. */
-  watch(service: Service, identity: Identity, request: WatchRequest, reader: WatchReader): Watch {
-    identity.requireRange(request);
-    return new GuardedWatch(this, service, identity, request, reader);
+  watch(service: Service, callAuth: CallAuth, request: WatchRequest, reader: WatchReader): Watch {
+    callAuth.requireRange(request);
+    return new GuardedWatch(this, service, callAuth, request, reader);
   }
 
   close(): void {
@@ -52,15 +52,15 @@ export class WatchGuard {
 /** This is a class because closures would cost each watch about 500 bytes more. */
 class GuardedWatch implements Watch, WatchReader {
   readonly #guard: WatchGuard;
-  readonly #identity: Identity;
+  readonly #callAuth: CallAuth;
   readonly #request: WatchRequest;
   readonly #reader: WatchReader;
   readonly #watch: Watch;
   #allowedAt: number;
 
-  constructor(guard: WatchGuard, service: Service, identity: Identity, request: WatchRequest, reader: WatchReader) {
+  constructor(guard: WatchGuard, service: Service, callAuth: CallAuth, request: WatchRequest, reader: WatchReader) {
     this.#guard = guard;
-    this.#identity = identity;
+    this.#callAuth = callAuth;
     this.#request = request;
     this.#reader = reader;
     this.#allowedAt = guard.generation;
@@ -103,7 +103,7 @@ class GuardedWatch implements Watch, WatchReader {
 
   #isAllowed(): boolean {
     const { generation } = this.#guard;
-    if (generation !== this.#allowedAt && this.#identity.checkRange(this.#request) === null)
+    if (generation !== this.#allowedAt && this.#callAuth.checkRange(this.#request) === null)
       this.#allowedAt = generation;
     return generation === this.#allowedAt;
   }
@@ -111,7 +111,7 @@ class GuardedWatch implements Watch, WatchReader {
   #revoke(): void {
     if (!this.#guard.open.has(this)) return;
     this.close();
-    const mayLogIn = this.#identity.checkRange(this.#request) !== "permissionDenied";
+    const mayLogIn = this.#callAuth.checkRange(this.#request) !== "permissionDenied";
     this.#reader.ended(new SynodError(mayLogIn ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_FORBIDDEN"));
   }
 }

@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import { addressFlow } from "../../base/shares.ts";
 import { CHUNK_BYTES, type MemoryAccounting } from "../memory-accounting/accounting.ts";
 
-/** Callers that do not wait may fill this share of the memory for unauthenticated ones. The queue needs the rest. */
+/** Clients that do not wait may fill this share of the memory for unauthenticated ones. The queue needs the rest. */
 const RUNNING_SHARE = 1 / 2;
 /** How many handshakes begin in one turn of the event loop. Between turns, Node frees the memory of closed ones. */
 const PER_TURN = 32;
@@ -26,7 +26,7 @@ interface AddressQueue {
  * accounting closes the oldest unauthenticated connections as usual. So stalled handshakes cannot keep clients out.
  */
 export class HandshakeQueue {
-  /** When a caller last had to wait for others. */
+  /** When a client last had to wait for others. */
   blockedAtMs = -Infinity;
   readonly #accounting: MemoryAccounting;
   readonly #maxWaitMs: number;

@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import { addressFlow } from "../../base/shares.ts";
 import { tcpSocketOf } from "../tcp-socket.ts";
 
-/** The limit for a server that admits nobody, such as one for probes. Its callers get a quarter of this. */
+/** The limit for a server that admits nobody, such as one for probes. Its clients get a quarter of this. */
 export const SMALL_SERVER_BYTES = 64 * 1024 * 1024;
 /** The memory of a connection that holds no data: its socket, its parser and its timers. */
 const CONNECTION_BYTES = 8 * 1024;
@@ -22,7 +22,7 @@ const LAST_KEPT_SHARE = 3 / 4;
 /** New work may fill this share of the room. The rest is for what cannot be refused, such as the results of writes. */
 const NEW_WORK_SHARE = 3 / 4;
 
-/** The accounts of one identity, or of one address. */
+/** The accounts of one principal, or of one address. */
 class FlowAccounts {
   used = 0;
   readonly accounts = new Set<Account>();
@@ -164,13 +164,13 @@ export class Account {
   }
 
   /**
-   * Moves an unauthenticated connection to the flow with this identity, or without one to the flow at its address.
+   * Moves an unauthenticated connection to the flow with this principal, or without one to the flow at its address.
    * Returns false, and moves nothing, if there is no room for another connection.
    */
-  admit(identity: string | null): boolean {
+  admit(principal: string | null): boolean {
     if (this.#closed || !this.isUnauthenticated) return !this.#closed;
     const { accounting, used } = this;
-    const name = identity ?? this.#flow.name;
+    const name = principal ?? this.#flow.name;
     if (!this.#hasRoomToKeep(this.#kept, accounting.admitted.flows.get(name)?.used ?? 0)) return this.refuse();
     this.#count(-used);
     accounting.unauthenticated.leave(this.#flow, this);

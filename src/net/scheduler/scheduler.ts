@@ -10,14 +10,14 @@ const QUANTUM_MS = 0.5;
 /** For how many of its quanta a queue counts as heavy after its last piece of heavy work. */
 const HEAVY_QUANTA = 8;
 
-/** The flow of all callers that have shown no credentials although they are required. */
+/** The flow of all clients that have shown no credentials although they are required. */
 export const UNAUTHENTICATED = "unauthenticated";
 /** Their time counts this many times, so they get a small share while others have work. */
 const UNAUTHENTICATED_COST = 8;
 
 /** The queued work of one connection. Only the scheduler changes the fields after `tasks`. */
 export interface ScheduledQueue {
-  /** An identity, an address, or `UNAUTHENTICATED`. It may change. */
+  /** A principal, an address, or `UNAUTHENTICATED`. It may change. */
   readonly flow: string;
   readonly tasks: (() => void)[];
   usedMs: number;

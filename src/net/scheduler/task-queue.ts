@@ -39,9 +39,9 @@ export class TaskQueue implements ScheduledQueue {
     return this.#connection.destroyed;
   }
 
-  /** From now on, the task queue shares its time with the other task queues of this identity. */
-  identify(identity: string): void {
-    this.flow = identity;
+  /** From now on, the task queue shares its time with the other task queues of this principal. */
+  identify(principal: string): void {
+    this.flow = principal;
     this.#isIdentified = true;
   }
 

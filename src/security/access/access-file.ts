@@ -22,7 +22,7 @@ export const CA_FILE = "ca.crt";
 /** `write` includes `read`. `backup` covers all keys, so it takes no prefix. */
 export type Permission = "read" | "write" | "backup";
 
-/** The identity that a rule applies to. A namespace without `serviceAccount` means all of its ServiceAccounts. */
+/** The principal that a rule applies to. A namespace without `serviceAccount` means all of its ServiceAccounts. */
 export type Subject =
   | { readonly namespace: string; readonly serviceAccount?: string }
   | { readonly token: string }
@@ -31,9 +31,9 @@ export type Subject =
 /** Grants a permission on the keys that start with the UTF-8 bytes of `prefix`. Without a prefix, it covers all keys. */
 export type AccessRule = Subject & RuleLimits & { readonly prefix?: string; readonly may: Permission };
 
-/** Limits for each identity that a rule applies to. If several rules have a limit, all of them hold. */
+/** Limits for each principal that a rule applies to. If several rules have a limit, all of them hold. */
 export interface RuleLimits {
-  /** The identity cannot make the keys under the prefix larger than this. Each key counts with 64 bytes more. */
+  /** The principal cannot make the keys under the prefix larger than this. Each key counts with 64 bytes more. */
   readonly maxBytes?: number;
   /** Its leases in the cluster. */
   readonly maxLeases?: number;
@@ -49,7 +49,7 @@ export interface StaticToken {
 
 /** The content of `access.json`. */
 export interface AccessFile {
-  /** `Require`: clients need TLS and an identity. `Accept`: clients without one may still read and write all keys. */
+  /** `Require`: clients need TLS and credentials. `Accept`: clients without them may still read and write all keys. */
   readonly clients: "Accept" | "Require";
   /** The `aud` and `iss` that ServiceAccount tokens must have. Both are required with `tokenKeys`. */
   readonly audience?: string;

@@ -1,9 +1,9 @@
 import type { AccessRule } from "./access-file.ts";
 
-/** A caller's identity, wherever it came from. */
+/** Who a client has authenticated as, and by which means. */
 export type Principal =
   | { readonly kind: "anonymous" }
-  /** A caller on an etcd port that requires a password. The port limits it to the roles of its user. */
+  /** A client on an etcd port that requires a password. The port limits it to the roles of its user. */
   | { readonly kind: "etcdUser" }
   | { readonly kind: "clusterKey"; readonly fingerprint: string }
   | { readonly kind: "token"; readonly name: string; readonly sha256: string }

@@ -8,7 +8,7 @@ export interface SecurityStatus {
   readonly ca: string | null;
   /** When the certificate in use expires, in milliseconds since 1970. */
   readonly certificateExpiresMs: number | null;
-  /** When the member last served a client without TLS or without an identity, in milliseconds since 1970. */
+  /** When the member last served a client without TLS or without credentials, in milliseconds since 1970. */
   readonly lastPlainRequestMs: number | null;
   /** One sentence for each file that the member cannot use. */
   readonly problems: readonly string[];

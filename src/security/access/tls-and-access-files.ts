@@ -13,7 +13,7 @@ export interface Validity {
 
 type Certificate = Validity & { readonly pair: CertifiedKey };
 
-/** Admits only callers with the cluster key. */
+/** Admits only clients with the cluster key. */
 const CLOSED: AccessFile = { clients: "Require", rules: [] };
 /** The size limit of a Kubernetes Secret. */
 const MAX_BYTES = 1024 * 1024;
@@ -39,7 +39,7 @@ export class SecurityFiles {
   }
 
   /**
-   * If `access.json` is broken, or is missing although `secure` is set, only callers with the cluster key are admitted.
+   * If `access.json` is broken, or is missing although `secure` is set, only clients with the cluster key are admitted.
    */
   static async read(directory: string | undefined, secure = false): Promise<SecurityFiles> {
     const files = new SecurityFiles(directory, secure);

@@ -3,7 +3,7 @@ export type RefusalReason = "plain" | "unauthenticated" | "forbidden";
 
 export interface AuditEntry {
   readonly who: string;
-  /** The caller's IP address, if the API passes it on. */
+  /** The client's IP address, if the API passes it on. */
   readonly address: string | undefined;
   readonly what: string;
 }
@@ -15,12 +15,12 @@ export interface AuditOutput {
 
 /** Each reason has its own budget, so that anonymous clients cannot drown out the refusals of known clients. */
 const LINES_PER_SECOND = 10;
-/** A recurring request is logged once in this many seconds. Beyond this many callers, each request is. */
-const RECURRING = { seconds: 600, callers: 100 };
+/** A recurring request is logged once in this many seconds. Beyond this many clients, each request is. */
+const RECURRING = { seconds: 600, clients: 100 };
 
 /** Logs and counts refusals. It never sees tokens or values. */
 export class AuditLog {
-  /** When a client without an identity was last served, in milliseconds since 1970. */
+  /** When an unauthenticated client was last served, in milliseconds since 1970. */
   lastPlainMs: number | null = null;
   readonly #output: AuditOutput;
   readonly #counts = new Map<RefusalReason, number>();
@@ -38,16 +38,16 @@ export class AuditLog {
     if (count <= LINES_PER_SECOND) this.#output.log.warn({ audit: reason, ...entry }, "request refused");
   }
 
-  /** Logs that a caller was allowed to take a backup, or to change membership or leadership. */
+  /** Logs that a client was allowed to take a backup, or to change membership or leadership. */
   privileged(entry: AuditEntry): void {
     this.#output.log.info({ audit: "allowed", ...entry }, "privileged request");
   }
 
-  /** Like `privileged`, for a request that the same caller sends all the time. */
+  /** Like `privileged`, for a request that the same client sends all the time. */
   recurring(entry: AuditEntry): void {
     const key = JSON.stringify(entry);
     if (!this.#recurring.has(key)) this.privileged(entry);
-    if (this.#recurring.size < RECURRING.callers) this.#recurring.add(key);
+    if (this.#recurring.size < RECURRING.clients) this.#recurring.add(key);
   }
 
   servedPlain(nowMs: number): void {

@@ -4,15 +4,15 @@ import type { Query } from "../../store/queries.ts";
 import type { Operation, Transaction } from "../../store/transactions/transaction.ts";
 import type { Permissions } from "./permissions.ts";
 
-/** A denied action. `action` completes "X may not …". `key` is a key that the caller sent. */
+/** A denied action. `action` completes "X may not …". `key` is a key that the client sent. */
 export interface Denial {
   readonly action: string;
   readonly key?: Uint8Array;
 }
 
 /**
- * Checks a command from a caller without write access to all keys. Null means allowed. Commands that are not listed
- * here are denied. The state machine checks that the caller owns the leases and the session that it uses.
+ * Checks a command from a client without write access to all keys. Null means allowed. Commands that are not listed
+ * here are denied. The state machine checks that the client owns the leases and the session that it uses.
  */
 export function authorizeCommand(permissions: Permissions, command: Command): Denial | null {
   switch (command.type) {
@@ -30,14 +30,14 @@ export function authorizeCommand(permissions: Permissions, command: Command): De
     case "revokeLease":
       return forWriters(permissions, "use leases");
     case "changeUsers":
-      // Readers must log in too. Any other change could lock clients out of keys that this caller may not write.
+      // Readers must log in too. Any other change could lock clients out of keys that this client may not write.
       return command.change.kind === "logIn" ? null : { action: "change etcd's users" };
     default:
       return { action: `send the command ${command.type}` };
   }
 }
 
-/** Checks a query from a caller without write access to all keys. A lease's keys are checked later, in the result. */
+/** Checks a query from a client without write access to all keys. A lease's keys are checked later, in the result. */
 export function authorizeQuery(permissions: Permissions, query: Query): Denial | null {
   const { type } = query;
   if (query.type === "range") return authorizeRange(permissions, "read", query);

@@ -2,7 +2,7 @@ import { isAddressFlow } from "../../base/shares.ts";
 import type { ResetOptions } from "../../api/types.ts";
 import { atLimit } from "../../base/limit-reached.ts";
 import type { Fork } from "../../engine/state/commands.ts";
-import { type Caller, revokedError } from "./access-control.ts";
+import { type AdmittedClient, revokedError } from "./access-control.ts";
 import type {
   Backup,
   Consistency,
@@ -26,7 +26,7 @@ import { COMMANDS, hasIdempotencyKey, traitsOf } from "../../store/command-table
 import { decodeCommand } from "../../store/commands.ts";
 import { oneKey } from "../../store/key-range.ts";
 import { encodeOwner } from "../../store/owners/owner.ts";
-import { withoutCaller } from "../../store/etcd-users/caller.ts";
+import { withoutEtcdPrincipal } from "../../store/etcd-users/etcd-principal.ts";
 import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "./authorize.ts";
 import type { LoadTable } from "./load-table.ts";
@@ -35,13 +35,13 @@ import type { KeySet, Permissions } from "./permissions.ts";
 import type { Membership } from "../../engine/cluster/membership.ts";
 import type { Archiving } from "../../api/archiving.ts";
 
-/** What `AuthorizedService` needs to know about its caller. */
-export interface Authority extends Omit<Caller, "service" | "identity"> {
+/** What `AuthorizedService` needs to know about its client. */
+export interface Authority extends Omit<AdmittedClient, "service" | "principalName"> {
   /** The permissions at this moment. */
   readonly permissions: Permissions;
-  /** How often the caller has lost a permission. Its earlier watches get no more keys, although they end later. */
+  /** How often the client has lost a permission. Its earlier watches get no more keys, although they end later. */
   readonly revocations: number;
-  /** The name under which this caller owns leases, sessions and idempotency keys. Null if it has none. */
+  /** The name under which this client owns leases, sessions and idempotency keys. Null if it has none. */
   readonly scope: string | null;
   readonly watches: WatchTable;
   /** Where its requests are counted. */
@@ -57,35 +57,35 @@ const FOREIGN_LEASE: Denial = { action: "use a lease that another client has gra
 const FOREIGN_KEYS: Denial = { action: "read a lease that has keys outside its prefixes, or too many to list" };
 
 /**
- * The member's `Service`, restricted to one caller's permissions. Every API calls this, so no route has to check keys
+ * The member's `Service`, restricted to one client's permissions. Every API calls this, so no route has to check keys
  * itself.
  */
 export class AuthorizedService implements Service {
   readonly #service: Service;
-  readonly #caller: Authority;
+  readonly #client: Authority;
   #owner: { readonly permissions: Permissions; readonly bytes: Uint8Array } | undefined;
 
-  constructor(service: Service, caller: Authority) {
+  constructor(service: Service, client: Authority) {
     this.#service = service;
-    this.#caller = caller;
+    this.#client = client;
   }
 
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
-    const { permissions, counters } = this.#caller;
+    const { permissions, counters } = this.#client;
     counters.writes += 1;
     counters.writtenBytes += command.length;
     if (permissions.write.isAll) return this.#service.write(this.#owned(command), done);
-    const denial = authorizeCommand(permissions, decodeCommand(withoutCaller(command)));
-    if (denial !== null) return done(this.#caller.deny(denial));
+    const denial = authorizeCommand(permissions, decodeCommand(withoutEtcdPrincipal(command)));
+    if (denial !== null) return done(this.#client.deny(denial));
     this.#service.write(this.#owned(command), (outcome) => {
       const isForeign = "type" in outcome && outcome.type === "refused" && outcome.code === "SYNOD_ERR_FORBIDDEN";
-      done(isForeign ? this.#caller.deny(FOREIGN_LEASE) : outcome);
+      done(isForeign ? this.#client.deny(FOREIGN_LEASE) : outcome);
     });
   }
 
-  /** Puts the caller and its limits before a command, unless they cannot affect it. */
+  /** Puts the client and its limits before a command, unless they cannot affect it. */
   #owned(command: Uint8Array): Uint8Array {
-    const { scope, flow, permissions } = this.#caller;
+    const { scope, flow, permissions } = this.#client;
     const { write, maxLeases, quotas } = permissions;
     const traits = traitsOf(command);
     const creates = traits === COMMANDS.openSession || hasIdempotencyKey(command);
@@ -100,33 +100,33 @@ export class AuthorizedService implements Service {
   }
 
   read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {
-    const { permissions, counters } = this.#caller;
+    const { permissions, counters } = this.#client;
     counters.reads += 1;
     const denial = permissions.write.isAll ? null : authorizeQuery(permissions, query);
-    if (denial !== null) return done(this.#caller.deny(denial));
+    if (denial !== null) return done(this.#client.deny(denial));
     if (query.type !== "lease" || permissions.read.isAll) return this.#service.read(query, consistency, done, job);
     this.#service.read(
       query,
       consistency,
       (outcome) => {
         const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, permissions.read);
-        done(isForeign ? this.#caller.deny(FOREIGN_KEYS) : outcome);
+        done(isForeign ? this.#client.deny(FOREIGN_KEYS) : outcome);
       },
       job,
     );
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {
-    const denial = authorizeRange(this.#caller.permissions, "read", request);
-    if (denial !== null) throw this.#caller.deny(denial);
-    const { flow, permissions, watches, counters, revocations } = this.#caller;
+    const denial = authorizeRange(this.#client.permissions, "read", request);
+    if (denial !== null) throw this.#client.deny(denial);
+    const { flow, permissions, watches, counters, revocations } = this.#client;
     counters.watches += 1;
     if (permissions.maxWatches !== null && watches.count(flow) >= permissions.maxWatches) {
       const message = `This client has reached the maxWatches of its access rule, which is ${permissions.maxWatches}. Close a watch, or raise maxWatches.`;
       throw atLimit("ruleWatches", new SynodError("SYNOD_ERR_QUOTA", message));
     }
     const watch = this.#service.watch(request, {
-      take: (batch) => this.#caller.revocations === revocations && reader.take(batch),
+      take: (batch) => this.#client.revocations === revocations && reader.take(batch),
       ended: (error) => {
         forget();
         reader.ended(error);
@@ -134,7 +134,7 @@ export class AuthorizedService implements Service {
     });
     const range = { start: request.start, end: request.end };
     watches.add(flow, range);
-    const unsubscribe = this.#caller.onRevoked(() => {
+    const unsubscribe = this.#client.onRevoked(() => {
       close();
       reader.ended(revokedError());
     });
@@ -152,7 +152,7 @@ export class AuthorizedService implements Service {
   /** Events are about members and leaders. They contain no keys. */
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
     const stop = this.#service.events(listener, afterId);
-    const forget = this.#caller.onRevoked(stop);
+    const forget = this.#client.onRevoked(stop);
     return () => {
       forget();
       stop();
@@ -161,28 +161,28 @@ export class AuthorizedService implements Service {
 
   async backup(only?: "keyspace", consistency?: Consistency): Promise<Backup> {
     if (only === "keyspace") return this.#export(consistency);
-    this.#caller.require("backup", "take a backup");
+    this.#client.require("backup", "take a backup");
     return this.#service.backup(only, consistency);
   }
 
   archiving(): Archiving {
-    this.#caller.require("archiver", "archive the log");
+    this.#client.require("archiver", "archive the log");
     return this.#service.archiving();
   }
 
   /** An export can take minutes, so the permissions are checked again before each part. */
   async #export(consistency: Consistency | undefined): Promise<Backup> {
-    const caller = this.#caller;
-    if (caller.permissions.read.isAll) caller.record(EXPORT);
-    else caller.require("backup", EXPORT);
+    const client = this.#client;
+    if (client.permissions.read.isAll) client.record(EXPORT);
+    else client.require("backup", EXPORT);
     const backup = await this.#service.backup("keyspace", consistency);
     const checkMemory = (): void => {
-      if (!caller.permissions.read.isAll && !caller.permissions.backup) throw caller.deny({ action: EXPORT });
+      if (!client.permissions.read.isAll && !client.permissions.backup) throw client.deny({ action: EXPORT });
       backup.checkMemory();
     };
     // A mere reader gets no password hashes. While authentication is enabled, only the root role gets here.
     const { auth } = backup.keyspace;
-    const seesUsers = auth.enabled || caller.permissions.backup || caller.permissions.write.isAll;
+    const seesUsers = auth.enabled || client.permissions.backup || client.permissions.write.isAll;
     const keyspace = { ...backup.keyspace, auth: seesUsers ? auth : { ...auth, users: [], roles: [] } };
     // The bytes also contain the access rules.
     return { ...backup, keyspace, bytes: [], checkMemory };
@@ -215,7 +215,7 @@ export class AuthorizedService implements Service {
   }
 
   #withKey(action: string): Service {
-    this.#caller.require("clusterKey", action);
+    this.#client.require("clusterKey", action);
     return this.#service;
   }
 

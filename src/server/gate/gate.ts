@@ -1,14 +1,14 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import type { Caller, AccessControl } from "./access-control.ts";
+import type { AdmittedClient, AccessControl } from "./access-control.ts";
 import type { Service } from "../../api/service.ts";
 import { proveKeys, provenKey } from "../../security/cluster-key/call-proof.ts";
 import { channelId } from "../../security/cluster-key/channel-id.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { AdmittedCaller, type CallerHost } from "./admitted-caller.ts";
+import { AuthorizedClient, type ClientHost } from "./authorized-client.ts";
 import { AuditLog, type AuditOutput } from "./audit-log.ts";
 import { LoadTable } from "./load-table.ts";
 import { WatchTable } from "./watch-table.ts";
@@ -31,17 +31,17 @@ const ANONYMOUS: Principal = { kind: "anonymous" };
 const MAX_SHARED = 4096;
 
 /**
- * The single entry point to a member. It identifies the caller and returns a `Service` with that caller's permissions.
+ * The single entry point to a member. It identifies the client and returns a `Service` with that client's permissions.
  * It refuses with `SYNOD_ERR_TLS_REQUIRED`, `SYNOD_ERR_UNAUTHENTICATED` or `SYNOD_ERR_FORBIDDEN`.
  */
 export class Gate implements AccessControl {
   readonly files: SecurityFiles;
   readonly #keys: KeyRing | null;
   readonly #nowMs: () => number;
-  readonly #host: CallerHost;
-  /** Maps each connection whose caller proved that it holds a cluster key to that key's fingerprint. */
+  readonly #host: ClientHost;
+  /** Maps each connection whose client proved that it holds a cluster key to that key's fingerprint. */
   readonly #proven = new WeakMap<Socket, string>();
-  readonly #shared = new Map<string, Caller>();
+  readonly #shared = new Map<string, AdmittedClient>();
 
   constructor({ service, keys, files, nowMs, ...output }: GateOptions) {
     this.files = files;
@@ -84,44 +84,44 @@ export class Gate implements AccessControl {
     for (const { principal } of this.#host.connected) if (principal === ANONYMOUS) this.#countPlain();
   }
 
-  admit(request: IncomingMessage): Caller | Promise<Caller> {
+  admit(request: IncomingMessage): AdmittedClient | Promise<AdmittedClient> {
     const { socket } = request;
     const { authorization } = request.headers;
     const address = remoteAddressOf(socket);
     const fingerprint = this.#proven.get(socket);
-    if (fingerprint !== undefined) return this.#callerOf({ kind: "clusterKey", fingerprint }, address);
+    if (fingerprint !== undefined) return this.#clientOf({ kind: "clusterKey", fingerprint }, address);
     const encrypted = socket instanceof TLSSocket;
     if (!encrypted || authorization === undefined || this.clients === "Open")
-      return this.#callerOf(this.#anonymous(encrypted, address), address);
+      return this.#clientOf(this.#anonymous(encrypted, address), address);
     const principal = this.#authenticate(request, address);
-    if (principal instanceof Promise) return principal.then((verified) => this.#callerOf(verified, address));
-    return this.#callerOf(principal, address);
+    if (principal instanceof Promise) return principal.then((verified) => this.#clientOf(verified, address));
+    return this.#clientOf(principal, address);
   }
 
-  /** The caller with a client certificate for this name. The API must have verified the certificate. */
-  forCommonName(name: string): Caller {
-    return this.#sharedCaller({ kind: "commonName", name });
+  /** The client with a client certificate for this name. The API must have verified the certificate. */
+  forCommonName(name: string): AdmittedClient {
+    return this.#sharedClient({ kind: "commonName", name });
   }
 
   /** Only for a port that serves nobody without a login. */
-  forEtcdUser(): Caller {
-    return this.#sharedCaller({ kind: "etcdUser" });
+  forEtcdUser(): AdmittedClient {
+    return this.#sharedClient({ kind: "etcdUser" });
   }
 
-  forAnonymous(socket: Socket): Caller {
+  forAnonymous(socket: Socket): AdmittedClient {
     const address = remoteAddressOf(socket);
-    return this.#sharedCaller(this.#anonymous(socket instanceof TLSSocket, address), address);
+    return this.#sharedClient(this.#anonymous(socket instanceof TLSSocket, address), address);
   }
 
-  /** Cached, because etcd's API asks for the caller of every request. */
-  #sharedCaller(principal: Principal, address?: string): Caller {
+  /** Cached, because etcd's API asks for the client of every request. */
+  #sharedClient(principal: Principal, address?: string): AdmittedClient {
     const name = address ?? nameOf(principal);
     const known = this.#shared.get(name);
     if (known !== undefined) return known;
-    const caller = this.#callerOf(principal, address);
+    const client = this.#clientOf(principal, address);
     if (this.#shared.size >= MAX_SHARED) this.#shared.clear();
-    this.#shared.set(name, caller);
-    return caller;
+    this.#shared.set(name, client);
+    return client;
   }
 
   #anonymous(encrypted: boolean, address: string | undefined): Principal {
@@ -168,10 +168,10 @@ export class Gate implements AccessControl {
     }
   }
 
-  #callerOf(principal: Principal, address: string | undefined): Caller {
-    const caller = new AdmittedCaller(this.#host, principal, address);
-    caller.require("client", "use this cluster");
-    return caller;
+  #clientOf(principal: Principal, address: string | undefined): AdmittedClient {
+    const client = new AuthorizedClient(this.#host, principal, address);
+    client.require("client", "use this cluster");
+    return client;
   }
 
   #refuse(error: unknown, address: string | undefined): never {
@@ -192,7 +192,7 @@ export class Gate implements AccessControl {
 
   #review(): void {
     const nowMs = this.#nowMs();
-    for (const caller of this.#host.connected) caller.review(nowMs);
+    for (const client of this.#host.connected) client.review(nowMs);
   }
 }
 

@@ -45,7 +45,7 @@ export class BackupStream {
         try {
           const { bytes, release } = await this.#service.backup();
           reply.hijack();
-          const forget = request.caller.onRevoked(() => reply.raw.destroy());
+          const forget = request.client.onRevoked(() => reply.raw.destroy());
           await this.#send(reply.raw, bytes[Symbol.iterator](), taskQueueOf(request.socket))
             .finally(release)
             .finally(forget);

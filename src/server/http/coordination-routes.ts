@@ -43,7 +43,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     headers: RETRY_HEADER,
     body: transactionCheck(JSON_NOTATION),
     responds: responses.transactionResult,
-    handler: ({ body, "Idempotency-Key": retry = NO_RETRY }, { caller }) => runTransaction(caller.service, body, retry),
+    handler: ({ body, "Idempotency-Key": retry = NO_RETRY }, { client }) => runTransaction(client.service, body, retry),
   }),
   route({
     id: "listLeases",
@@ -65,7 +65,7 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     headers: RETRY_HEADER,
     body: grantBody,
     responds: responses.lease,
-    handler: (input, { caller }) => grantLease(caller.service, input.body, input["Idempotency-Key"] ?? NO_RETRY),
+    handler: (input, { client }) => grantLease(client.service, input.body, input["Idempotency-Key"] ?? NO_RETRY),
   }),
   route({
     id: "getLease",
@@ -90,8 +90,8 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     body: noFields,
     bodyIsOptional: true,
     responds: responses.renewal,
-    handler: async ({ id }, { caller }) => {
-      const { ttlMs } = await write(caller.service, { type: "renewLease", id }, "leaseRenewed");
+    handler: async ({ id }, { client }) => {
+      const { ttlMs } = await write(client.service, { type: "renewLease", id }, "leaseRenewed");
       return { id: leaseToText(id), ttlMs };
     },
   }),
@@ -104,9 +104,9 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     params: LEASE,
     headers: RETRY_HEADER,
     responds: responses.deleted,
-    handler: async (input, { caller }) => {
+    handler: async (input, { client }) => {
       const command = { type: "revokeLease", id: input.id, retry: input["Idempotency-Key"] ?? NO_RETRY } as const;
-      const { revision, deleted } = await write(caller.service, command, "leaseRevoked");
+      const { revision, deleted } = await write(client.service, command, "leaseRevoked");
       return { revision, deleted };
     },
   }),
@@ -119,10 +119,10 @@ export const COORDINATION_ROUTES: readonly Route[] = [
     headers: RETRY_HEADER,
     body: compactionBody,
     responds: responses.compaction,
-    handler: async (input, { caller }) => {
+    handler: async (input, { client }) => {
       const { revision } = input.body;
       await write(
-        caller.service,
+        client.service,
         { type: "compact", revision, retry: input["Idempotency-Key"] ?? NO_RETRY },
         "compacted",
       );

@@ -13,13 +13,13 @@ export function eventRoute(streams: StreamPool<EventStream>): Route {
     headers: RESUME_HEADER,
     responds: { 200: { description: "An endless stream of events.", content: { "text/event-stream": {} } } },
     handler: ({ "Last-Event-ID": afterId }, request, reply) => {
-      const stream = streams.open(request.caller, (onEnd) => {
+      const stream = streams.open(request.client, (onEnd) => {
         reply.hijack();
-        return new EventStream(reply.raw, request.caller.service, afterId, onEnd);
+        return new EventStream(reply.raw, request.client.service, afterId, onEnd);
       });
       reply.raw.once(
         "close",
-        request.caller.onRevoked(() => stream.end()),
+        request.client.onRevoked(() => stream.end()),
       );
     },
   });

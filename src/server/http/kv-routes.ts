@@ -109,8 +109,8 @@ export function kvRoutes(): readonly Route[] {
       head: true,
       query: RANGE,
       responds: page,
-      handler: (input, { caller }, reply) =>
-        sendRead(reply, rangeQuery(caller.service, input), answerRange, input.consistency),
+      handler: (input, { client }, reply) =>
+        sendRead(reply, rangeQuery(client.service, input), answerRange, input.consistency),
     }),
   ];
 }
@@ -165,7 +165,7 @@ function write(reply: FastifyReply, keyWrite: KeyWrite, input: Given<typeof COND
   const retry = input["Idempotency-Key"] ?? NO_RETRY;
   const command = encodeCommand({ ...commandOf(keyWrite, conditions), retry } as Command);
   validateCommand(command);
-  reply.request.caller.service.write(command, (outcome) => {
+  reply.request.client.service.write(command, (outcome) => {
     if (reply.raw.destroyed) return;
     try {
       if (outcome instanceof SynodError) throw outcome;
@@ -205,5 +205,5 @@ function answerKey(reply: FastifyReply, { items, revision }: RangeResult): void 
 }
 
 function answerRange(reply: FastifyReply, result: RangeResult): void {
-  void reply.send(rangeDocument(result, reply.request.caller.service.identity().cluster));
+  void reply.send(rangeDocument(result, reply.request.client.service.identity().cluster));
 }

@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { CLUSTER_HEADER } from "../../api/other-cluster.ts";
 import { badRequest, type Check } from "../../base/input/checks.ts";
 import type { Schema } from "../../base/input/schema.ts";
-import type { Caller, Need } from "../gate/access-control.ts";
+import type { AdmittedClient, Need } from "../gate/access-control.ts";
 import { refuseCluster } from "./named-cluster.ts";
 import { keyOfUrl, queryOf } from "./request-fields.ts";
 import { checkHeaders, refuseBody } from "./request-rules.ts";
@@ -33,7 +33,7 @@ export interface Route<Params = Checks, Query = Checks, Headers = Checks, Body =
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
   /** A final `*` is the parameter `key`, which may contain slashes. */
   readonly path: string;
-  /** A `public` route needs neither TLS nor an identity, and has no `request.caller`. */
+  /** A `public` route needs neither TLS nor credentials, and has no `request.client`. */
   readonly access: "public" | Need;
   /** Set on routes that only synod's own parts call. The reference leaves them out. */
   readonly internal?: true;
@@ -68,8 +68,8 @@ declare module "fastify" {
     readonly access?: Route["access"];
   }
   interface FastifyRequest {
-    /** Handlers must access keys only through this caller's service. */
-    caller: Caller;
+    /** Handlers must access keys only through this client's service. */
+    client: AdmittedClient;
   }
 }
 
@@ -98,8 +98,8 @@ export function addRoutes(app: FastifyInstance, routes: readonly Route[]): void 
 }
 
 /** Runs right before the handler, because a member can join a cluster while the body arrives. */
-function nameCluster({ raw, caller }: FastifyRequest, reply: FastifyReply): void {
-  const { cluster } = caller.service.identity();
+function nameCluster({ raw, client }: FastifyRequest, reply: FastifyReply): void {
+  const { cluster } = client.service.identity();
   if (cluster !== null) void reply.header(CLUSTER_HEADER, cluster);
   const refusal = refuseCluster(raw, cluster);
   if (refusal !== null) throw refusal;

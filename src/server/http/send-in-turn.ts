@@ -14,7 +14,7 @@ export function sendRead<T extends Query["type"]>(
   answer: (reply: FastifyReply, result: QueryResult & { readonly type: NoInfer<T> }) => void,
   consistency: Consistency = "linearizable",
 ): void {
-  const { account, caller, socket } = reply.request;
+  const { account, client, socket } = reply.request;
   checkQuery(query);
   const respond = (outcome: QueryResult | SynodError): void => {
     if (reply.raw.destroyed) return;
@@ -23,7 +23,7 @@ export function sendRead<T extends Query["type"]>(
     if (!account.admits(answerBytes(outcome))) sendError(reply, limitError("memory"));
     else answer(reply, outcome as QueryResult & { readonly type: T });
   };
-  caller.service.read(query, consistency, respond, new Job(taskQueueOf(socket)));
+  client.service.read(query, consistency, respond, new Job(taskQueueOf(socket)));
 }
 
 /** Builds and sends a long list in its connection's turn. Otherwise a burst of requests would delay the heartbeats. */

@@ -28,8 +28,8 @@ export function statusRoutes(service: Service): readonly Route[] {
       path: "/v1/usage",
       access: "client",
       responds: responses.usage,
-      handler: (_input, { caller }, reply) =>
-        sendInTurn(reply, () => ({ member: service.identity().name, clients: caller.load() })),
+      handler: (_input, { client }, reply) =>
+        sendInTurn(reply, () => ({ member: service.identity().name, clients: client.load() })),
     }),
     route({
       id: "listWatches",
@@ -38,17 +38,17 @@ export function statusRoutes(service: Service): readonly Route[] {
       path: "/v1/watches",
       access: "client",
       responds: responses.watches,
-      handler: (_input, { caller }, reply) =>
-        sendInTurn(reply, () => ({ member: service.identity().name, ...caller.openWatches() })),
+      handler: (_input, { client }, reply) =>
+        sendInTurn(reply, () => ({ member: service.identity().name, ...client.openWatches() })),
     }),
     route({
       id: "getPermissions",
-      summary: "Read which keys the caller may use",
+      summary: "Read which keys the client may use",
       method: "GET",
       path: "/v1/permissions",
       access: "client",
       responds: responses.permissions,
-      handler: (_input, request) => request.caller.ownPermissions(),
+      handler: (_input, request) => request.client.ownPermissions(),
     }),
   ];
 }

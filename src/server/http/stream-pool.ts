@@ -1,7 +1,7 @@
 import { busyAtLimit } from "../../base/limit-errors.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { Shares } from "../../base/shares.ts";
-import { type Caller, needsNoShare } from "../gate/access-control.ts";
+import { type AdmittedClient, needsNoShare } from "../gate/access-control.ts";
 
 const SIZES = { eventStreams: LIMITS.eventStreams.value, httpWatches: LIMITS.httpWatches.value };
 
@@ -17,10 +17,10 @@ export class StreamPool<Stream extends { heartbeat(): void }> {
     this.#heartbeat = setInterval(() => this.#streams.forEach((stream) => stream.heartbeat()), heartbeatMs).unref();
   }
 
-  /** Throws `SYNOD_ERR_BUSY` beyond the caller's share. */
-  open(caller: Caller, create: (onEnd: () => void) => Stream): Stream {
-    const { flow } = caller;
-    if (!needsNoShare(caller) && !this.#shares.admits(flow, SIZES[this.#limit])) throw busyAtLimit(this.#limit);
+  /** Throws `SYNOD_ERR_BUSY` beyond the client's share. */
+  open(client: AdmittedClient, create: (onEnd: () => void) => Stream): Stream {
+    const { flow } = client;
+    if (!needsNoShare(client) && !this.#shares.admits(flow, SIZES[this.#limit])) throw busyAtLimit(this.#limit);
     // A stream can end while it is created.
     let onEnd: (() => void) | null = () => (onEnd = null);
     const stream = create(() => onEnd?.());

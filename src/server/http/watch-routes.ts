@@ -35,10 +35,10 @@ export function watchRoute(streams: StreamPool<WatchStream>): Route {
     responds: { 200: STREAM },
     handler: (input, request, reply) => {
       const options = optionsOf(request, input);
-      const { account, caller } = request;
+      const { account, client } = request;
       const stream = streams.open(
-        caller,
-        (onEnd) => new WatchStream(reply.raw, account, caller.service, options, onEnd),
+        client,
+        (onEnd) => new WatchStream(reply.raw, account, client.service, options, onEnd),
       );
       reply.hijack();
       stream.begin();
@@ -48,7 +48,7 @@ export function watchRoute(streams: StreamPool<WatchStream>): Route {
 
 function optionsOf(request: FastifyRequest, input: Given<typeof QUERY & typeof RESUME_HEADER>): WatchStreamOptions {
   const { from = null, previous = true } = input;
-  const { service } = request.caller;
+  const { service } = request.client;
   const lastSeen = positionIn(service, input["Last-Event-ID"]);
   const range = rangeOf(input);
   checkRange(range);

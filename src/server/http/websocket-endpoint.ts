@@ -9,7 +9,7 @@ import type { MemoryAccounting } from "../../net/memory-accounting/accounting.ts
 import { answerPings, BOUNDED_WEBSOCKET } from "../../net/memory-accounting/websocket.ts";
 import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { ClientLink, type LinkHost } from "./client-link.ts";
-import { type Caller, revokedError } from "../gate/access-control.ts";
+import { type AdmittedClient, revokedError } from "../gate/access-control.ts";
 import { refuseSocket } from "./http-errors.ts";
 import { handshakeHeaders, refuseCluster } from "./named-cluster.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
@@ -50,16 +50,16 @@ export class WebSocketEndpoint implements LinkHost {
   }
 
   /** Accepts a client's WebSocket handshake. An invalid one gets an error response. */
-  accept(request: IncomingMessage, socket: Duplex, head: Buffer, caller: Caller): void {
+  accept(request: IncomingMessage, socket: Duplex, head: Buffer, client: AdmittedClient): void {
     if (this.#leaving) return refuseSocket(socket, new SynodError("SYNOD_ERR_STOPPING"));
-    const refusal = refuseCluster(request, caller.service.identity().cluster);
-    if (refusal !== null) return refuseSocket(socket, refusal, handshakeHeaders(caller.service));
+    const refusal = refuseCluster(request, client.service.identity().cluster);
+    if (refusal !== null) return refuseSocket(socket, refusal, handshakeHeaders(client.service));
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       const link = new ClientLink(
         webSocket,
         this.#accounting.of(request.socket),
         this,
-        caller.service,
+        client.service,
         taskQueueOf(request.socket),
       );
       // Run before the WebSocket's own listener, which may complete a message with these bytes.
@@ -68,7 +68,7 @@ export class WebSocketEndpoint implements LinkHost {
       this.#links.add(link);
       webSocket.once(
         "close",
-        caller.onRevoked(() => link.stop(revokedError())),
+        client.onRevoked(() => link.stop(revokedError())),
       );
       webSocket.once("close", () => this.#links.delete(link));
     });

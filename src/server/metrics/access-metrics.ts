@@ -3,7 +3,7 @@ import { counter } from "./constructors.ts";
 
 const REASONS = ["plain", "unauthenticated", "forbidden"] as const;
 
-/** The metrics about clients' identities and the member's certificate. */
+/** The metrics about clients' principals and the member's certificate. */
 export class AccessMetrics {
   readonly #plain: Counter;
   readonly #refusals: Counter<"reason">;
@@ -16,7 +16,7 @@ export class AccessMetrics {
     this.#plain = counter(
       registry,
       "synod_plain_requests_total",
-      "Requests served without TLS or without an identity. An open stream counts once a second.",
+      "Requests served without TLS or without credentials. An open stream counts once a second.",
     );
     this.#refusals = counter(
       registry,

@@ -53,7 +53,7 @@ export const PLAIN_GAUGES = {
   ],
   unauthenticatedBytes: [
     "synod_client_unauthenticated_bytes",
-    "The part of the clients' memory that callers hold before they are admitted.",
+    "The part of the clients' memory that clients hold before they are admitted.",
   ],
   clientLimitBytes: ["synod_client_limit_bytes", "The most memory that clients may hold."],
   stateBytes: [

@@ -26,11 +26,11 @@ export interface MemberOptions {
   readonly existing?: boolean;
   /** A JSON file that maps member names to host:port, read again on every dial. */
   readonly peersFile?: string;
-  /** A directory with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
+  /** A directory with the cluster's keys, laid out like a mounted Secret. Without it, peers and clients need no key. */
   readonly keyDir?: string;
   /** The cluster's keys for a member without a key directory, the newest first. */
   readonly keys?: readonly Key[];
-  /** While the key directory has no valid `access.json`, admit only callers with the cluster key. */
+  /** While the key directory has no valid `access.json`, admit only clients with the cluster key. */
   readonly secure?: boolean;
   /** Host names that clients may use for this member, besides the built-in ones. `*` allows every name. */
   readonly allowHost?: readonly string[];

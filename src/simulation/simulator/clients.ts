@@ -118,7 +118,7 @@ export class Clients {
     for (; count > 0; count--) new SessionWriter(deps);
   }
 
-  /** Starts this many additional clients that have an identity, and change etcd's users. */
+  /** Starts this many additional clients that have a principal, and change etcd's users. */
   startTenants(count: number, random: SeededRandom): void {
     for (; count > 0; count--) new Tenant(this.#depsFor(random), count);
   }

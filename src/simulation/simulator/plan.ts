@@ -73,7 +73,7 @@ export interface Plan {
   readonly sessions: number;
   /** Additional clients that use transactions, leases and a lock. */
   readonly coordinators: number;
-  /** Additional clients that have an identity, and change etcd's users. */
+  /** Additional clients that have a principal, and change etcd's users. */
   readonly tenants: number;
   readonly keys: number;
   /** Most values are a few bytes long. One in ten is this long, so that slots differ in size. */

@@ -1,4 +1,4 @@
-import type { UserCaller } from "./caller.ts";
+import type { EtcdPrincipal } from "./etcd-principal.ts";
 import type { Denial } from "./denial.ts";
 import { byStart, exclusiveEnd } from "./key-spans.ts";
 import type { TokenTable } from "./token-table.ts";
@@ -8,15 +8,15 @@ import { type Role, ROOT, type User, type UserTable } from "./user-table.ts";
 /** Null means success. */
 type Outcome = Denial | null;
 
-/** Applies a change if the caller may make it. The checks run in etcd's order, so clients get the same errors. */
-export function changeUsers(table: UserTable, tokens: TokenTable, caller: UserCaller, change: UserChange): Outcome {
-  const permissions = table.permissionsOf(caller);
+/** Applies a change if the principal may make it. The checks run in etcd's order, so clients get the same errors. */
+export function changeUsers(table: UserTable, tokens: TokenTable, principal: EtcdPrincipal, change: UserChange): Outcome {
+  const permissions = table.permissionsOf(principal);
   if (typeof permissions === "string") return permissions;
   if (!permissions.root && change.kind !== "logIn") return "permissionDenied";
   switch (change.kind) {
     case "logIn":
       if (!table.enabled) return "notEnabled";
-      tokens.add({ ...caller, hash: change.tokenHash, expiresAtMs: change.expiresAtMs });
+      tokens.add({ ...principal, hash: change.tokenHash, expiresAtMs: change.expiresAtMs });
       return null;
     case "enable":
       return enable(table);

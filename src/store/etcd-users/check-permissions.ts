@@ -6,28 +6,28 @@ import { type LeaseId, NO_LEASE } from "../records.ts";
 import type { Result } from "../results.ts";
 import type { StateTables } from "../all-tables.ts";
 import type { Operation, Transaction } from "../transactions/transaction.ts";
-import type { UserCaller } from "./caller.ts";
+import type { EtcdPrincipal } from "./etcd-principal.ts";
 import { changeUsers } from "./change-users.ts";
 import type { UserPermissions, Users } from "./user-table.ts";
 
 /**
- * Applies a change to users, or checks the caller's permissions for any other command. Returns null if the state
+ * Applies a change to users, or checks the principal's permissions for any other command. Returns null if the state
  * machine should now run the command. Throws `DecodeError` before it changes anything.
  */
-export function applyUserRules(tables: StateTables, caller: UserCaller, command: Uint8Array): Result | null {
+export function applyUserRules(tables: StateTables, principal: EtcdPrincipal, command: Uint8Array): Result | null {
   if (command[0] === COMMANDS.changeUsers.code) {
-    const reason = changeUsers(tables.users, tables.tokens, caller, userChangeOf(command));
+    const reason = changeUsers(tables.users, tables.tokens, principal, userChangeOf(command));
     return reason === null ? { type: "usersChanged" } : { type: "denied", reason };
   }
-  const permissions = tables.users.permissionsOf(caller);
+  const permissions = tables.users.permissionsOf(principal);
   if (typeof permissions === "string") return { type: "denied", reason: permissions };
   if (permissions.root || mayRun(permissions, decodeCommand(command), tables.leasedKeys)) return null;
   return { type: "denied", reason: "permissionDenied" };
 }
 
-/** Whether the caller is a user that may write no key. */
-export function isReadOnly(users: Users, caller: UserCaller): boolean {
-  const permissions = users.permissionsOf(caller);
+/** Whether the principal is a user that may write no key. */
+export function isReadOnly(users: Users, principal: EtcdPrincipal): boolean {
+  const permissions = users.permissionsOf(principal);
   return typeof permissions !== "string" && !permissions.root && permissions.write.isEmpty;
 }
 

@@ -1,7 +1,7 @@
 /** Why the user table rejects a request. The index is part of the checksum and of messages, so only append. */
 export const DENIALS = [
   "noUser",
-  "staleCaller",
+  "stalePrincipal",
   "permissionDenied",
   "notEnabled",
   "noRootUser",

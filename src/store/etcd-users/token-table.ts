@@ -5,11 +5,11 @@ import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { numberMap, type OrderedMap } from "../../engine/state/ordered-map.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
-import type { UserCaller } from "./caller.ts";
+import type { EtcdPrincipal } from "./etcd-principal.ts";
 import { readName } from "./user-change.ts";
 
 /** A login. The state holds only the token's hash, so a stolen backup cannot be used to log in. */
-export interface Token extends UserCaller {
+export interface Token extends EtcdPrincipal {
   readonly hash: string;
   /** In milliseconds since 1970. */
   readonly expiresAtMs: number;

@@ -1,7 +1,7 @@
 import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { type ByteString, bytesOf, byteStringOf } from "../key.ts";
-import { decodeName } from "./caller.ts";
+import { decodeName } from "./etcd-principal.ts";
 
 /** Ordered to match etcd's enum values. */
 export const ACCESS_TYPES = ["read", "write", "readWrite"] as const;
@@ -25,7 +25,7 @@ export type UserChange =
   | { readonly kind: "grantPermission" | "revokePermission"; readonly role: string; readonly permission: Permission }
   /** Gives the user root this password and the root role, and enables authentication, in one step. */
   | { readonly kind: "requireRoot"; readonly passwordHash: string }
-  /** Gives the command's caller a token. The member that received the request has checked the password. */
+  /** Gives the command's principal a token. The member that received the request has checked the password. */
   | { readonly kind: "logIn"; readonly tokenHash: string; readonly expiresAtMs: number };
 
 /** The index is the first byte of an encoded change, so only append. */

@@ -5,7 +5,7 @@ import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { LIMITS } from "../../base/limits.ts";
 import { type OrderedMap, stringMap } from "../../engine/state/ordered-map.ts";
 import type { FrozenTable, StateTable } from "../../engine/state/state-table.ts";
-import type { UserCaller } from "./caller.ts";
+import type { EtcdPrincipal } from "./etcd-principal.ts";
 import type { Denial } from "./denial.ts";
 import { KeySpans } from "./key-spans.ts";
 import { type Permission, readName, readPermission, writePermission } from "./user-change.ts";
@@ -19,7 +19,7 @@ export interface User {
   /** Empty if the user has no password. */
   readonly passwordHash: string;
   /**
-   * The table's revision when the user was added or got a new password. Callers that authenticated earlier are stale.
+   * The table's revision when the user was added or got a new password. Principals that authenticated earlier are stale.
    */
   readonly passwordRevision: number;
   /** Sorted. */
@@ -84,7 +84,7 @@ export class UserTable implements StateTable {
     return this.#bytes;
   }
 
-  /** Whether authentication is enabled. While it is not, every caller may do everything. */
+  /** Whether authentication is enabled. While it is not, every principal may do everything. */
   get enabled(): boolean {
     return this.#enabled;
   }
@@ -126,13 +126,13 @@ export class UserTable implements StateTable {
     return [...users, ...roles].find((entry) => !this.put(entry));
   }
 
-  /** The caller's current permissions, or the reason why it has none. */
-  permissionsOf(caller: UserCaller): UserPermissions | Denial {
+  /** The principal's current permissions, or the reason why it has none. */
+  permissionsOf(principal: EtcdPrincipal): UserPermissions | Denial {
     if (!this.#enabled) return ALL_PERMISSIONS;
-    if (caller.user === "") return "noUser";
-    const user = this.#users.get(caller.user);
+    if (principal.user === "") return "noUser";
+    const user = this.#users.get(principal.user);
     if (user === undefined) return "permissionDenied";
-    if (caller.revision < user.passwordRevision) return "staleCaller";
+    if (principal.revision < user.passwordRevision) return "stalePrincipal";
     return this.#cache.get(user.name) ?? this.#mergeRoles(user);
   }
 

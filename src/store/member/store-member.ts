@@ -3,7 +3,7 @@ import type { MemberParts } from "../../engine/member/member-parts.ts";
 import { Member } from "../../engine/member/member.ts";
 import { COMMANDS } from "../command-table.ts";
 import type { StoreState } from "../store-state.ts";
-import { commandStart } from "../etcd-users/caller.ts";
+import { commandStart } from "../etcd-users/etcd-principal.ts";
 import { HistoryKeeper, type HistoryOptions } from "./auto-compaction.ts";
 import { HistoryHolds } from "./history-holds.ts";
 import { MemberWatches, type WatchOptions } from "./watches/member-watches.ts";

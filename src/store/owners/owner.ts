@@ -10,7 +10,7 @@ export interface ByteQuota {
 }
 
 /**
- * The identity behind a command, and what its access rules allow. The command carries all of it through the log, so its
+ * The principal behind a command, and what its access rules allow. The command carries all of it through the log, so its
  * result never depends on the rules that one member has loaded.
  */
 export interface Owner extends Sender {
@@ -27,7 +27,7 @@ export const NOBODY: Owner = Object.freeze({ name: "", confined: false, maxLease
  * owner that a client has forged.
  *
  *     code u8, length u32, then in that many bytes: name text, confined u8, maxLeases + 1 u53 or 0, quotas u32, and for
- *     each a prefix and maxBytes u53. The command follows, perhaps with a caller.
+ *     each a prefix and maxBytes u53. The command follows, perhaps with an etcd principal.
  */
 export const OWNER_CODE = 15;
 const HEAD_BYTES = 5;

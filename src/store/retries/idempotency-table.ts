@@ -43,7 +43,7 @@ const CHARGED_BYTES = 512;
  * number. An entry's age counts from the first request; retries do not extend its life. `find` ignores an expired entry
  * even if `expire` has not removed it yet.
  *
- * Each identity has keys of its own. A key is never dropped early, so new ones are refused beyond its share.
+ * Each principal has keys of its own. A key is never dropped early, so new ones are refused beyond its share.
  */
 export class IdempotencyTable implements StateTable {
   readonly recordKind = RECORD_KIND;

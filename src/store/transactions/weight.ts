@@ -8,7 +8,7 @@ import type { Operation, Transaction } from "./transaction.ts";
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { COMMANDS } from "../command-table.ts";
 import { decodeCommand } from "../commands.ts";
-import { commandStart, withoutCaller } from "../etcd-users/caller.ts";
+import { commandStart, withoutEtcdPrincipal } from "../etcd-users/etcd-principal.ts";
 
 /** A step or a condition takes about as long as scanning this many keys. The first few count as an ordinary write. */
 const KEYS_PER_PART = 4;
@@ -25,7 +25,7 @@ const SAMPLE = 4;
 export function weightOfCommand(store: KeyStore, bytes: Uint8Array): number {
   if (bytes[commandStart(bytes)] !== COMMANDS.transaction.code) return weightOfSize(bytes.length);
   try {
-    const command = decodeCommand(withoutCaller(bytes));
+    const command = decodeCommand(withoutEtcdPrincipal(bytes));
     return weightOfSize(bytes.length) + (command.type === "transaction" ? weightOf(store, command.transaction) : 0);
   } catch (error) {
     if (error instanceof DecodeError) return 0;

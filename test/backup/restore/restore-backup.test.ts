@@ -5,7 +5,7 @@ import { restoreState } from "../../../src/engine/member/apply/restore-state.ts"
 import { restoreBackup } from "../../../src/backup/restore/restore-backup.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
 import { STORE } from "../../../src/store/store-state.ts";
-import { withCaller } from "../../../src/store/etcd-users/caller.ts";
+import { withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";
 import { commitReset } from "../../../src/engine/storage/directory/directory-swap.ts";
 import { loadNote } from "../../../src/engine/storage/directory/restore-note.ts";
 import { writeSealed } from "../../../src/engine/storage/directory/sealed-document.ts";
@@ -137,7 +137,7 @@ it("restores etcd's users, but not their tokens", async () => {
     { kind: "enable" },
     { kind: "logIn", tokenHash: "token", expiresAtMs: 1 },
   ] as const) {
-    const command = withCaller({ user: "root", revision: 3 }, encodeCommand({ type: "changeUsers", change }));
+    const command = withEtcdPrincipal({ user: "root", revision: 3 }, encodeCommand({ type: "changeUsers", change }));
     expect(machine.apply(command)).toEqual({ type: "usersChanged" });
   }
   const files = new FlippedFiles(new Map());

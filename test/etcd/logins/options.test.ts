@@ -6,7 +6,7 @@ import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { Job } from "../../../src/net/scheduler/job.ts";
 import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import type { CallContext } from "../../../src/etcd/call-context.ts";
-import { NO_USERS } from "../../../src/etcd/users/identity.ts";
+import { NO_USERS } from "../../../src/etcd/users/call-auth.ts";
 import { type LoginOptions, readLogins } from "../../../src/etcd/users/login-options.ts";
 import { hashToken } from "../../../src/etcd/users/tokens.ts";
 import { TokenTable } from "../../../src/store/etcd-users/token-table.ts";
@@ -34,7 +34,7 @@ test("a simple token expires when it was not used for its TTL", async () => {
   const { tokens } = await readLogins({ etcdAuthTokenTtl: 10 });
   const state = { ...NO_USERS, tokens: new TokenTable() };
   state.tokens.add({ ...ALICE, hash: hashToken("token"), expiresAtMs: 10_000 });
-  const users = [9_999, 19_998, 29_998].map((ms) => (setTime(ms), tokens.callerOf("token", state)?.user));
+  const users = [9_999, 19_998, 29_998].map((ms) => (setTime(ms), tokens.principalOf("token", state)?.user));
   expect(users).toEqual(["alice", "alice", undefined]);
 });
 
@@ -49,7 +49,7 @@ test.each([
   setTime(0);
   const token = await signer.tokens.issue(ALICE, call);
   await tokens.verify?.(token, call);
-  const users = [89_999, 90_000].map((ms) => (setTime(ms), tokens.callerOf(token, NO_USERS)?.user));
+  const users = [89_999, 90_000].map((ms) => (setTime(ms), tokens.principalOf(token, NO_USERS)?.user));
   expect(users).toEqual(["alice", undefined]);
 });
 

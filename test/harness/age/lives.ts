@@ -4,7 +4,7 @@ import type { Clock } from "../../../src/base/time/clock.ts";
 import { checkWrites } from "../../../src/chaos/check-writes.ts";
 import { SimpleTokens } from "../../../src/etcd/users/tokens.ts";
 import { type Command, encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
-import { type UserCaller, withCaller } from "../../../src/store/etcd-users/caller.ts";
+import { type EtcdPrincipal, withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";
 import { BCRYPT_COST } from "../../../src/store/etcd-users/password-hash.ts";
 import { ROOT } from "../../../src/store/etcd-users/user-table.ts";
 import type { StoreMember } from "../../../src/store/member/store-member.ts";
@@ -57,8 +57,8 @@ function writer({ clock, member, slowdown, acknowledged }: Stage): Promise<void>
 async function visitors({ clock, member, slowdown, acknowledged }: Stage): Promise<void> {
   const calls = new DirectCalls(clock, member);
   const change = { kind: "requireRoot", passwordHash: hashSync("secret", BCRYPT_COST.min) } as const;
-  const write = (command: Command, caller: UserCaller) => calls.write(withCaller(caller, encodeCommand(command)));
-  const root = (): UserCaller => ({ user: ROOT, revision: member.state.users.revision });
+  const write = (command: Command, principal: EtcdPrincipal) => calls.write(withEtcdPrincipal(principal, encodeCommand(command)));
+  const root = (): EtcdPrincipal => ({ user: ROOT, revision: member.state.users.revision });
   await write({ type: "changeUsers", change }, root());
   const tokens = new SimpleTokens(TOKEN_TTL_MS);
   const login = { write } as unknown as Parameters<SimpleTokens["issue"]>[1];

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { Gate } from "../../../src/server/gate/gate.ts";
 import { SecurityFiles } from "../../../src/security/access/tls-and-access-files.ts";
 import { encodeCommand } from "../../../src/store/commands.ts";
-import { ANONYMOUS, withCaller } from "../../../src/store/etcd-users/caller.ts";
+import { ANONYMOUS, withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";
 import { FakeService } from "../http/fake-service.ts";
 
 const ignore = (): void => {};
@@ -24,7 +24,7 @@ it.each(["read", "backup"])(
     const metrics = { refused: ignore, servedPlain: ignore };
     const service = new FakeService();
     const change = { kind: "addUser", user: "alice", passwordHash: "hash" } as const;
-    service.state.apply(service.state.slot + 1, withCaller(ANONYMOUS, encodeCommand({ type: "changeUsers", change })));
+    service.state.apply(service.state.slot + 1, withEtcdPrincipal(ANONYMOUS, encodeCommand({ type: "changeUsers", change })));
     const gate = new Gate({ service, keys: null, files, nowMs: Date.now, log, metrics });
 
     const { checkMemory, keyspace } = await gate.forCommonName("archiver").service.backup("keyspace");

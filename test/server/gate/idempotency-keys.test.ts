@@ -10,13 +10,13 @@ const KEY = Buffer.from("a");
 
 function writerOf(machine: Machine, scope: string | null, permissions: Permissions): (command: Uint8Array) => unknown {
   const member: Pick<Service, "write"> = { write: (command, done) => done(machine.apply(command)) };
-  const caller = {
+  const client = {
     scope,
     flow: scope ?? "address:10.0.0.1",
     permissions,
     counters: { writes: 0, writtenBytes: 0 },
   } as Authority;
-  const service = new AuthorizedService(member as Service, caller);
+  const service = new AuthorizedService(member as Service, client);
   return (command) => {
     let outcome: WriteOutcome | undefined;
     service.write(command, (answer) => (outcome = answer));
@@ -31,7 +31,7 @@ describe.each([
   it.each([
     ["a client with a prefix", "token:ben", ONE_PREFIX],
     ["a writer of all keys", "token:ben", Permissions.ALL_KEYS],
-    ["a client without an identity", null, Permissions.ALL_KEYS],
+    ["an unauthenticated client", null, Permissions.ALL_KEYS],
   ])("survives the flood of %s", (_, scope, theirs) => {
     const machine = new Machine({ maxIdempotencyKeys: 4 });
     const [anna, ben] = [writerOf(machine, "token:anna", permissions), writerOf(machine, scope, theirs)];
@@ -53,7 +53,7 @@ it.each<Command>([
   { type: "grantLease", id: 1n, ttlMs: 1_000, nonce: 1, retry },
   { type: "revokeLease", id: 1n, retry },
   { type: "compact", revision: 1, retry },
-])("the idempotency key of a $type belongs to its identity", (command) => {
+])("the idempotency key of a $type belongs to its principal", (command) => {
   const machine = new Machine();
   for (const scope of ["token:anna", "token:ben", null, "token:anna"])
     writerOf(machine, scope, Permissions.ALL_KEYS)(encodeCommand(command));

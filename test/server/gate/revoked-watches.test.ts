@@ -22,7 +22,7 @@ class Watched extends FakeService {
   }
 }
 
-it("the watches of a caller that loses a rule end over several turns, and get no change meanwhile", async () => {
+it("the watches of a client that loses a rule end over several turns, and get no change meanwhile", async () => {
   const directory = await mkdtemp(join(tmpdir(), "synod-access-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const allow = (...prefixes: string[]): Promise<void> => {
@@ -32,10 +32,10 @@ it("the watches of a caller that loses a rule end over several turns, and get no
   await allow("a/", "b/");
   const [service, files] = [new Watched(), await SecurityFiles.read(directory)];
   const output = { log: { info: ignore, warn: ignore }, metrics: { refused: ignore, servedPlain: ignore } };
-  const caller = new Gate({ service, keys: null, files, nowMs: Date.now, ...output }).forCommonName("app");
+  const client = new Gate({ service, keys: null, files, nowMs: Date.now, ...output }).forCommonName("app");
   const counts = { taken: 0, ended: 0 };
   const watch = (prefix: string): unknown =>
-    caller.service.watch(
+    client.service.watch(
       { ...keysWithPrefix(Buffer.from(prefix)), from: null },
       {
         take: () => ++counts.taken > 0,

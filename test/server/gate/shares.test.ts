@@ -11,7 +11,7 @@ import { Seats } from "../../../src/net/scheduler/seats.ts";
 import type { AccessFile } from "../../../src/security/access/access-file.ts";
 import { Authenticator } from "../../../src/security/access/authenticator.ts";
 import { Permissions } from "../../../src/server/gate/permissions.ts";
-import type { AccessControl, Caller } from "../../../src/server/gate/access-control.ts";
+import type { AccessControl, AdmittedClient } from "../../../src/server/gate/access-control.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
 import { encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
 import { MAX_TOKENS, TokenTable } from "../../../src/store/etcd-users/token-table.ts";
@@ -37,9 +37,9 @@ function writerAt(
 ): Write {
   let result: Result;
   const member: Pick<Service, "write"> = { write: (command) => void (result = machine.apply(command)) };
-  const caller = { scope, flow: addressFlow(address), permissions, counters: {} } as Authority;
+  const client = { scope, flow: addressFlow(address), permissions, counters: {} } as Authority;
   return (command) => {
-    new AuthorizedService(member as Service, caller).write(command, () => {});
+    new AuthorizedService(member as Service, client).write(command, () => {});
     return result;
   };
 }
@@ -71,7 +71,7 @@ async function overHttp(path: string, maxConnections = 10_000): Promise<Take> {
   const open = openGate(service);
   const admit: AccessControl["admit"] = (request) => {
     const client = request.headers.from as string;
-    return { ...(open.admit(request) as Caller), identity: client, flow: client };
+    return { ...(open.admit(request) as AdmittedClient), principalName: client, flow: client };
   };
   const { port } = await startApi({ gate: { ...open, admit }, maxConnections }, service);
   return async (client) => {

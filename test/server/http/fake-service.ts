@@ -31,7 +31,7 @@ import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
 import { factsOf } from "../../backup/files/facts.ts";
 import type { Membership } from "../../../src/engine/cluster/membership.ts";
 import type { Archiving } from "../../../src/api/archiving.ts";
-import type { AccessControl, Caller } from "../../../src/server/gate/access-control.ts";
+import type { AccessControl, AdmittedClient } from "../../../src/server/gate/access-control.ts";
 
 export const MEMBER_ID = memberId("0123456789abcdef0123456789abcdef");
 
@@ -280,19 +280,19 @@ export class FakeService implements Service {
 
 /** Lets everybody do everything. */
 export function openGate(service: Service): AccessControl {
-  const caller: Caller = {
+  const client: AdmittedClient = {
     service,
-    identity: null,
+    principalName: null,
     flow: "anonymous",
     require: () => {},
     load: () => [],
     openWatches: () => ({ clients: [], more: false }),
-    ownPermissions: () => ({ identity: null, read: [""], write: [""] }),
+    ownPermissions: () => ({ principal: null, read: [""], write: [""] }),
     onRevoked: () => () => {},
   };
   return {
     certificate: null,
-    admit: () => caller,
+    admit: () => client,
     proveKey: () => {
       throw new SynodError("SYNOD_ERR_UNTRUSTED");
     },

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Service } from "../../../src/api/service.ts";
-import type { Caller } from "../../../src/server/gate/access-control.ts";
+import type { AdmittedClient } from "../../../src/server/gate/access-control.ts";
 import { FakeService, openGate } from "./fake-service.ts";
 import { rawExchange, startApi } from "./fixture.ts";
 
@@ -23,7 +23,7 @@ it.for(["watches", "usage", "leases", "leases/1"])("a burst of GET /v1/%s lets t
   const gate = openGate(Object.assign(new FakeService(), { read }));
   const lists = { load: () => [slow], openWatches: () => ({ clients: [slow], more: false }) };
   const { port } = await startApi({
-    gate: { ...gate, admit: (request) => ({ ...(gate.admit(request) as Caller), ...lists }) },
+    gate: { ...gate, admit: (request) => ({ ...(gate.admit(request) as AdmittedClient), ...lists }) },
   });
   const head = `GET /v1/${path} HTTP/1.1\r\nHost: localhost\r\n`;
   const answers = await rawExchange(port, `${head}\r\n`.repeat(BURST - 1) + `${head}Connection: close\r\n\r\n`);

@@ -10,7 +10,7 @@ import { LeasedKeys } from "../../../src/store/leases/leased-keys.ts";
 import { encodeResult, readResult } from "../../../src/store/results.ts";
 import { StoreState } from "../../../src/store/store-state.ts";
 import type { Compare, Operation } from "../../../src/store/transactions/transaction.ts";
-import { ANONYMOUS, CALLER_CODE, withCaller } from "../../../src/store/etcd-users/caller.ts";
+import { ANONYMOUS, ETCD_PRINCIPAL_CODE, withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";
 import { KeySpans } from "../../../src/store/etcd-users/key-spans.ts";
 import { MAX_TOKENS } from "../../../src/store/etcd-users/token-table.ts";
 import type { Permission, UserChange } from "../../../src/store/etcd-users/user-change.ts";
@@ -39,7 +39,7 @@ function txn(success: Operation[], failure: Operation[] = [], compares: Compare[
 /** Applies a command as a user, and returns the reason of the denial or the type of the result. */
 function run(state: StoreState, user: string, command: Uint8Array, revision = state.users.revision): string {
   const result = readWhole(
-    encodeResult(state.apply(state.slot + 1, withCaller({ user, revision }, command))),
+    encodeResult(state.apply(state.slot + 1, withEtcdPrincipal({ user, revision }, command))),
     readResult,
   );
   return result.type === "denied" ? result.reason : result.type;
@@ -104,7 +104,7 @@ describe("permissions are checked when a command is applied", () => {
     [{ kind: "addRole", role: "other" }, "written"],
     [{ kind: "deleteRole", role: "app" }, "permissionDenied"],
     [{ kind: "deleteUser", user: "alice" }, "permissionDenied"],
-    [{ kind: "changePassword", user: "alice", passwordHash: "new" }, "staleCaller"],
+    [{ kind: "changePassword", user: "alice", passwordHash: "new" }, "stalePrincipal"],
   ])("a write that %j overtakes ends as %s", (made, outcome) => {
     const state = protectedState();
     const { revision } = state.users;
@@ -174,24 +174,24 @@ test("a role and the whole table are bounded, and count as memory", () => {
   expect(state.bytes.heap).toBeGreaterThan(4_000_000);
 });
 
-test("a client of synod's own API can send neither a caller nor a change to users", () => {
-  const forged = withCaller({ user: "root", revision: 99 }, put("a", "1"));
+test("a client of synod's own API can send neither an etcd principal nor a change to users", () => {
+  const forged = withEtcdPrincipal({ user: "root", revision: 99 }, put("a", "1"));
   expect(() => validateCommand(forged)).toThrow(/malformed/);
   expect([forged, change({ kind: "disable" })].map(isClientCommand)).toEqual([false, false]);
   expect(protectedState().apply(99, change({ kind: "disable" })).type).toBe("refused");
 });
 
-test("a command keeps its traits behind a caller", () => {
-  for (const caller of [ANONYMOUS, { user: "zoë", revision: 7 }])
+test("a command keeps its traits behind an etcd principal", () => {
+  for (const principal of [ANONYMOUS, { user: "zoë", revision: 7 }])
     for (const command of [put("a", "1"), put("a", "1", withKey("k")), grantLease(1n), logIn("t"), grant("read", "a")])
       for (const trait of [growsState, isSafeToRetry, needsLogTime])
-        expect(trait(withCaller(caller, command))).toBe(trait(command));
+        expect(trait(withEtcdPrincipal(principal, command))).toBe(trait(command));
 });
 
-test("a truncated command with a caller is refused", () => {
+test("a truncated command with an etcd principal is refused", () => {
   const state = protectedState();
-  const whole = withCaller({ user: "root", revision: 99 }, grant("read", "x", "y"));
-  expect(whole[0]).toBe(CALLER_CODE);
+  const whole = withEtcdPrincipal({ user: "root", revision: 99 }, grant("read", "x", "y"));
+  expect(whole[0]).toBe(ETCD_PRINCIPAL_CODE);
   for (let end = 1; end < whole.length; end++) expect(state.apply(99, whole.subarray(0, end)).type).toBe("refused");
 });
 
@@ -200,7 +200,7 @@ test("one command protects a new state, and a member with a stale view cannot re
   const requireRoot = (passwordHash: string): Uint8Array => change({ kind: "requireRoot", passwordHash });
   expect(run(state, "root", requireRoot("first"), 1)).toBe("usersChanged");
   expect(run(state, "", txn([write("a")]))).toBe("noUser");
-  expect(run(state, "root", requireRoot("second"), 1)).toBe("staleCaller");
+  expect(run(state, "root", requireRoot("second"), 1)).toBe("stalePrincipal");
   expect(state.users.user("root")).toMatchObject({ passwordHash: "first", roles: ["root"] });
   expect(run(protectedState(), "alice", requireRoot("hers"))).toBe("permissionDenied");
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { encodeCommand } from "../../../src/store/commands.ts";
-import { withCaller } from "../../../src/store/etcd-users/caller.ts";
+import { withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";
 import { bytesOfSnapshot, Machine, restore } from "../helpers.ts";
 
 const INHERITED = { type: "refused", code: "SYNOD_ERR_LEASE_INHERITED" };
@@ -43,7 +43,7 @@ test("neither a renewal nor a grant prolongs an inherited lease", () => {
 test("etcd's API renews an inherited lease, which stays inherited", () => {
   const machine = inheritedAt(9_000);
   machine.advanceTo(15_000);
-  machine.apply(withCaller({ user: "", revision: 0 }, encodeCommand({ type: "renewLease", id: 7n })));
+  machine.apply(withEtcdPrincipal({ user: "", revision: 0 }, encodeCommand({ type: "renewLease", id: 7n })));
   expect(machine.renew(7n)).toMatchObject(INHERITED);
   expectEndAfter(machine, 25_000);
 });

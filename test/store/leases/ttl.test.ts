@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { buildTransaction } from "../../../src/api/transaction-request.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../../src/store/commands.ts";
-import { ANONYMOUS, withCaller } from "../../../src/store/etcd-users/caller.ts";
+import { ANONYMOUS, withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { encodeOwner, NOBODY, type Owner } from "../../../src/store/owners/owner.ts";
 import type { LeaseId } from "../../../src/store/records.ts";
@@ -23,7 +23,7 @@ function granting(...ids: LeaseId[]): Uint8Array {
 
 describe.each([
   ["synod's port", (command: Uint8Array) => command],
-  ["the etcd port", (command: Uint8Array) => withCaller(ANONYMOUS, command)],
+  ["the etcd port", (command: Uint8Array) => withEtcdPrincipal(ANONYMOUS, command)],
 ])("on %s", (_, through) => {
   test.each<[string, Uint8Array]>([
     ["a delete", del("lock/0")],

@@ -5,7 +5,7 @@ import { encodeCommand, NO_RETRY, validateCommand } from "../../../src/store/com
 import { growsState } from "../../../src/store/growth.ts";
 import { keyFromText } from "../../../src/store/key.ts";
 import { encodeOwner, NOBODY, type Owner, OWNER_CODE } from "../../../src/store/owners/owner.ts";
-import { ANONYMOUS, withCaller } from "../../../src/store/etcd-users/caller.ts";
+import { ANONYMOUS, withEtcdPrincipal } from "../../../src/store/etcd-users/etcd-principal.ts";
 import { command as anyCommand } from "../arbitraries.ts";
 import { bytesOfSnapshot, del, inSession, listKeys, Machine, put, restore, transaction, withKey } from "../helpers.ts";
 
@@ -31,7 +31,7 @@ describe("a lease", () => {
   };
 
   it.each(Object.entries(USES))("lets only its owner and writers of all keys %s it", (_, use) => {
-    for (const port of [use, withCaller(ANONYMOUS, use)]) {
+    for (const port of [use, withEtcdPrincipal(ANONYMOUS, use)]) {
       for (const allowed of [ANNA, ADMIN]) {
         const machine = new Machine();
         machine.apply(as(ANNA, grant(7n)));
@@ -66,7 +66,7 @@ describe("a session", () => {
 
   it("of the member serves a confined client of the etcd port", () => {
     const machine = new Machine();
-    const write = withCaller(ANONYMOUS, put("a", "", inSession(machine.openSession(), 1)));
+    const write = withEtcdPrincipal(ANONYMOUS, put("a", "", inSession(machine.openSession(), 1)));
     expect(machine.apply(as(ANNA, write)).type).toBe("written");
   });
 
@@ -210,7 +210,7 @@ describe("the owner of a command", () => {
         const plain = encodeCommand(command);
         for (const trait of [isSafeToRetry, needsLogTime, growsState]) {
           expect(trait(as(ANNA, plain))).toBe(trait(plain));
-          expect(trait(as(ANNA, withCaller(ANONYMOUS, plain)))).toBe(trait(plain));
+          expect(trait(as(ANNA, withEtcdPrincipal(ANONYMOUS, plain)))).toBe(trait(plain));
         }
         expect(isClientCommand(as(ADMIN, plain))).toBe(false);
         expect(() => validateCommand(as(ADMIN, plain))).toThrow(/malformed/);

@@ -43,7 +43,7 @@ async function restore<S extends ReplicatedState>(reader: SnapshotReader, machin
       offset = end;
     }
   } finally {
-    // The caller closes the file next, so wait for the pending read.
+    // The principal closes the file next, so wait for the pending read.
     await next.catch(() => {});
   }
   return decodeOrCorrupt(name, reader.size, () => {

@@ -26,7 +26,7 @@ const emptyCostClass = (): CostClass => ({ weight: 0, flows: new Shares() });
 
 const bytesInWindow = ({ command: { length } }: PacedWrite): number => (weightOfSize(length) === 0 ? length : 0);
 
-/** Tells the identities behind commands apart. All clients without one are the same flow. */
+/** Tells the principals behind commands apart. All clients without one are the same flow. */
 export function flowOf(command: Uint8Array, senderBytes: number): string {
   return senderBytes === 0 ? "" : command.subarray(0, senderBytes).join();
 }

@@ -1,5 +1,5 @@
 import type {
-  CallerPermissions,
+  OwnPermissions,
   ClientLoad,
   ClientWatches,
   BootstrapStatus,
@@ -156,8 +156,8 @@ const load = shape<ClientLoad>({
 });
 
 export const usage = shape({ member: text, clients: listOf(load) });
-export const permissions = shape<CallerPermissions>({
-  identity: orNull(text),
+export const permissions = shape<OwnPermissions>({
+  principal: orNull(text),
   read: listOf(text),
   write: listOf(text),
 });

@@ -95,7 +95,7 @@ function addPlanOptions(command: Command): void {
       "number of additional clients that use transactions, leases and a lock",
       parseNatural,
     )
-    .option("--tenants <count>", "number of additional clients that have an identity and change users", parseNatural)
+    .option("--tenants <count>", "number of additional clients that have a principal and change users", parseNatural)
     .option("--keys <count>", "number of keys", parseCount)
     .option("--rate <count>", "operations per simulated second, all clients together (approximate)", parseCount)
     .option("--long-value <bytes>", "size of one in ten values (default: 300)", parseCount)

@@ -12,7 +12,7 @@ import { encodeResult, type Result } from "../../../store/results.ts";
 import type { StoreState } from "../../../store/store-state.ts";
 import { withoutRecords } from "../../../store/transactions/result-codec.ts";
 import type { TransactionResult } from "../../../store/transactions/transaction.ts";
-import { withoutCaller } from "../../../store/etcd-users/caller.ts";
+import { withoutEtcdPrincipal } from "../../../store/etcd-users/etcd-principal.ts";
 import type { Grant } from "../../../store/leases/lease-table.ts";
 import { GUARDED_KEY } from "./coordinator.ts";
 import type { Journal, Watched } from "./journal.ts";
@@ -114,7 +114,7 @@ class Replay {
       if (this.#leaseOf(previous.lease) !== null) throw new Violation("the lease of a put with a TTL outlived its key");
       this.#noteEnd(previous.lease, { atMs: this.#log.appliedAtMs(slot), revoked: true });
     }
-    const { transaction } = decodeCommand(withoutCaller(bytes)) as Command & { readonly type: "transaction" };
+    const { transaction } = decodeCommand(withoutEtcdPrincipal(bytes)) as Command & { readonly type: "transaction" };
     const grants = (succeeded ? transaction.success : transaction.failure).flatMap((step) => {
       if (step.type !== "put" || step.ttlMs === undefined) return [];
       const { lease: id } = this.state.get(step.key) as KeyRecord;

@@ -4,7 +4,7 @@ import { Violation } from "../../scenario/violation.ts";
 import { encodeCommand, NO_RETRY, type RetryToken } from "../../../store/commands.ts";
 import { ALARM_KINDS } from "../../../store/alarms.ts";
 import { encodeOwner } from "../../../store/owners/owner.ts";
-import { withCaller } from "../../../store/etcd-users/caller.ts";
+import { withEtcdPrincipal } from "../../../store/etcd-users/etcd-principal.ts";
 import type { UserChange } from "../../../store/etcd-users/user-change.ts";
 import { ROOT } from "../../../store/etcd-users/user-table.ts";
 import { NO_WATERMARK } from "../../../store/archive-table.ts";
@@ -21,7 +21,7 @@ const USERS = [ROOT, ROOT, "anna"];
 const ROLES = [ROOT, "writer"];
 
 /**
- * A client with an identity and a quota. It changes etcd's users, writes as one of them, and writes with the same
+ * A client with a principal and a quota. It changes etcd's users, writes as one of them, and writes with the same
  * idempotency keys as all other tenants. It records every result.
  */
 export class Tenant {
@@ -56,7 +56,7 @@ export class Tenant {
     if (draw > 0.95) return this.#send(this.#drawAttributes(), 0);
     if (draw > 0.9) return this.#send(this.#drawWatermark(), 0);
     const command = draw < 0.5 ? this.#drawPut(NO_RETRY) : this.#drawAdministration();
-    this.#send(withCaller({ user: random.pick(USERS), revision: this.#unique }, command), 0);
+    this.#send(withEtcdPrincipal({ user: random.pick(USERS), revision: this.#unique }, command), 0);
   }
 
   #send(command: Uint8Array, retries: number): void {
@@ -67,7 +67,7 @@ export class Tenant {
       if (outcome === null || outcome instanceof SynodError)
         return retries > 0 && !stopped() ? this.#send(command, retries - 1) : this.#pause();
       if (outcome.type === "refused" && outcome.code === "SYNOD_ERR_IDEMPOTENCY_MISMATCH")
-        return fail(new Violation("a write was taken for that of another identity with the same idempotency key"));
+        return fail(new Violation("a write was taken for that of another principal with the same idempotency key"));
       journal.acknowledged.push({ command: owned, result: outcome, sentMs });
       this.#pause();
     });

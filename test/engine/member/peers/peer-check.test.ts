@@ -4,7 +4,7 @@ import { slot } from "../../../../src/paxos/ids.ts";
 import type { SnapshotHandle } from "../../../../src/paxos/records.ts";
 import { COMMANDS } from "../../../../src/store/command-table.ts";
 import { encodeOwner, NOBODY } from "../../../../src/store/owners/owner.ts";
-import { ANONYMOUS, withCaller } from "../../../../src/store/etcd-users/caller.ts";
+import { ANONYMOUS, withEtcdPrincipal } from "../../../../src/store/etcd-users/etcd-principal.ts";
 import { DEFAULT_LIMITS } from "../../../../src/engine/transport/limits.ts";
 import { snapshotHandle } from "../../../paxos/lone-core.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
@@ -23,7 +23,7 @@ it.each(Object.entries(COMMANDS))(
   "a peer may forward %s unless only a leader makes it",
   async (_, { code, sender }) => {
     const plain = Uint8Array.of(code);
-    for (const command of [plain, withCaller(ANONYMOUS, plain), Buffer.concat([encodeOwner(NOBODY), plain])])
+    for (const command of [plain, withEtcdPrincipal(ANONYMOUS, plain), Buffer.concat([encodeOwner(NOBODY), plain])])
       expect(await isRefused(forward(command))).toBe(sender === "leader");
   },
 );

@@ -4,7 +4,7 @@ import { COMMANDS, type CommandType } from "../../../../src/store/command-table.
 import { type Command, encodeCommand, NO_RETRY, type RetryToken } from "../../../../src/store/commands.ts";
 import { keyFromText } from "../../../../src/store/key.ts";
 import type { Result } from "../../../../src/store/results.ts";
-import { ANONYMOUS, withCaller } from "../../../../src/store/etcd-users/caller.ts";
+import { ANONYMOUS, withEtcdPrincipal } from "../../../../src/store/etcd-users/etcd-principal.ts";
 import { buildTransaction } from "../../../../src/api/transaction-request.ts";
 import { contents, del, Machine, put, TIME_BALLOT } from "../../../store/helpers.ts";
 import { WriteWorld } from "./write-world.ts";
@@ -87,7 +87,7 @@ const CASES: Record<CommandType, Case> = {
     command: () => ({ type: "changeUsers", change: { kind: "addRole", role: "r" } }),
     meanwhile: (machine) =>
       machine.apply(
-        withCaller(ANONYMOUS, encodeCommand({ type: "changeUsers", change: { kind: "deleteRole", role: "r" } })),
+        withEtcdPrincipal(ANONYMOUS, encodeCommand({ type: "changeUsers", change: { kind: "deleteRole", role: "r" } })),
       ),
   },
 };
@@ -124,7 +124,7 @@ describe.each(Object.keys(COMMANDS) as CommandType[])("a forwarded %s whose answ
     machine.grant(7n);
     for (const value of ["1", "2"]) machine.apply(put("a", value));
     const bytes = encodeCommand(CASES[type].command(TOKENS[kind]));
-    const command = sender === "etcdPort" ? withCaller(ANONYMOUS, bytes) : bytes;
+    const command = sender === "etcdPort" ? withEtcdPrincipal(ANONYMOUS, bytes) : bytes;
 
     const follower = new WriteWorld();
     const answers = follower.submit(command);

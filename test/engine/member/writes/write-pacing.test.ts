@@ -6,14 +6,14 @@ import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../../src/store/commands.ts";
 import { encodeOwner, NOBODY } from "../../../../src/store/owners/owner.ts";
 import type { Result } from "../../../../src/store/results.ts";
-import { withCaller } from "../../../../src/store/etcd-users/caller.ts";
+import { withEtcdPrincipal } from "../../../../src/store/etcd-users/etcd-principal.ts";
 import { put, withKey } from "../../../store/helpers.ts";
 import { WriteWorld } from "./write-world.ts";
 import type { WriteDone } from "../../../../src/engine/member/writes/write.ts";
 
 const WRITTEN: Result = { type: "written", revision: 2 };
 
-const asUser = (user: string, command: Uint8Array): Uint8Array => withCaller({ user, revision: 1 }, command);
+const asUser = (user: string, command: Uint8Array): Uint8Array => withEtcdPrincipal({ user, revision: 1 }, command);
 const asOwner = (name: string, command: Uint8Array): Uint8Array =>
   Buffer.concat([encodeOwner({ ...NOBODY, name }), command]);
 
@@ -89,7 +89,7 @@ describe("a leader with expensive writes", () => {
     ["heavy", FULL_WEIGHT],
     ["light", LIGHT_WEIGHT],
     ["ordinary", 100],
-  ])("serves another identity at once beside a flood of %s writes", (key, weight) => {
+  ])("serves another principal at once beside a flood of %s writes", (key, weight) => {
     for (const from of [asUser, asOwner]) {
       const world = leader();
       world.weights.set(key, weight).set("other", weight);
@@ -100,7 +100,7 @@ describe("a leader with expensive writes", () => {
     }
   });
 
-  it("limits the heavy writes of all identities together", () => {
+  it("limits the heavy writes of all principals together", () => {
     const world = leader();
     for (const user of "abcdefgh") world.submit(asUser(user, put("heavy", "")));
     world.router.route();

@@ -9,7 +9,7 @@ import { decodeCommand } from "../../../../src/store/commands.ts";
 import { keyToText } from "../../../../src/store/key.ts";
 import type { Result } from "../../../../src/store/results.ts";
 import { STORE } from "../../../../src/store/store-state.ts";
-import { withoutCaller } from "../../../../src/store/etcd-users/caller.ts";
+import { withoutEtcdPrincipal } from "../../../../src/store/etcd-users/etcd-principal.ts";
 import { plain } from "../outcome.ts";
 import { TIME_BALLOT } from "../../../store/helpers.ts";
 import type { WriteEnd } from "../../../../src/engine/member/member-parts.ts";
@@ -163,6 +163,6 @@ export function writesIn(commands: readonly Uint8Array[]): Uint8Array[] {
 
 /** The key that a command writes; null if it writes none. */
 export function keyOf(command: Uint8Array): string | null {
-  const decoded = decodeCommand(withoutCaller(command));
+  const decoded = decodeCommand(withoutEtcdPrincipal(command));
   return decoded.type === "put" || decoded.type === "delete" ? keyToText(decoded.key) : null;
 }

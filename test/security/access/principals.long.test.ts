@@ -41,7 +41,7 @@ function get(socket: TLSSocket, path: string, headers: string): Promise<string> 
   return text(socket);
 }
 
-describe("a client without an identity", () => {
+describe("an unauthenticated client", () => {
   it("gets 426 over plain HTTP and 401 over TLS, except from probes", async () => {
     const plain = await fetch(`${cluster.url}/v1/kv/a`, { headers: { authorization: `Bearer ${secret("all")}` } });
     expect(`${plain.status} ${await plain.text()}`).toMatch(/^426 .*https/);

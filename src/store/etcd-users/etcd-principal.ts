@@ -5,56 +5,56 @@ import { LIMITS } from "../../base/limits.ts";
 import { keyToText } from "../key.ts";
 import { ownerEnd } from "../owners/owner.ts";
 
-/** The user behind a command from the etcd port. Commands from synod's own API have no caller. */
-export interface UserCaller {
+/** The user behind a command from the etcd port. Commands from synod's own API have no etcd principal. */
+export interface EtcdPrincipal {
   /** Empty if the request named no user. */
   readonly user: string;
-  /** The revision of the user table at which the user proved its identity. */
+  /** The revision of the user table at which the user authenticated. */
   readonly revision: number;
 }
 
-export const ANONYMOUS: UserCaller = Object.freeze({ user: "", revision: 0 });
+export const ANONYMOUS: EtcdPrincipal = Object.freeze({ user: "", revision: 0 });
 
 /** The maximum length of a user or role name, in UTF-8 bytes. */
 export const MAX_NAME_BYTES = LIMITS.userNameBytes.value;
 
 /**
- * The first byte of a command with a caller. No command in `COMMANDS` has this code, so `validateCommand` rejects a
- * caller that a client has forged.
+ * The first byte of a command with an etcd principal. No command in `COMMANDS` has this code, so `validateCommand` rejects a
+ * principal that a client has forged.
  *
  *     code u8, name length u8, name, revision u53 unless the name is empty, the command
  */
-export const CALLER_CODE = 14;
+export const ETCD_PRINCIPAL_CODE = 14;
 
 /** Small commands share buffers, because allocating one for each costs more than the copy. */
 const MAX_SHARED_BYTES = 512;
 const shared = new ByteWriter(8_192);
 
-/** Prefixes an encoded command with its caller. The name must not exceed `MAX_NAME_BYTES`. */
-export function withCaller({ user, revision }: UserCaller, command: Uint8Array): Uint8Array {
+/** Prefixes an encoded command with its etcd principal. The name must not exceed `MAX_NAME_BYTES`. */
+export function withEtcdPrincipal({ user, revision }: EtcdPrincipal, command: Uint8Array): Uint8Array {
   const bytes = command.length + 3 * user.length + 10;
-  const writer = (bytes <= MAX_SHARED_BYTES ? shared.reset() : new ByteWriter(bytes)).u8(CALLER_CODE);
+  const writer = (bytes <= MAX_SHARED_BYTES ? shared.reset() : new ByteWriter(bytes)).u8(ETCD_PRINCIPAL_CODE);
   if (user === "") return writer.u8(0).raw(command).take();
   const name = utf8(user);
   return writer.u8(name.length).raw(name).u53(revision).raw(command).take();
 }
 
-/** The offset of the command itself: 0 if it has neither an owner nor a caller. */
+/** The offset of the command itself: 0 if it has neither an owner nor an etcd principal. */
 export function commandStart(bytes: Uint8Array): number {
   const at = ownerEnd(bytes);
-  if (bytes[at] !== CALLER_CODE) return at;
+  if (bytes[at] !== ETCD_PRINCIPAL_CODE) return at;
   const nameBytes = bytes[at + 1] ?? 0;
   return at + (nameBytes === 0 ? 2 : 10 + nameBytes);
 }
 
-/** A view of the command itself, without its owner and its caller. */
-export function withoutCaller(bytes: Uint8Array): Uint8Array {
+/** A view of the command itself, without its owner and its etcd principal. */
+export function withoutEtcdPrincipal(bytes: Uint8Array): Uint8Array {
   const start = commandStart(bytes);
   return start === 0 ? bytes : bytes.subarray(start);
 }
 
-/** The caller of a command that has one. Throws `DecodeError`. */
-export function callerOf(bytes: Uint8Array): UserCaller {
+/** The principal of a command that has one. Throws `DecodeError`. */
+export function principalOf(bytes: Uint8Array): EtcdPrincipal {
   if (bytes[1] === 0) return ANONYMOUS;
   const reader = new ByteReader(bytes.subarray(1));
   return { user: decodeName(reader.raw(reader.u8())), revision: reader.u53() };

@@ -1,7 +1,7 @@
 import { addressFlow } from "../../base/shares.ts";
-import type { Caller, Need } from "./access-control.ts";
+import type { AdmittedClient, Need } from "./access-control.ts";
 import type { Service } from "../../api/service.ts";
-import type { CallerPermissions, ClientLoad, OpenWatches } from "../../api/types.ts";
+import type { OwnPermissions, ClientLoad, OpenWatches } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { TaskQueue } from "../../net/scheduler/task-queue.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
@@ -13,30 +13,30 @@ import type { Policy } from "./policy.ts";
 import { nameOf, type Principal } from "../../security/access/principal.ts";
 import { Permissions } from "./permissions.ts";
 
-/** The state that all callers of one member share. */
-export interface CallerHost {
+/** The state that all clients of one member share. */
+export interface ClientHost {
   readonly service: Service;
   readonly audit: AuditLog;
   policy: Policy;
-  /** The callers that have a WebSocket, a watch or a stream open. */
-  readonly connected: Set<AdmittedCaller>;
+  /** The clients that have a WebSocket, a watch or a stream open. */
+  readonly connected: Set<AuthorizedClient>;
   readonly watches: WatchTable;
   readonly load: LoadTable;
 }
 
 const MAX_LOGGED_KEY_BYTES = 128;
-/** A caller can have tens of thousands of watches, so ending them takes several turns (rule 26, bounded work). */
+/** A client can have tens of thousands of watches, so ending them takes several turns (rule 26, bounded work). */
 const REVOCATIONS = new TaskQueue("revocations");
 
 /** A principal, its current permissions, and the open connections that must close when it loses a permission. */
-export class AdmittedCaller implements Caller, Authority {
+export class AuthorizedClient implements AdmittedClient, Authority {
   readonly principal: Principal;
   readonly service: Service;
-  readonly identity: string | null;
+  readonly principalName: string | null;
   readonly scope: string | null;
   readonly flow: string;
   revocations = 0;
-  readonly #host: CallerHost;
+  readonly #host: ClientHost;
   readonly #address: string | undefined;
   #ends: Set<() => void> | undefined;
   #policy: Policy;
@@ -44,13 +44,13 @@ export class AdmittedCaller implements Caller, Authority {
   /** The permissions at the last `review`. */
   #reviewed: Permissions;
 
-  constructor(host: CallerHost, principal: Principal, address: string | undefined) {
+  constructor(host: ClientHost, principal: Principal, address: string | undefined) {
     this.principal = principal;
-    this.identity = principal.kind === "anonymous" ? null : nameOf(principal);
+    this.principalName = principal.kind === "anonymous" ? null : nameOf(principal);
     this.scope = "name" in principal ? nameOf(principal) : null;
     this.#host = host;
     this.#address = address;
-    this.flow = this.identity ?? addressFlow(address);
+    this.flow = this.principalName ?? addressFlow(address);
     this.#policy = host.policy;
     this.#permissions = host.policy.permissionsOf(principal);
     this.#reviewed = this.#permissions;
@@ -94,8 +94,8 @@ export class AdmittedCaller implements Caller, Authority {
     return this.watches.list(this.permissions.read.isAll ? undefined : this.flow);
   }
 
-  ownPermissions(): CallerPermissions {
-    return { identity: this.identity, read: this.permissions.read.prefixes, write: this.permissions.write.prefixes };
+  ownPermissions(): OwnPermissions {
+    return { principal: this.principalName, read: this.permissions.read.prefixes, write: this.permissions.write.prefixes };
   }
 
   get watches(): WatchTable {
@@ -128,7 +128,7 @@ export class AdmittedCaller implements Caller, Authority {
   }
 
   /**
-   * Closes the caller's open connections if its token has expired or a rule was removed. Adding a rule closes nothing.
+   * Closes the client's open connections if its token has expired or a rule was removed. Adding a rule closes nothing.
    */
   review(nowMs: number): void {
     const { principal } = this;

@@ -2,7 +2,7 @@ import type { Call } from "../../net/grpc/call.ts";
 import { type KeyRange, oneKey } from "../../store/key-range.ts";
 import type { Query, QueryResult } from "../../store/queries.ts";
 import type { StoreState } from "../../store/store-state.ts";
-import { ANONYMOUS, type UserCaller, MAX_NAME_BYTES } from "../../store/etcd-users/caller.ts";
+import { ANONYMOUS, type EtcdPrincipal, MAX_NAME_BYTES } from "../../store/etcd-users/etcd-principal.ts";
 import { TokenTable } from "../../store/etcd-users/token-table.ts";
 import { type UserPermissions, UserTable } from "../../store/etcd-users/user-table.ts";
 import { commonNameOf } from "../port/common-name.ts";
@@ -21,13 +21,13 @@ interface Member {
 }
 
 /** The user behind one call. Every check uses this member's current state, which can change during a stream. */
-export class Identity {
+export class CallAuth {
   readonly #member: Member;
   readonly #call: Call;
   /** Empty if the call has none. */
   readonly token: string;
   /** Cached so that a stream stays open after its token expires. */
-  #login: UserCaller | null = null;
+  #login: EtcdPrincipal | null = null;
 
   constructor(member: Member, call: Call) {
     this.#member = member;
@@ -36,7 +36,7 @@ export class Identity {
   }
 
   /** A token takes precedence over a client certificate, even an invalid token. */
-  get caller(): UserCaller {
+  get principal(): EtcdPrincipal {
     return (this.token === "" ? this.#fromCertificate() : this.#fromToken()) ?? ANONYMOUS;
   }
 
@@ -48,7 +48,7 @@ export class Identity {
   get permissions(): UserPermissions | Reason {
     if (this.#member.rootPassword?.isPending === true) return "noRootPassword";
     const { users } = this.#member.auth;
-    const permissions = users.permissionsOf(users.enabled ? this.caller : ANONYMOUS);
+    const permissions = users.permissionsOf(users.enabled ? this.principal : ANONYMOUS);
     return typeof permissions === "string" && this.token !== "" ? "invalidToken" : permissions;
   }
 
@@ -79,11 +79,11 @@ export class Identity {
     return result.keys.every((key) => permissions.read.covers(oneKey(key))) ? null : "permissionDenied";
   }
 
-  #fromToken(): UserCaller | null {
-    return (this.#login ??= this.#member.tokens.callerOf(this.token, this.#member.auth));
+  #fromToken(): EtcdPrincipal | null {
+    return (this.#login ??= this.#member.tokens.principalOf(this.token, this.#member.auth));
   }
 
-  #fromCertificate(): UserCaller | null {
+  #fromCertificate(): EtcdPrincipal | null {
     const { isUsed, revision } = this.#member.auth.users;
     // Without users a name has no effect, and would only make each log entry longer.
     const user = isUsed ? commonNameOf(this.#call.socket) : null;
