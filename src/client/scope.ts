@@ -3,7 +3,7 @@ import { Coordination } from "./coordination/coordination.ts";
 import type { Holder } from "./coordination/life-cycle-tracker.ts";
 import type { RawClient } from "./raw-client.ts";
 import type { Tracer } from "./tracing.ts";
-import { Turns } from "./turns.ts";
+import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 import { type Format, TEXT } from "./values/format.ts";
 import { Namespace } from "./values/namespace.ts";
 
@@ -11,7 +11,7 @@ import { Namespace } from "./values/namespace.ts";
 export interface Scope<Value> {
   readonly raw: RawClient;
   readonly coordination: Coordination;
-  readonly turns: Turns;
+  readonly limiter: ConcurrencyLimiter;
   readonly tracer: Tracer | undefined;
   readonly namespace: Namespace;
   readonly format: Format<Value>;
@@ -29,8 +29,8 @@ export interface Scope<Value> {
 export function rootScope(raw: RawClient, tracer?: Tracer): Scope<string> {
   const coordination = new Coordination(raw, raw.calls.clock, raw.calls.events.warn);
   const { closing: ended, closed: over } = coordination.lifeCycles;
-  const [turns, namespace] = [new Turns(), new Namespace("")];
-  return { raw, coordination, turns, tracer, namespace, format: TEXT, guards: [], holders: [], ended, over };
+  const [limiter, namespace] = [new ConcurrencyLimiter(), new Namespace("")];
+  return { raw, coordination, limiter, tracer, namespace, format: TEXT, guards: [], holders: [], ended, over };
 }
 
 /** Ends a client's watches, registrations and waits for locks. A function keeps them while it drains. */

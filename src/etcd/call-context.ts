@@ -30,7 +30,7 @@ export class CallContext {
   readonly service: Service;
   readonly call: Call;
   readonly callAuth: CallAuth;
-  /** All reads and other long work of the call run in this job's turns. */
+  /** All reads and other long work of the call run in this job's time slices. */
   readonly job: Job;
   #ending: AbortController | null = null;
   #closed = false;
@@ -111,7 +111,7 @@ export class CallContext {
 
   /**
    * Checks the permissions after the read, which may have waited for entries that revoke them. `convert` runs in the
-   * read's turn, so its time counts, and no answer waits for it. It must not throw.
+   * read's time slice, so its time counts, and no answer waits for it. It must not throw.
    */
   readAndConvert<Q extends Query, T>(
     query: Q,

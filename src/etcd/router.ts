@@ -57,7 +57,7 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
   };
 }
 
-/** A connection takes its turns as its etcd user, or else as the name in its certificate. */
+/** A connection is scheduled as its etcd user, or else as the name in its certificate. */
 function assignFlow({ member, callAuth, call, job: { taskQueue } }: CallContext): void {
   const { enabled } = member.auth.users;
   const user = enabled ? callAuth.principal.user : "";

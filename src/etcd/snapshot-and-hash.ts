@@ -95,7 +95,7 @@ class Export {
     return this.#job.compute({ next: () => this.#step(steps) });
   }
 
-  /** Takes the next item in the call's turn. */
+  /** Takes the next item in the call's time slice. */
   next<T>(items: Iterator<T>): Promise<IteratorResult<T>> {
     return this.#job.taskQueue.call(() => this.#step(items));
   }

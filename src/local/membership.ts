@@ -64,10 +64,10 @@ function othersOf({ node }: MembershipTask, nodes: readonly LocalNode[]): readon
 function clientOf(task: MembershipTask, choose: (nodes: readonly LocalNode[]) => readonly LocalNode[]): AdminClient {
   const retired = new Set<string>();
   const candidates = (): readonly LocalNode[] => choose(task.reachable().filter(({ url }) => !retired.has(url)));
-  let turn = 0;
+  let calls = 0;
   const next = (): string => {
     const nodes = candidates();
-    const chosen = nodes[turn++ % nodes.length];
+    const chosen = nodes[calls++ % nodes.length];
     if (chosen !== undefined) return chosen.url;
     if (retired.size > 0)
       throw new SynodError("SYNOD_ERR_LEFT", "Every running node has left the cluster or is fenced.");

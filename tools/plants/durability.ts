@@ -155,7 +155,7 @@ export const DURABILITY: readonly Plant[] = [
     patches: [
       {
         file: "engine/storage/wal/segment-allocator.ts",
-        replace: "    void this.#inTurn(() => this.#ensureReserve());\n",
+        replace: "    void this.#serially(() => this.#ensureReserve());\n",
         by: "",
       },
       {

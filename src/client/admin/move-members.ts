@@ -35,8 +35,8 @@ export interface MoveOptions {
 export async function moveMembers({ urls, fetch, keys = null, retry }: MoveOptions): Promise<Members> {
   const members = await identifyAll(urls, fetch);
   await requireReach(urls, members, fetch);
-  let turn = 0;
-  const client = new AdminClient(() => urls[turn++ % urls.length] ?? "", { retry, keys });
+  let calls = 0;
+  const client = new AdminClient(() => urls[calls++ % urls.length] ?? "", { retry, keys });
   const { members: recorded } = await client.members();
   // A single member cannot tell whether the others can reach it.
   if (members.length === 1 && recorded.length > 1)

@@ -3,7 +3,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { atMost, type Clock } from "../../base/time/clock.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { CallOptions, LeaseOptions } from "../options.ts";
-import { Turns } from "../turns.ts";
+import { ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import { acquire, type AcquireOptions } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { LifeCycleTracker } from "./life-cycle-tracker.ts";
@@ -39,7 +39,7 @@ export class Coordination {
       closed,
       pauses: new PauseDetector(clock),
       leases: new Map(),
-      joins: new Turns(CONCURRENT_JOINS),
+      joins: new ConcurrencyLimiter(CONCURRENT_JOINS),
     };
   }
 

@@ -4,7 +4,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { LeaseId } from "../../store/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { LeaseOptions } from "../options.ts";
-import type { Turns } from "../turns.ts";
+import type { ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import { EitherSignal, onAbort, orAborted } from "../../base/time/abort-signals.ts";
 import { ContenderKeys } from "./lock-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
@@ -45,7 +45,7 @@ export interface LeaseContext {
   /** The leases that are being renewed. */
   readonly leases: Map<LeaseId, KeptLease>;
   /** Limits how many contenders join the queues of their locks at once. */
-  readonly joins: Turns;
+  readonly joins: ConcurrencyLimiter;
 }
 
 /** When a request was sent: the monotonic time, and the number of pauses before it. */

@@ -27,18 +27,18 @@ export async function oncePerTick<V>(
   const tick = new Tick(job, { at: at.getTime(), everyMs, catchUp });
   const leave = tick.join(scope.coordination.ticks, fullName);
   const stop = new EitherSignal(scope.ended, options.signal, tick.overtaken);
-  let hasTurn = false;
+  let hasStarted = false;
   try {
     // An outage reorders the lock's queue. This one keeps the ticks of a process in order.
-    await scope.turns.take(`ticks of ${JSON.stringify(fullName)}`, MAX_WAITING, stop.signal, () => {
-      hasTurn = true;
+    await scope.limiter.take(`ticks of ${JSON.stringify(fullName)}`, MAX_WAITING, stop.signal, () => {
+      hasStarted = true;
       return whileLeading(scope, name, (lock, fenced) => tick.runIfDue(lock, fenced), {
         ...lockOptions,
         mayFinish: true,
       });
     });
   } catch (error) {
-    if (!hasTurn && tick.overtaken.aborted) tick.warnStale(scope, fullName);
+    if (!hasStarted && tick.overtaken.aborted) tick.warnStale(scope, fullName);
     else if (!scope.ended.aborted && options.signal?.aborted !== true) throw error;
   } finally {
     if (tick.lateRecord !== null) await atMost(scope.raw.calls.clock, RECORD_MS, tick.lateRecord);

@@ -21,7 +21,7 @@ export async function update<V>(
   change: (value: V | undefined) => V | Promise<V>,
   options: UpdateOptions,
 ): Promise<{ readonly value: V; readonly revision: number }> {
-  const { raw, turns, guards, format } = scope;
+  const { raw, limiter, guards, format } = scope;
   const { ttlMs, sliding = false } = options;
   const { clock } = raw.calls;
   const left = raw.calls.deadline(options);
@@ -50,7 +50,7 @@ export async function update<V>(
   };
   try {
     // Side by side, n updates of one process would need about n² attempts.
-    return await turns.take(`updates of ${JSON.stringify(keyText(key))}`, MAX_CALLS, late.signal, attempts);
+    return await limiter.take(`updates of ${JSON.stringify(keyText(key))}`, MAX_CALLS, late.signal, attempts);
   } finally {
     cancelTimeout();
     late.end();

@@ -212,11 +212,11 @@ class CatchUp implements Continuity {
   }
 
   async #ask(signal: AbortSignal): Promise<void> {
-    const { raw, turns } = this.#scope;
+    const { raw, limiter } = this.#scope;
     const query = { ...this.#range, type: "range", revision: 0, limit: 1, only: "count" } as const;
     // All mirrors resume at once. They take turns, so that they do not use up the client's calls.
     const { revision } = await untilSuccess({ clock: raw.calls.clock, signal }, () =>
-      turns.take("mirrors that resume", MAX_WATCHES, signal, () => raw.read(query, { signal })),
+      limiter.take("mirrors that resume", MAX_WATCHES, signal, () => raw.read(query, { signal })),
     );
     if (!signal.aborted) this.#revision = revision;
   }

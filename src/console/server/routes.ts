@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { keyOf } from "../../api/bytes.ts";
 import { leaseFromText } from "../../api/lease-text.ts";
 import { badRequest, matching, text } from "../../base/input/checks.ts";
-import { Turns } from "../../client/turns.ts";
+import { ConcurrencyLimiter } from "../../client/concurrency-limiter.ts";
 import type { Answers } from "../answers.ts";
 import { readBuiltFile } from "../../server/http/page.ts";
 import { anyBytes, decimal } from "../../server/http/parameters.ts";
@@ -44,7 +44,7 @@ export interface ConsoleOptions {
 }
 
 interface Call extends Given<typeof PARAMETERS> {
-  readonly inTurn: <T>(work: () => Promise<T>) => Promise<T>;
+  readonly serially: <T>(work: () => Promise<T>) => Promise<T>;
   readonly signal: AbortSignal;
 }
 
@@ -57,7 +57,7 @@ export function addConsoleRoutes(
   token: LinkToken,
   options: ConsoleOptions,
 ): void {
-  const [inspector, closing, turns] = [new Inspector(nodes), new AbortController(), new Turns()];
+  const [inspector, closing, limiter] = [new Inspector(nodes), new AbortController(), new ConcurrencyLimiter()];
   app.addHook("onClose", () => {
     closing.abort();
     return inspector.close();
@@ -71,8 +71,8 @@ export function addConsoleRoutes(
       const left = new AbortController();
       reply.raw.once("close", () => left.abort());
       const { signal } = left;
-      const inTurn: Call["inTurn"] = (work) => turns.take(`requests for ${route}`, MAX_WAITING, signal, work);
-      return handle({ ...queryOf(request.url, PARAMETERS), signal, inTurn });
+      const serially: Call["serially"] = (work) => limiter.take(`requests for ${route}`, MAX_WAITING, signal, work);
+      return handle({ ...queryOf(request.url, PARAMETERS), signal, serially });
     });
 }
 
@@ -87,7 +87,7 @@ function handlersOf(
     async (call: Call) => {
       // Without a quorum this takes seconds, which must not add up in the queue.
       const reader = await inspector.reader(call.signal);
-      return { ...(await call.inTurn(() => read(reader, call))), isStale: reader.isStale };
+      return { ...(await call.serially(() => read(reader, call))), isStale: reader.isStale };
     };
   return {
     viewer: async () => ({ ...(await inspector.permissions()), cluster: options.cluster, synod: options.command() }),
@@ -102,14 +102,14 @@ function handlersOf(
       return readLease(reader, lease, prefix);
     }),
     space: reading((reader, { prefix = "" }) => readSpace(reader, prefix)),
-    watches: ({ inTurn }) => inTurn(() => readWatches(nodes())),
-    load: async ({ inTurn }) => {
-      const { answers, missing } = await inTurn(() => askAll(nodes(), loadOf));
+    watches: ({ serially }) => serially(() => readWatches(nodes())),
+    load: async ({ serially }) => {
+      const { answers, missing } = await serially(() => askAll(nodes(), loadOf));
       return { clients: ratesOf(answers.flatMap(({ clients }) => clients)), missing };
     },
-    members: async ({ inTurn }) => {
+    members: async ({ serially }) => {
       for (const { url, state } of nodes()) if (state === "running") elections.follow(url);
-      return { ...(await inTurn(() => readMembers(nodes()))), elections: elections.list() };
+      return { ...(await serially(() => readMembers(nodes()))), elections: elections.list() };
     },
   };
 }

@@ -36,12 +36,12 @@ export class LeaderPublisher {
       underWay.next = info;
       return;
     }
-    const turn: { next: LeaderInfo | null } = { next: info };
-    this.#publishing.set(uid, turn);
+    const pending: { next: LeaderInfo | null } = { next: info };
+    this.#publishing.set(uid, pending);
     try {
-      while (turn.next !== null && mayWrite(key)) {
-        const { next } = turn;
-        turn.next = null;
+      while (pending.next !== null && mayWrite(key)) {
+        const { next } = pending;
+        pending.next = null;
         await this.#publishOnce(key, next);
       }
     } catch (error) {

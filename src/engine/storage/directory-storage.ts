@@ -80,14 +80,14 @@ export class DirectoryStorage implements Storage {
   }
 
   saveBootstrap(bootstrap: BootstrapRecord): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       await saveBootstrap(this.#parts.fileSystem, this.#parts.directory, this.bootstrap, bootstrap);
       this.bootstrap ??= bootstrap;
     });
   }
 
   allowVersion(version: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       if (version <= this.stateVersion) return;
       await writeIdentity(this.#parts.fileSystem, this.#parts.directory, {
         ...this.#parts.owner,
@@ -129,7 +129,7 @@ export class DirectoryStorage implements Storage {
   }
 
   writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       const { log, segments, snapshots } = this.#parts;
       const newest = snapshots.newest?.slot ?? 0;
       if (handle.slot < newest || (handle.slot === newest && !this.#snapshotSuspect)) return;
@@ -154,7 +154,7 @@ export class DirectoryStorage implements Storage {
   }
 
   beginRepair(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       const { fileSystem, directory, log, snapshots } = this.#parts;
       await this.progress.rewrite();
       // Write the identity file last. Alone in an emptied directory, it would look like a member that has never voted.
@@ -195,7 +195,7 @@ export class DirectoryStorage implements Storage {
     return this.#closed;
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
+  #serially(work: () => Promise<void>): Promise<void> {
     assert(this.#closed === null, "nothing is written to a closed storage");
     const done = this.#writing.then(work);
     this.#writing = done.catch(() => {});

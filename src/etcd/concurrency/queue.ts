@@ -39,7 +39,7 @@ export async function reachHead(
   const queue = queueOf(request.name);
   const contender = await join(context, Buffer.concat([queue.start, Buffer.from(lease.toString(16))]), lease, value);
   try {
-    return { ...contender, lease, revision: await waitForTurn(context, queue, contender) };
+    return { ...contender, lease, revision: await waitUntilFirst(context, queue, contender) };
   } catch (error) {
     // If this fails too, the key is deleted when its lease ends.
     await leave(context, contender).catch(() => {});
@@ -71,7 +71,7 @@ async function join(context: CallContext, key: Uint8Array, lease: LeaseId, value
 }
 
 /** One read finds both the contender and its predecessor, so a contender whose lease has ended never wins. */
-async function waitForTurn(context: CallContext, queue: KeyRange, { key, createRevision }: Contender): Promise<number> {
+async function waitUntilFirst(context: CallContext, queue: KeyRange, { key, createRevision }: Contender): Promise<number> {
   const filter = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: createRevision };
   const order = { by: "createRevision", descending: true } as const;
   const query = { type: "range", ...queue, revision: 0, limit: 2, only: "keys", filter, order } as const;

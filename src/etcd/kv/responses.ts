@@ -77,7 +77,7 @@ export function nestedHeader(result: OperationResult): object {
   return { revision: result.type === "transaction" ? 0 : result.revision };
 }
 
-/** The response to an operation. A large one is encoded in the job's turns (rule 26, bounded work). */
+/** The response to an operation. A large one is encoded in the job's time slices (rule 26, bounded work). */
 export function responseOfAnySize(job: Job, header: object, operation: Operation, result: OperationResult): object {
   if (result.type === "put" || stepsFor(result) <= 1) return operationResponse(header, operation, result);
   return job.compute(encodeInSteps(header, operation, result));

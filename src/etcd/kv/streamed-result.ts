@@ -20,7 +20,7 @@ import {
 
 const PUT_RESPONSE = messageType("PutResponse");
 /** Encoding this many steps without records takes about a millisecond (rule 26, bounded work). */
-const STEPS_PER_TURN = 128;
+const STEPS_PER_YIELD = 128;
 
 const ENCODERS: Readonly<Record<"range" | "delete" | "put", Convert<Uint8Array>>> = {
   range: encodeRecords,
@@ -51,7 +51,7 @@ export async function streamedResult(
   }
 
   async function partsOf(header: object, result: OperationResult): Promise<Part[]> {
-    if (++steps % STEPS_PER_TURN === 0) await new Promise<void>((resolve) => job.taskQueue.defer(resolve));
+    if (++steps % STEPS_PER_YIELD === 0) await new Promise<void>((resolve) => job.taskQueue.defer(resolve));
     if (result.type === "transaction") {
       const parts: Part[][] = [[encode(TXN_RESPONSE, { header, succeeded: result.succeeded })]];
       for (const each of result.results) {

@@ -1,7 +1,7 @@
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { atLimit } from "../../base/limit-reached.ts";
-import { parseInTurns } from "../../server/http/parse-in-turns.ts";
+import { parseInSlices } from "../../server/http/parse-in-slices.ts";
 import type { HttpRequest, HttpResponse } from "../../net/grpc/http-messages.ts";
 import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "../../net/grpc/call.ts";
 import type { Account } from "../../net/memory-accounting/accounting.ts";
@@ -40,7 +40,7 @@ export class GatewayCall implements Call {
   #unparsed = "";
   #hasRequest = false;
   #paused = false;
-  /** Whether further requests wait for the connection's next turn. */
+  /** Whether further requests wait for the connection's next time slice. */
   #yields = false;
   #over = false;
 
@@ -188,7 +188,7 @@ export class GatewayCall implements Call {
     const proceed = this.#yield();
     this.#unparsed = json;
     const parse = (): ReturnType<typeof fromJson> => convert(this.#unparsed);
-    parseInTurns(this.socket, null, parse, (outcome) =>
+    parseInSlices(this.socket, null, parse, (outcome) =>
       taskQueueOf(this.socket).defer(() => {
         this.#unparsed = "";
         this.#handOver(outcome);

@@ -19,7 +19,7 @@ interface Entry {
   release(): void;
 }
 
-/** The body of one response of the gateway. It converts large messages in turns, as fast as the client reads. */
+/** The body of one response of the gateway. It converts large messages in time slices, as fast as the client reads. */
 export class JsonOutput {
   readonly #method: Method;
   readonly #response: HttpResponse;

@@ -4,7 +4,7 @@ import { LIMITS } from "../../base/limits.ts";
 import { BCRYPT_COST, isUsableHash } from "../../store/etcd-users/password-hash.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { EtcdError } from "../errors.ts";
-import { type Asker, Turns } from "./thread-pool-queue.ts";
+import { type Asker, ThreadPoolQueue } from "./thread-pool-queue.ts";
 
 /** bcrypt ignores all further bytes. */
 export const MAX_NEW_PASSWORD_BYTES = LIMITS.newPasswordBytes.value;
@@ -12,10 +12,10 @@ export const MAX_QUEUED_PASSWORDS = LIMITS.waitingPasswords.value;
 const MAX_BYTES = { passwordBytes: LIMITS.passwordBytes.value, newPasswordBytes: MAX_NEW_PASSWORD_BYTES };
 const MAX_PROVEN = 1_024;
 
-/** Hashes passwords as etcd does, so that they move with snapshots in both directions. Rejects like `Turns.run`. */
+/** Hashes passwords as etcd does, so that they move with snapshots in both directions. Rejects like `ThreadPoolQueue.run`. */
 export class Passwords {
   readonly #cost: number;
-  readonly #turns = new Turns(MAX_QUEUED_PASSWORDS, "waitingPasswords");
+  readonly #queue = new ThreadPoolQueue(MAX_QUEUED_PASSWORDS, "waitingPasswords");
   /** Keyed digests of passwords that matched. Hundreds of clients with one password cost one bcrypt. */
   readonly #proven = new Set<string>();
   readonly #key = randomBytes(32);
@@ -26,7 +26,7 @@ export class Passwords {
 
   async hash(password: string, asker: Asker): Promise<string> {
     const bytes = toBytes(password, "newPasswordBytes");
-    return this.#turns.run(asker, () => this.#hash(bytes));
+    return this.#queue.run(asker, () => this.#hash(bytes));
   }
 
   /** An empty `stored` matches nothing but takes just as long, so timing does not reveal which users exist. */
@@ -34,7 +34,7 @@ export class Passwords {
     // Old releases of etcd accepted passwords that are longer than bcrypt reads.
     const bytes = toBytes(password, "passwordBytes").subarray(0, MAX_NEW_PASSWORD_BYTES);
     // A proven password waits for its turn too. Otherwise a guess could be tested without paying for a bcrypt.
-    return this.#turns.run(asker, () =>
+    return this.#queue.run(asker, () =>
       isUsableHash(stored) ? this.#compare(bytes, stored) : this.#hash(bytes).then(() => false),
     );
   }

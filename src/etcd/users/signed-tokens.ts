@@ -7,7 +7,7 @@ import { MAX_TOKENS } from "../../store/etcd-users/token-table.ts";
 import { Code } from "../../net/grpc/call.ts";
 import { EtcdError } from "../errors.ts";
 import { hashToken, type Tokens } from "./tokens.ts";
-import { type Asker, Turns } from "./thread-pool-queue.ts";
+import { type Asker, ThreadPoolQueue } from "./thread-pool-queue.ts";
 
 export interface JwtSettings {
   readonly algorithm: string;
@@ -22,7 +22,7 @@ type Login = EtcdPrincipal & { readonly expiresAtMs: number };
 /** JWTs with etcd's claims, so that each of the two accepts the other's tokens. */
 export class SignedTokens implements Tokens {
   readonly #settings: JwtSettings;
-  readonly #turns = new Turns(LIMITS.tokenChecks.value, "tokenChecks");
+  readonly #queue = new ThreadPoolQueue(LIMITS.tokenChecks.value, "tokenChecks");
   /** By the token's hash, oldest first. */
   readonly #verified = new Map<string, Login>();
 
@@ -34,7 +34,7 @@ export class SignedTokens implements Tokens {
     const { algorithm, signingKey, ttlMs } = this.#settings;
     if (signingKey === null)
       throw new EtcdError(Code.unknown, "auth: JWT token provider cannot sign tokens, because it has no private key");
-    return this.#turns.run(asker, () =>
+    return this.#queue.run(asker, () =>
       // Rounded up, or a token with a TTL of one second could expire before its first use.
       new SignJWT({ username: user, revision, exp: Math.ceil((Date.now() + ttlMs) / 1_000) })
         .setProtectedHeader({ alg: algorithm, typ: "JWT" })
@@ -50,7 +50,7 @@ export class SignedTokens implements Tokens {
   async verify(token: string, asker: Asker): Promise<void> {
     if (token.length > LIMITS.tokenBytes.value) return limitReached("tokenBytes");
     const { algorithm, verifyingKey } = this.#settings;
-    await this.#turns.run(asker, async () => {
+    await this.#queue.run(asker, async () => {
       const hash = hashToken(token);
       if (this.#verified.has(hash)) return;
       const verified = await jwtVerify(token, verifyingKey, { algorithms: [algorithm] }).catch(() => null);

@@ -10,7 +10,7 @@ export interface Asker {
 }
 
 /** Runs work for the thread pool one at a time, so that unauthenticated clients cannot fill the pool. Connections take turns. */
-export class Turns {
+export class ThreadPoolQueue {
   readonly #seats: Seats;
   readonly #limit: LimitName;
 

@@ -4,11 +4,11 @@ import { throttle } from "./throttle.ts";
 /** While nothing is queued, work runs as it arrives, for this long in each turn of the event loop. */
 const DIRECT_MS = 8;
 /** How long all queued work together runs in each turn (rule 26, bounded work). */
-const SLICE_MS = 3;
+const QUEUED_MS = 3;
 /** How long one queue runs before the next is chosen. */
-const QUANTUM_MS = 0.5;
-/** For how many of its quanta a queue counts as heavy after its last piece of heavy work. */
-const HEAVY_QUANTA = 8;
+const TIME_SLICE_MS = 0.5;
+/** For how many of its time slices a queue counts as heavy after its last piece of heavy work. */
+const HEAVY_SLICES = 8;
 
 /** The flow of all clients that have shown no credentials although they are required. */
 export const UNAUTHENTICATED = "unauthenticated";
@@ -24,7 +24,7 @@ export interface ScheduledQueue {
   /** The flow on whose clock `usedMs` counts. */
   queuedIn: Flow | null;
   /** The queue is heavy while this is above 0. */
-  heavyQuanta: number;
+  heavySlices: number;
 }
 
 export interface Flow {
@@ -65,13 +65,13 @@ export class Scheduler {
 
   /** Whether the caller may do another piece of work now. If not, it must `defer` the rest. */
   hasTime(queue?: ScheduledQueue): boolean {
-    if (this.#running === null && (this.#ready.size > 0 || (queue !== undefined && queue.heavyQuanta > 0))) return false;
+    if (this.#running === null && (this.#ready.size > 0 || (queue !== undefined && queue.heavySlices > 0))) return false;
     return this.#nowMs() < (this.#untilMs ?? this.#beginTurn());
   }
 
   /** For a moment, all work of the queue waits for its turns, and rests if the member is short of CPU. */
   markAsHeavy(queue: ScheduledQueue): void {
-    queue.heavyQuanta = HEAVY_QUANTA;
+    queue.heavySlices = HEAVY_SLICES;
   }
 
   /** Counts work that the caller has caused but that runs later in this turn, such as the reaction to a promise. */
@@ -79,7 +79,7 @@ export class Scheduler {
     this.#anticipatedMs += ms;
   }
 
-  /** Runs `task` when it is the queue's turn, after the queue's earlier tasks. Never synchronously. */
+  /** Runs `task` when it is the queue's time slice, after the queue's earlier tasks. Never synchronously. */
   defer(queue: ScheduledQueue, task: () => void): void {
     if (this.#untilMs === null) this.#beginTurn();
     if (queue.tasks.push(task) === 1 && queue !== this.#running) this.#enqueue(queue);
@@ -90,7 +90,7 @@ export class Scheduler {
   }
 
   #beginTurn(): number {
-    this.#loop.defer(() => this.#runSlice());
+    this.#loop.defer(() => this.#runQueued());
     return (this.#untilMs = this.#nowMs() + DIRECT_MS);
   }
 
@@ -108,9 +108,9 @@ export class Scheduler {
     flow.queues.push(queue);
   }
 
-  #runSlice(): void {
-    const endMs = this.#nowMs() + SLICE_MS;
-    while (this.#ready.size > 0 && this.#nowMs() < endMs) this.#runQuantum();
+  #runQueued(): void {
+    const endMs = this.#nowMs() + QUEUED_MS;
+    while (this.#ready.size > 0 && this.#nowMs() < endMs) this.#runTimeSlice();
     this.#untilMs = null;
     if (this.#ranHeavyQueue && this.#resting === null) this.#rest(this.#loop.restMs());
     this.#ranHeavyQueue = false;
@@ -127,13 +127,13 @@ export class Scheduler {
     });
   }
 
-  #runQuantum(): void {
+  #runTimeSlice(): void {
     const flow = this.#ready.pop();
     const queue = flow.queues.pop();
     const startMs = this.#nowMs();
-    const rests = this.#resting !== null && queue.heavyQuanta > 0;
+    const rests = this.#resting !== null && queue.heavySlices > 0;
     if (rests) this.#resting?.push(queue);
-    else this.#run(queue, startMs + QUANTUM_MS);
+    else this.#run(queue, startMs + TIME_SLICE_MS);
     const usedMs = this.#nowMs() - startMs;
     const [hasMore, stays] = [queue.tasks.length > 0 && !rests, queue.flow === flow.name];
     flow.queues.charge(queue, usedMs, hasMore && stays);
@@ -152,8 +152,8 @@ export class Scheduler {
     do queue.tasks.shift()?.();
     while (queue.tasks.length > 0 && this.hasTime());
     this.#running = null;
-    if (queue.heavyQuanta === 0) return;
-    queue.heavyQuanta -= 1;
+    if (queue.heavySlices === 0) return;
+    queue.heavySlices -= 1;
     this.#ranHeavyQueue = true;
   }
 }

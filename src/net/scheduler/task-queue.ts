@@ -24,7 +24,7 @@ export class TaskQueue implements ScheduledQueue {
   readonly tasks: (() => void)[] = [];
   usedMs = 0;
   queuedIn: Flow | null = null;
-  heavyQuanta = 0;
+  heavySlices = 0;
   readonly #connection: { readonly destroyed: boolean };
   #isIdentified = false;
 
@@ -50,7 +50,7 @@ export class TaskQueue implements ScheduledQueue {
     if (!this.#isIdentified) this.flow = UNAUTHENTICATED;
   }
 
-  /** Runs `task` in the task queue's turn, never synchronously. It must not throw, and should take under a millisecond. */
+  /** Runs `task` in the task queue's time slice, never synchronously. It must not throw, and should take under a millisecond. */
   defer(task: () => void): void {
     scheduler.defer(this, task);
   }
@@ -68,7 +68,7 @@ export class TaskQueue implements ScheduledQueue {
     });
   }
 
-  /** Calls `step` until it returns false: at once while there is time, and then in the task queue's turns. */
+  /** Calls `step` until it returns false: at once while there is time, and then in the task queue's time slices. */
   repeat(step: () => boolean): void {
     const proceed = (): void => {
       while (step()) if (!scheduler.hasTime(this)) return this.defer(proceed);

@@ -102,7 +102,7 @@ export function record(text: string): Recording {
 }
 
 /** These events start or end an attempt to lead. */
-const TURNS: readonly PaxosEvent["type"][] = ["campaignStarted", "electionLost", "steppedDown"];
+const TURNING_POINTS: readonly PaxosEvent["type"][] = ["campaignStarted", "electionLost", "steppedDown"];
 
 /** Only the last command counts, because the picture shows the members and the network as that command left them. */
 function trafficOf(frames: readonly Frame[]): Frame["traffic"] {
@@ -276,7 +276,7 @@ class Recorder {
     // While no time passes, nobody tries again. So a refusal is the result.
     if (payload.type === "preVoteReply" && !payload.granted && words.length === 0) return false;
     const isAboutTrying = ["preVote", "preVoteReply", "reject"].includes(payload.type);
-    return isAboutTrying && this.#events.every(({ type }) => !TURNS.includes(type));
+    return isAboutTrying && this.#events.every(({ type }) => !TURNING_POINTS.includes(type));
   }
 
   /** One sentence about the current frame. */

@@ -20,7 +20,7 @@ import { consistency } from "./parameters.ts";
 import { keyDocument, transactionDocument } from "./record-documents.ts";
 import { RETRY_HEADER } from "./idempotency-key.ts";
 import { type Route, route } from "./routes.ts";
-import { sendRead } from "./send-in-turn.ts";
+import { sendRead } from "./send-in-slice.ts";
 import type { QueryResult, Service } from "../../api/service.ts";
 
 /** Room for a transaction with the largest value, as base64. */

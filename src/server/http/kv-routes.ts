@@ -24,7 +24,7 @@ import { anyBytes, consistency, decimal, keyIn, pageCursor, utf8Bytes } from "./
 import { rangeDocument } from "./record-documents.ts";
 import { RETRY_HEADER } from "./idempotency-key.ts";
 import { type Given, type Route, route, RAW_BYTES } from "./routes.ts";
-import { sendRead } from "./send-in-turn.ts";
+import { sendRead } from "./send-in-slice.ts";
 import type { Query, Service } from "../../api/service.ts";
 import type { Readable } from "node:stream";
 import { atLimit } from "../../base/limit-reached.ts";

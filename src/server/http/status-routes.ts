@@ -1,7 +1,7 @@
 import { bootstrapBody, peersBody, resetBody } from "./bootstrap-body.ts";
 import * as responses from "./openapi/member-responses.ts";
 import { type Route, route } from "./routes.ts";
-import { sendInTurn } from "./send-in-turn.ts";
+import { sendInSlice } from "./send-in-slice.ts";
 import type { Service } from "../../api/service.ts";
 import { noFields } from "./json-body.ts";
 
@@ -29,7 +29,7 @@ export function statusRoutes(service: Service): readonly Route[] {
       access: "client",
       responds: responses.usage,
       handler: (_input, { client }, reply) =>
-        sendInTurn(reply, () => ({ member: service.identity().name, clients: client.load() })),
+        sendInSlice(reply, () => ({ member: service.identity().name, clients: client.load() })),
     }),
     route({
       id: "listWatches",
@@ -39,7 +39,7 @@ export function statusRoutes(service: Service): readonly Route[] {
       access: "client",
       responds: responses.watches,
       handler: (_input, { client }, reply) =>
-        sendInTurn(reply, () => ({ member: service.identity().name, ...client.openWatches() })),
+        sendInSlice(reply, () => ({ member: service.identity().name, ...client.openWatches() })),
     }),
     route({
       id: "getPermissions",

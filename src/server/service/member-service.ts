@@ -193,7 +193,7 @@ export class MemberService<M extends Member = Member> implements Service {
 
   /** Starts the member if an earlier boot saved a bootstrap record. */
   beginIfBootstrapped(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       if (this.#storage.bootstrap !== null && this.#member === null) await this.#begin(this.#storage.bootstrap);
     });
   }
@@ -204,7 +204,7 @@ export class MemberService<M extends Member = Member> implements Service {
   }
 
   /** A record can arrive while the process still starts. Only one of the two may create the member. */
-  #inTurn(step: () => Promise<void>): Promise<void> {
+  #serially(step: () => Promise<void>): Promise<void> {
     const done = this.#bootstrap.then(step);
     this.#bootstrap = done.catch(() => {});
     return done;
@@ -394,7 +394,7 @@ export class MemberService<M extends Member = Member> implements Service {
   /** Runs one bootstrap at a time. The storage refuses a second, different record. */
   bootstrap(bootstrap: BootstrapRecord, memberId: MemberId): Promise<void> {
     if (!this.#takesBootstraps) return Promise.reject(new SynodError("SYNOD_ERR_STOPPING"));
-    return this.#inTurn(() => this.#takeBootstrap(bootstrap, memberId));
+    return this.#serially(() => this.#takeBootstrap(bootstrap, memberId));
   }
 
   /** Refuses further bootstraps, and waits for open ones. No member starts afterward. */

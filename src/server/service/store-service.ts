@@ -9,7 +9,7 @@ import { StoreMember } from "../../store/member/store-member.ts";
 import { type Result, separateResults } from "../../store/results.ts";
 import type { VersionedAttributes } from "../../store/attributes-table.ts";
 import type { StoreState } from "../../store/store-state.ts";
-import { answerInTurns } from "./answer-in-turns.ts";
+import { answerInSlices } from "./answer-in-slices.ts";
 import { takeBackup } from "./take-backup.ts";
 import type { MemberObserver, MemberParts } from "../../engine/member/member-parts.ts";
 import { sampleStore, StoreMetrics } from "../metrics/store-metrics.ts";
@@ -80,7 +80,7 @@ export class StoreService extends MemberService<StoreMember> {
     const { member } = this;
     if (member === null) return done(this.noMember());
     const answer = (error: SynodError | null): void =>
-      error === null ? answerInTurns(job ?? new Job(this.#ownTaskQueue), member, query, done) : done(error);
+      error === null ? answerInSlices(job ?? new Job(this.#ownTaskQueue), member, query, done) : done(error);
     // A lagging member may not have reached this revision yet.
     this.barrier(consistency, answer, () => query.type === "range" && query.revision > this.revision);
   }

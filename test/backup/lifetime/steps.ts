@@ -31,11 +31,11 @@ export function write({ random, sites, truth }: World, { cluster } = random.pick
 
 /** Archivers begin tasks, and get as far as they get. */
 export async function work(world: World): Promise<void> {
-  const { random, turns } = world;
+  const { random, interleaver } = world;
   for (let rounds = random.integer(1, 4); rounds > 0; rounds--) {
     if (random.chance(0.5)) write(world);
     for (const process of world.processes) for (const task of TASKS) if (random.chance(0.7)) world.begin(process, task);
-    await turns.run(random.exponential(40));
+    await interleaver.run(random.exponential(40));
   }
 }
 
@@ -60,7 +60,7 @@ export async function kill(world: World): Promise<void> {
   const process = world.random.pick(world.processes);
   for (let left = world.random.below(4); left > 0; left--) write(world, process.site);
   world.begin(process, world.random.pick(["copy", "save", "save", "tidy"]));
-  await world.turns.run(world.random.exponential(40));
+  await world.interleaver.run(world.random.exponential(40));
   world.kill(process);
   const isSpare = world.processes.some(({ site }) => site === process.site);
   if (!isSpare || world.random.chance(0.7)) world.startArchiver(process.site, process.archive);
@@ -117,10 +117,10 @@ export async function readingDrill(world: World): Promise<void> {
   const moment = line && world.random.pickIfAny(oracle.owed(line));
   if (line === undefined || moment === undefined) return;
   const store = world.storeFor(archive, { name: "a drill", outage: null });
-  world.turns.start(line, "revision", () => oracle.checkRevision(line, moment, store));
-  world.turns.start(line, "time", () => oracle.checkTime(line, moment.timestampMs + 1, store));
-  world.turns.start(line, "end", () => oracle.checkEnd(line, store));
-  await world.turns.run(world.random.below(30));
+  world.interleaver.start(line, "revision", () => oracle.checkRevision(line, moment, store));
+  world.interleaver.start(line, "time", () => oracle.checkTime(line, moment.timestampMs + 1, store));
+  world.interleaver.start(line, "end", () => oracle.checkEnd(line, store));
+  await world.interleaver.run(world.random.below(30));
   await work(world);
 }
 
@@ -177,7 +177,7 @@ export async function recover(world: World): Promise<void> {
 
 /** That takes a minute, so no call to the old members is still under way. */
 export async function oldVolumes(world: World): Promise<void> {
-  await world.turns.run();
+  await world.interleaver.run();
   world.truth.nowMs += 60_000;
   const site = world.random.pick(world.sites);
   replace(world, site, site.cluster.copy(world.random.integer(1, 20)));
@@ -277,10 +277,10 @@ async function runChoose(world: World, archive: Archive, id: string, operations 
   for (const other of oracle.lines.values()) other.replacedBy.add(timeline.cluster);
   oracle.chosen = operations === Infinity ? line.id : undefined;
   const person: Pick<Process, "name" | "outage"> = { name: "a person", outage: null };
-  world.turns.start(person, "choose", () =>
+  world.interleaver.start(person, "choose", () =>
     orRefusal(recordChoice({ ...catalog, store: world.storeFor(archive, person) }, timeline)),
   );
-  await world.turns.run(operations);
+  await world.interleaver.run(operations);
   person.outage = "killed";
 }
 

@@ -9,7 +9,7 @@ import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts"
 import { type ModelCluster, parseBackup, Truth } from "./cluster.ts";
 import { GatedDirectory } from "./directory.ts";
 import { type Line, Oracle, orRefusal } from "./oracle.ts";
-import { Turns } from "./turns.ts";
+import { Interleaver } from "./interleaver.ts";
 
 export const HOUR_MS = 3_600_000;
 export const TASKS = ["copy", "save", "tidy", "report"] as const;
@@ -51,7 +51,7 @@ export interface Process {
 export class World {
   readonly truth = new Truth();
   readonly random: SeededRandom;
-  readonly turns: Turns;
+  readonly interleaver: Interleaver;
   readonly archives: readonly [Archive, Archive];
   /** Retention survives a wrong clock on one side. So each run has at most one such side. */
   readonly wrongClocks: "none" | "leaders" | "archivers";
@@ -66,7 +66,7 @@ export class World {
   constructor(seed: number, directory: string) {
     this.#directory = directory;
     this.random = new SeededRandom(seed);
-    this.turns = new Turns(this.random.fork());
+    this.interleaver = new Interleaver(this.random.fork());
     this.wrongClocks = this.random.pick(["none", "leaders", "archivers"] as const);
     const archive = (name: string): Archive => {
       const oracle = new Oracle(new GatedDirectory(join(directory, name)), this.truth, this.random.fork());
@@ -105,7 +105,7 @@ export class World {
   }
 
   begin(process: Process, task: (typeof TASKS)[number]): void {
-    this.turns.start(process, task, async () => {
+    this.interleaver.start(process, task, async () => {
       const error = await orRefusal(process.archiver[task]().then(() => {}));
       if (error !== undefined) this.say(`${process.name} cannot ${task}: ${error}`);
     });
@@ -115,7 +115,7 @@ export class World {
   async complete(tasks: readonly (typeof TASKS)[number][] = TASKS): Promise<void> {
     for (const task of tasks) {
       for (const process of this.processes) this.begin(process, task);
-      await this.turns.run();
+      await this.interleaver.run();
     }
   }
 
@@ -138,7 +138,7 @@ export class World {
   }
 
   async #turn(user: Pick<Process, "outage">, kind: string): Promise<void> {
-    await this.turns.wait();
+    await this.interleaver.wait();
     if (user.outage && OUTAGES[user.outage].test(kind)) throw new SynodError("SYNOD_ERR_UNREACHABLE", user.outage);
   }
 

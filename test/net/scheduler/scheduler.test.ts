@@ -46,7 +46,7 @@ class Loop {
   }
 }
 
-const queueOf = (flow: string): ScheduledQueue => ({ flow, tasks: [], usedMs: 0, queuedIn: null, heavyQuanta: 0 });
+const queueOf = (flow: string): ScheduledQueue => ({ flow, tasks: [], usedMs: 0, queuedIn: null, heavySlices: 0 });
 const times = <T>(length: number, make: () => T): T[] => Array.from({ length }, make);
 
 test("a single client gets all the time, in short turns", () => {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { MAX_REST_MS, Throttle } from "../../../src/net/scheduler/throttle.ts";
 
-const SLICE_MS = 3;
+const QUEUED_MS = 3;
 
 /** A member that always has heavy work. */
 class BusyMember {
@@ -20,9 +20,9 @@ class BusyMember {
     const startMs = this.nowMs;
     let workedMs = 0;
     while (this.nowMs < startMs + ms) {
-      workedMs += SLICE_MS;
-      this.nowMs += SLICE_MS;
-      this.#waitedMs += SLICE_MS * waiting;
+      workedMs += QUEUED_MS;
+      this.nowMs += QUEUED_MS;
+      this.#waitedMs += QUEUED_MS * waiting;
       this.nowMs += this.throttle.restMs();
     }
     return workedMs / (this.nowMs - startMs);
@@ -39,7 +39,7 @@ test("a member never rests while nobody writes", () => {
 
 test("the longer a member waits for a CPU, the more it rests, but it never stops", () => {
   expect(new BusyMember(true).work(10_000, 0.1)).toBeCloseTo(0.5, 1);
-  expect(new BusyMember(true).work(10_000, 0.9)).toBeCloseTo(SLICE_MS / (SLICE_MS + MAX_REST_MS), 1);
+  expect(new BusyMember(true).work(10_000, 0.9)).toBeCloseTo(QUEUED_MS / (QUEUED_MS + MAX_REST_MS), 1);
 });
 
 test("a member has its full speed again within a second after a shortage", () => {

@@ -205,7 +205,7 @@ export class WriteAdmission {
     const grows = ({ command }: Write): boolean => this.#context.commands.grows(command);
     if (full && this.#memory.exhausted) this.#refuseForQuota(this.#remove(grows));
     const growing = full || this.#logIsFull ? this.#remove(grows) : [];
-    const admitted = this.#takeTurn(null, roomBytes);
+    const admitted = this.#takeBatch(null, roomBytes);
     for (const write of growing) this.requeue(write);
     return admitted;
   }
@@ -218,7 +218,7 @@ export class WriteAdmission {
   /** Takes the writes that this member may forward to `leader` now. */
   takeToForward(leader: MemberId): Admitted {
     this.#refuseAbove(this.#context.peers.versionOf(leader) ?? this.#context.machine.versions.first);
-    return this.#takeTurn(leader, Infinity);
+    return this.#takeBatch(leader, Infinity);
   }
 
   /**
@@ -259,7 +259,7 @@ export class WriteAdmission {
    * Takes the waiting writes for one turn: at least one, even if it exceeds the per-turn byte limit, but never more
    * than fit in `roomBytes`. Later writes overtake an expensive one that must wait.
    */
-  #takeTurn(leader: MemberId | null, roomBytes: number): Admitted {
+  #takeBatch(leader: MemberId | null, roomBytes: number): Admitted {
     this.#sort();
     const pacer = this.#pacerFor(leader);
     const taken: Write[] = [];

@@ -88,14 +88,14 @@ export class SegmentAllocator {
     const next = this.#next;
     if (next !== null && this.#nextReady) {
       const old = next.allocated;
-      next.allocated = this.#inTurn(async () => {
+      next.allocated = this.#serially(async () => {
         this.#nextReady = false;
         await (await old)?.file.close().catch(() => {});
         await fileSystem.remove(join(this.#options.directory, segmentName(next.segment))).catch(() => {});
         return this.#allocateNext(next.segment);
       });
     }
-    await this.#inTurn(async () => {
+    await this.#serially(async () => {
       this.#reserveReady = false;
       await fileSystem.remove(this.#reservePath);
       await this.#ensureReserve();
@@ -108,8 +108,8 @@ export class SegmentAllocator {
    */
   prepare(segment: number): void {
     this.#nextReady = false;
-    this.#next = { segment, allocated: this.#inTurn(() => this.#allocateNext(segment)) };
-    void this.#inTurn(() => this.#ensureReserve());
+    this.#next = { segment, allocated: this.#serially(() => this.#allocateNext(segment)) };
+    void this.#serially(() => this.#ensureReserve());
   }
 
   /**
@@ -123,7 +123,7 @@ export class SegmentAllocator {
     this.#nextReady = false;
     if (prepared !== null && prepared.sizeBytes >= minimumBytes) return prepared;
     await prepared?.file.close();
-    return this.#inTurn(() => this.#allocateNow(segment, minimumBytes));
+    return this.#serially(() => this.#allocateNow(segment, minimumBytes));
   }
 
   async #allocateNow(segment: number, minimumBytes: number): Promise<BlankSegment> {
@@ -150,7 +150,7 @@ export class SegmentAllocator {
     await prepared?.file.close();
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #serially<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#working.then(work);
     this.#working = done.then(
       () => {},
@@ -243,7 +243,7 @@ export class SegmentAllocator {
   #setFull(full: boolean): void {
     if (full && !this.#closed) {
       this.#cancelRetry();
-      this.#cancelRetry = this.#options.timers.schedule(RETRY_MS, () => void this.#inTurn(() => this.#retry()));
+      this.#cancelRetry = this.#options.timers.schedule(RETRY_MS, () => void this.#serially(() => this.#retry()));
     }
     if (this.#full === full) return;
     this.#full = full;

@@ -7,7 +7,7 @@ import { taskQueueOf } from "../../net/scheduler/task-queue.ts";
 import { sendError } from "./http-errors.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";
 
-/** Answers in the turn of the read. After a promise, the scheduler would not see the time that the JSON takes. */
+/** Answers in the time slice of the read. After a promise, the scheduler would not see the time that the JSON takes. */
 export function sendRead<T extends Query["type"]>(
   reply: FastifyReply,
   query: Query & { readonly type: T },
@@ -26,8 +26,8 @@ export function sendRead<T extends Query["type"]>(
   client.service.read(query, consistency, respond, new Job(taskQueueOf(socket)));
 }
 
-/** Builds and sends a long list in its connection's turn. Otherwise a burst of requests would delay the heartbeats. */
-export async function sendInTurn(reply: FastifyReply, build: () => object): Promise<FastifyReply> {
+/** Builds and sends a long list in its connection's time slice. Otherwise a burst of requests would delay the heartbeats. */
+export async function sendInSlice(reply: FastifyReply, build: () => object): Promise<FastifyReply> {
   const taskQueue = taskQueueOf(reply.request.socket);
   await taskQueue.call(() => void (taskQueue.isClosed ? reply.hijack() : reply.send(build())));
   return reply;

@@ -2,7 +2,7 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { onAbort } from "../base/time/abort-signals.ts";
 
 /** Runs tasks with the same name in the order of their arrival, by default one after the other. */
-export class Turns {
+export class ConcurrencyLimiter {
   readonly #concurrency: number;
   /** For each name, the number of running tasks, and the functions that start the waiting ones. */
   readonly #queues = new Map<string, { running: number; readonly waiting: Set<() => void> }>();

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { parseInTurns, waitForSeat } from "../../../src/server/http/parse-in-turns.ts";
+import { parseInSlices, waitForSeat } from "../../../src/server/http/parse-in-slices.ts";
 import { LIMITS } from "../../../src/base/limits.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { taskQueueOf } from "../../../src/net/scheduler/task-queue.ts";
@@ -17,7 +17,7 @@ function send(client: string): { socket: Socket; body: WeakRef<object>; outcome:
   const [socket, body] = [new Socket(), {}];
   const { promise: outcome, resolve } = Promise.withResolvers<unknown>();
   taskQueueOf(socket).identify(client);
-  parseInTurns(socket, body, endless, resolve);
+  parseInSlices(socket, body, endless, resolve);
   return { socket, body: new WeakRef(body), outcome };
 }
 
@@ -41,7 +41,7 @@ it("a neighbour's work does not wait until a flood of long bodies is parsed", as
     yield* waitForSeat(LIMITS.transactionBodyBytes.value);
     order.push("body");
   }
-  const flood = Array.from({ length: 40 }, () => new Promise((done) => parseInTurns(new Socket(), null, parse, done)));
+  const flood = Array.from({ length: 40 }, () => new Promise((done) => parseInSlices(new Socket(), null, parse, done)));
   const neighbour = taskQueueOf(new Socket());
   neighbour.identify("neighbour");
   await Promise.all([...flood, neighbour.call(() => order.push("neighbour"))]);

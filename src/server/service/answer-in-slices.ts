@@ -6,7 +6,7 @@ import type { Query, QueryResult } from "../../store/queries.ts";
 import type { StoreState } from "../../store/store-state.ts";
 import type { Steps } from "../../store/steps.ts";
 
-/** Roughly what it takes to encode and send a response, in milliseconds. That often happens after the read's turn. */
+/** Roughly what it takes to encode and send a response, in milliseconds. That often happens after the read's time slice. */
 const MS_PER_ANSWER = 0.004;
 const MS_PER_ITEM = 0.001;
 const MS_PER_BYTE = 2e-6;
@@ -15,8 +15,8 @@ const BYTES_PER_STEP = 256 * 1024;
 /** An answer of this size is heavy work, even if it is a single value. */
 const HEAVY_BYTES = 64 * 1024;
 
-/** Answers a query in the turns of its job. It looks at `member` when the read begins, which may be much later. */
-export function answerInTurns(
+/** Answers a query in the time slices of its job. It looks at `member` when the read begins, which may be much later. */
+export function answerInSlices(
   job: Job,
   member: { readonly state: StoreState; readonly logTimeMs: number },
   query: Query,

@@ -11,13 +11,13 @@ const CHEAP_LENGTH = 16 * 1024;
 const waiting = new WeakMap<Socket, Map<Job, unknown>>();
 
 /**
- * Parses a large body in its connection's turns, and calls `done` once. Fails with `SYNOD_ERR_BUSY` if too many wait or
+ * Parses a large body in its connection's time slices, and calls `done` once. Fails with `SYNOD_ERR_BUSY` if too many wait or
  * the client has gone.
  *
  * The memory accounting stops counting a body when its connection closes, so the body is dropped then. The callbacks
  * must not keep it alive.
  */
-export function parseInTurns<Body, T>(
+export function parseInSlices<Body, T>(
   socket: Socket,
   body: Body,
   parse: (body: Body) => Steps<T>,
@@ -38,7 +38,7 @@ export function parseInTurns<Body, T>(
 /**
  * The first steps of a `parse` function. `JSON.parse` cannot pause, and takes tens of milliseconds for the worst body.
  * These empty steps make a long text count as an expensive read beforehand. So it waits for a seat and for its
- * connection's turn, and the scheduler charges the time to that connection.
+ * connection's time slice, and the scheduler charges the time to that connection.
  */
 export function* waitForSeat(length: number): Steps<void> {
   if (length > CHEAP_LENGTH) for (let step = 0; step < CHEAP_STEPS; step++) yield;

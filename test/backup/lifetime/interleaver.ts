@@ -9,7 +9,7 @@ interface Task {
 }
 
 /** Runs tasks one operation at a time, in an order that depends only on the seed. */
-export class Turns {
+export class Interleaver {
   readonly #random: SeededRandom;
   readonly #errors: unknown[] = [];
   #tasks: Task[] = [];

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { answerInTurns } from "../../../src/server/service/answer-in-turns.ts";
+import { answerInSlices } from "../../../src/server/service/answer-in-slices.ts";
 import { Job } from "../../../src/net/scheduler/job.ts";
 import { TaskQueue } from "../../../src/net/scheduler/task-queue.ts";
 import { getQuery } from "../../../src/store/queries.ts";
@@ -12,7 +12,7 @@ it("many reads that arrive together yield the event loop, and are answered in or
   const answered: number[] = [];
   const done = Promise.withResolvers<void>();
   for (let read = 0; read < 100; read++) {
-    answerInTurns(new Job(taskQueue), { state, logTimeMs: 0 }, getQuery(Buffer.from("a")), () => {
+    answerInSlices(new Job(taskQueue), { state, logTimeMs: 0 }, getQuery(Buffer.from("a")), () => {
       for (const untilMs = performance.now() + 1; performance.now() < untilMs;);
       if (answered.push(read) === 100) done.resolve();
     });
@@ -33,6 +33,6 @@ it.each([
   const state = new StoreState();
   state.apply(1, encodeCommand({ type: "grantLease", id: 7n, ttlMs: 60_000, nonce: 1, retry: NO_RETRY }));
   const job = new Job(new TaskQueue("client"));
-  const answer = await new Promise((done) => answerInTurns(job, { state, logTimeMs: 20_000 }, query, done));
+  const answer = await new Promise((done) => answerInSlices(job, { state, logTimeMs: 20_000 }, query, done));
   expect(answer).toMatchObject(expected);
 });
