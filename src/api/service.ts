@@ -102,7 +102,10 @@ export interface Service {
   /** `command` comes from `encodeCommand` and has passed `validateCommand`. It can be a view into a larger buffer. */
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void;
 
-  /** The read runs in the time slices of `job`. A read for a client must name one; others share the member's own task queue. */
+  /**
+   * The read runs in the time slices of `job`. A read for a client must name one; others share the member's own task
+   * queue.
+   */
   read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void;
 
   /**

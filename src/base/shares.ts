@@ -11,8 +11,8 @@ export function isWithinShare(held: number, free: number): boolean {
 }
 
 /**
- * The flow of an unauthenticated client, such as `address:10.0.0.7`. A host can use any address of its public IPv6 network, so those count as
- * one. Private addresses count singly, because the pods of a node have the same network.
+ * The flow of an unauthenticated client, such as `address:10.0.0.7`. A host can use any address of its public IPv6
+ * network, so those count as one. Private addresses count singly, because the pods of a node have the same network.
  */
 export function addressFlow(address = ""): string {
   if (!/^[23]\w{3}:/.test(address)) return ADDRESS + address.replace(/^::ffff:(?=\d+\.)/, "");

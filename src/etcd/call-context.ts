@@ -71,8 +71,9 @@ export class CallContext {
   }
 
   /**
-   * The leader can only merge renewals that have no etcd principal. Omitting the principal is safe even in a race with `auth
-   * enable`, because a renewal changes no key. But only a command with an etcd principal can renew an inherited lease.
+   * The leader can only merge renewals that have no etcd principal. Omitting the principal is safe even in a race with
+   * `auth enable`, because a renewal changes no key. But only a command with an etcd principal can renew an inherited
+   * lease.
    */
   renew(id: LeaseId): Promise<{ readonly ttlMs: number }> {
     const command = { type: "renewLease", id } as const;

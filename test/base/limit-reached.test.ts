@@ -31,7 +31,9 @@ it("every limit is reported somewhere in the source, or has a reason why not", (
   )
     .map((file) => readFileSync(file, "utf8"))
     .join("");
-  const reports = source.match(/([aA]tLimit|limitReached|limits\.report|exceededLimit|ThreadPoolQueue|toBytes)\(\s*.*/g)?.join();
+  const reports = source
+    .match(/([aA]tLimit|limitReached|limits\.report|exceededLimit|ThreadPoolQueue|toBytes)\(\s*.*/g)
+    ?.join();
   const silent = Object.keys({ ...LIMITS, ...OTHER_LIMITS }).filter((name) => !reports?.includes(`"${name}"`));
   expect(silent.sort()).toEqual(Object.values(UNREPORTED).flat().sort());
 });

@@ -43,8 +43,8 @@ export interface ConnectionOptions {
 
 /**
  * One open WebSocket connection. It starts with proofs if there are keys, then each side sends a hello, and then
- * messages flow with two priorities. This class handles frames, limits and liveness. Its owner decides which peers to talk
- * to.
+ * messages flow with two priorities. This class handles frames, limits and liveness. Its owner decides which peers to
+ * talk to.
  */
 export class Connection {
   readonly dialledByUs: boolean;

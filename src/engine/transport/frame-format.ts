@@ -5,8 +5,8 @@
  * A message that does not fit in a frame is split into one `FIRST` item and as many `REST` items as needed. The bytes
  * of the `FIRST` item begin with the length of the whole message, as a u32.
  *
- * Only bulk messages are split, and they are sent in order. So at most one message is incomplete at any
- * time. Whole urgent messages may come between its pieces.
+ * Only bulk messages are split, and they are sent in order. So at most one message is incomplete at any time. Whole
+ * urgent messages may come between its pieces.
  */
 export const ITEM_HEADER_BYTES = 4;
 

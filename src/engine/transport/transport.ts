@@ -78,7 +78,8 @@ export interface TransportOptions {
 
 /**
  * Maintains the links of one member to all others. Each pair has one WebSocket connection, dialed by either side, which
- * carries messages with two priorities. A message arrives intact and in order within its priority, or its link goes down.
+ * carries messages with two priorities. A message arrives intact and in order within its priority, or its link goes
+ * down.
  */
 export class Transport {
   readonly #options: TransportOptions;

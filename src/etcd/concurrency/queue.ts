@@ -71,7 +71,11 @@ async function join(context: CallContext, key: Uint8Array, lease: LeaseId, value
 }
 
 /** One read finds both the contender and its predecessor, so a contender whose lease has ended never wins. */
-async function waitUntilFirst(context: CallContext, queue: KeyRange, { key, createRevision }: Contender): Promise<number> {
+async function waitUntilFirst(
+  context: CallContext,
+  queue: KeyRange,
+  { key, createRevision }: Contender,
+): Promise<number> {
   const filter = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: createRevision };
   const order = { by: "createRevision", descending: true } as const;
   const query = { type: "range", ...queue, revision: 0, limit: 2, only: "keys", filter, order } as const;

@@ -8,8 +8,8 @@ import { AuthError, type Reason } from "./auth-error.ts";
 type Audience = "anyone" | "named" | "users" | "root";
 
 /**
- * The allowed principals of each method or service while authentication is enabled. Unlisted methods need the root role.
- * The `CallContext` and the state machine check access to individual keys.
+ * The allowed principals of each method or service while authentication is enabled. Unlisted methods need the root
+ * role. The `CallContext` and the state machine check access to individual keys.
  */
 const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
   ["/etcdserverpb.KV/", "users"],

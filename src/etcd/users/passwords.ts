@@ -12,7 +12,10 @@ export const MAX_QUEUED_PASSWORDS = LIMITS.waitingPasswords.value;
 const MAX_BYTES = { passwordBytes: LIMITS.passwordBytes.value, newPasswordBytes: MAX_NEW_PASSWORD_BYTES };
 const MAX_PROVEN = 1_024;
 
-/** Hashes passwords as etcd does, so that they move with snapshots in both directions. Rejects like `ThreadPoolQueue.run`. */
+/**
+ * Hashes passwords as etcd does, so that they move with snapshots in both directions. Rejects like
+ * `ThreadPoolQueue.run`.
+ */
 export class Passwords {
   readonly #cost: number;
   readonly #queue = new ThreadPoolQueue(MAX_QUEUED_PASSWORDS, "waitingPasswords");

@@ -9,7 +9,10 @@ export interface Asker {
   readonly signal: AbortSignal;
 }
 
-/** Runs work for the thread pool one at a time, so that unauthenticated clients cannot fill the pool. Connections take turns. */
+/**
+ * Runs work for the thread pool one at a time, so that unauthenticated clients cannot fill the pool. Connections take
+ * turns.
+ */
 export class ThreadPoolQueue {
   readonly #seats: Seats;
   readonly #limit: LimitName;

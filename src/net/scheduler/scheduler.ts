@@ -65,7 +65,8 @@ export class Scheduler {
 
   /** Whether the caller may do another piece of work now. If not, it must `defer` the rest. */
   hasTime(queue?: ScheduledQueue): boolean {
-    if (this.#running === null && (this.#ready.size > 0 || (queue !== undefined && queue.heavySlices > 0))) return false;
+    if (this.#running === null && (this.#ready.size > 0 || (queue !== undefined && queue.heavySlices > 0)))
+      return false;
     return this.#nowMs() < (this.#untilMs ?? this.#beginTurn());
   }
 

@@ -12,8 +12,8 @@ export type Withdraw = () => boolean;
 type Seated = (leave: Leave) => void;
 
 /**
- * Bounds how much of one kind of work runs at once. Flows take turns for a free seat, and so do the task queues of a flow.
- * If there are several seats, no flow gets all of them, and unauthenticated clients get one.
+ * Bounds how much of one kind of work runs at once. Flows take turns for a free seat, and so do the task queues of a
+ * flow. If there are several seats, no flow gets all of them, and unauthenticated clients get one.
  */
 export class Seats {
   readonly #size: number;
@@ -35,8 +35,9 @@ export class Seats {
   }
 
   /**
-   * Calls `seated` once the task queue has a seat, possibly at once. Returns null, and never calls it, if too many requests
-   * wait. Withdraw the request when its client has gone, because the memory accounting no longer counts what it holds.
+   * Calls `seated` once the task queue has a seat, possibly at once. Returns null, and never calls it, if too many
+   * requests wait. Withdraw the request when its client has gone, because the memory accounting no longer counts what
+   * it holds.
    */
   request(taskQueue: TaskQueue, seated: Seated): Withdraw | null {
     // Unauthenticated clients wait by their address, so that the logins of one do not hold up all others.

@@ -12,7 +12,8 @@ const taskQueues = new WeakMap<Socket, TaskQueue>();
 export function taskQueueOf(stream: Socket): TaskQueue {
   const socket = tcpSocketOf(stream);
   let taskQueue = taskQueues.get(socket);
-  if (taskQueue === undefined) taskQueues.set(socket, (taskQueue = new TaskQueue(addressFlow(socket.remoteAddress), socket)));
+  if (taskQueue === undefined)
+    taskQueues.set(socket, (taskQueue = new TaskQueue(addressFlow(socket.remoteAddress), socket)));
   return taskQueue;
 }
 
@@ -50,7 +51,10 @@ export class TaskQueue implements ScheduledQueue {
     if (!this.#isIdentified) this.flow = UNAUTHENTICATED;
   }
 
-  /** Runs `task` in the task queue's time slice, never synchronously. It must not throw, and should take under a millisecond. */
+  /**
+   * Runs `task` in the task queue's time slice, never synchronously. It must not throw, and should take under a
+   * millisecond.
+   */
   defer(task: () => void): void {
     scheduler.defer(this, task);
   }

@@ -95,7 +95,11 @@ export class AuthorizedClient implements AdmittedClient, Authority {
   }
 
   ownPermissions(): OwnPermissions {
-    return { principal: this.principalName, read: this.permissions.read.prefixes, write: this.permissions.write.prefixes };
+    return {
+      principal: this.principalName,
+      read: this.permissions.read.prefixes,
+      write: this.permissions.write.prefixes,
+    };
   }
 
   get watches(): WatchTable {

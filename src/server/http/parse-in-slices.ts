@@ -11,8 +11,8 @@ const CHEAP_LENGTH = 16 * 1024;
 const waiting = new WeakMap<Socket, Map<Job, unknown>>();
 
 /**
- * Parses a large body in its connection's time slices, and calls `done` once. Fails with `SYNOD_ERR_BUSY` if too many wait or
- * the client has gone.
+ * Parses a large body in its connection's time slices, and calls `done` once. Fails with `SYNOD_ERR_BUSY` if too many
+ * wait or the client has gone.
  *
  * The memory accounting stops counting a body when its connection closes, so the body is dropped then. The callbacks
  * must not keep it alive.

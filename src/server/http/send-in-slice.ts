@@ -26,7 +26,10 @@ export function sendRead<T extends Query["type"]>(
   client.service.read(query, consistency, respond, new Job(taskQueueOf(socket)));
 }
 
-/** Builds and sends a long list in its connection's time slice. Otherwise a burst of requests would delay the heartbeats. */
+/**
+ * Builds and sends a long list in its connection's time slice. Otherwise a burst of requests would delay the
+ * heartbeats.
+ */
 export async function sendInSlice(reply: FastifyReply, build: () => object): Promise<FastifyReply> {
   const taskQueue = taskQueueOf(reply.request.socket);
   await taskQueue.call(() => void (taskQueue.isClosed ? reply.hijack() : reply.send(build())));

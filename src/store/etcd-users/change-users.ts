@@ -9,7 +9,12 @@ import { type Role, ROOT, type User, type UserTable } from "./user-table.ts";
 type Outcome = Denial | null;
 
 /** Applies a change if the principal may make it. The checks run in etcd's order, so clients get the same errors. */
-export function changeUsers(table: UserTable, tokens: TokenTable, principal: EtcdPrincipal, change: UserChange): Outcome {
+export function changeUsers(
+  table: UserTable,
+  tokens: TokenTable,
+  principal: EtcdPrincipal,
+  change: UserChange,
+): Outcome {
   const permissions = table.permissionsOf(principal);
   if (typeof permissions === "string") return permissions;
   if (!permissions.root && change.kind !== "logIn") return "permissionDenied";

@@ -19,8 +19,8 @@ export const ANONYMOUS: EtcdPrincipal = Object.freeze({ user: "", revision: 0 })
 export const MAX_NAME_BYTES = LIMITS.userNameBytes.value;
 
 /**
- * The first byte of a command with an etcd principal. No command in `COMMANDS` has this code, so `validateCommand` rejects a
- * principal that a client has forged.
+ * The first byte of a command with an etcd principal. No command in `COMMANDS` has this code, so `validateCommand`
+ * rejects a principal that a client has forged.
  *
  *     code u8, name length u8, name, revision u53 unless the name is empty, the command
  */

@@ -19,7 +19,8 @@ export interface User {
   /** Empty if the user has no password. */
   readonly passwordHash: string;
   /**
-   * The table's revision when the user was added or got a new password. Principals that authenticated earlier are stale.
+   * The table's revision when the user was added or got a new password. Principals that authenticated earlier are
+   * stale.
    */
   readonly passwordRevision: number;
   /** Sorted. */

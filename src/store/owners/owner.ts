@@ -10,8 +10,8 @@ export interface ByteQuota {
 }
 
 /**
- * The principal behind a command, and what its access rules allow. The command carries all of it through the log, so its
- * result never depends on the rules that one member has loaded.
+ * The principal behind a command, and what its access rules allow. The command carries all of it through the log, so
+ * its result never depends on the rules that one member has loaded.
  */
 export interface Owner extends Sender {
   /** Null means no limit of its own. */

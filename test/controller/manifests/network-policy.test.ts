@@ -30,7 +30,10 @@ const PLACES: Readonly<Record<string, Place>> = {
   "a client of the namespace": { namespace: "prod", labels: { app: "shop" } },
   "an outsider": { namespace: "other", labels: { app: "shop" } },
   "an outsider with the controller's labels": { namespace: "other", labels: controllerLabels() },
-  "an outsider with the label of Prometheus": { namespace: "other", labels: { "app.kubernetes.io/name": "prometheus" } },
+  "an outsider with the label of Prometheus": {
+    namespace: "other",
+    labels: { "app.kubernetes.io/name": "prometheus" },
+  },
   "the controller": { namespace: "synod", labels: controllerLabels() },
   "the chart's demo": { namespace: "prod", labels: chartLabels("demo") },
   "the chart's test": { namespace: "prod", labels: chartLabels("test") },
@@ -145,9 +148,9 @@ describe("the network policy", () => {
   });
 
   it("allows no client if the list of clients is empty", () => {
-    expect(["a client of the namespace", "an outsider", "a member"].map((who) => reaches({ clients: [] }, who))).toEqual(
-      [false, false, true],
-    );
+    expect(
+      ["a client of the namespace", "an outsider", "a member"].map((who) => reaches({ clients: [] }, who)),
+    ).toEqual([false, false, true]);
   });
 
   it.each([

@@ -76,7 +76,9 @@ describe("a send queue", () => {
         while (queue.messages > 0) pump();
         expect(queue.bytes).toBe(0);
         for (const priority of ["u", "b"]) {
-          expect(got.filter((body) => body.startsWith(priority))).toEqual(sent.filter((body) => body.startsWith(priority)));
+          expect(got.filter((body) => body.startsWith(priority))).toEqual(
+            sent.filter((body) => body.startsWith(priority)),
+          );
         }
       }),
     );

@@ -57,7 +57,8 @@ function writer({ clock, member, slowdown, acknowledged }: Stage): Promise<void>
 async function visitors({ clock, member, slowdown, acknowledged }: Stage): Promise<void> {
   const calls = new DirectCalls(clock, member);
   const change = { kind: "requireRoot", passwordHash: hashSync("secret", BCRYPT_COST.min) } as const;
-  const write = (command: Command, principal: EtcdPrincipal) => calls.write(withEtcdPrincipal(principal, encodeCommand(command)));
+  const write = (command: Command, principal: EtcdPrincipal) =>
+    calls.write(withEtcdPrincipal(principal, encodeCommand(command)));
   const root = (): EtcdPrincipal => ({ user: ROOT, revision: member.state.users.revision });
   await write({ type: "changeUsers", change }, root());
   const tokens = new SimpleTokens(TOKEN_TTL_MS);

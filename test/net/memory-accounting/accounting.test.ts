@@ -40,7 +40,11 @@ it("gives all unauthenticated clients one small budget, and closes old ones to l
   client.charge(8 * MIB);
   const unauthenticated = Array.from({ length: 1_000 }, () => connect(accounting));
   expect(accounting.unauthenticated.used).toBe(4 * MIB);
-  expect([client, unauthenticated[0], unauthenticated.at(-1)].map((account) => account?.isClosed)).toEqual([false, true, false]);
+  expect([client, unauthenticated[0], unauthenticated.at(-1)].map((account) => account?.isClosed)).toEqual([
+    false,
+    true,
+    false,
+  ]);
   client.charge(6 * MIB);
   expect(client.isClosed).toBe(false);
 });
@@ -86,7 +90,7 @@ it("never exceeds its limit, and is empty when all connections are closed", () =
         expect(accounting.used).toBeLessThanOrEqual(accounting.limit);
       }
       for (const account of accounts) account.close();
-      expect([accounting.used, accounting.kept, accounting.shared.size, accounting.admitted.clients.size]).toEqual([
+      expect([accounting.used, accounting.kept, accounting.shared.size, accounting.admitted.flows.size]).toEqual([
         0, 0, 0, 0,
       ]);
     }),

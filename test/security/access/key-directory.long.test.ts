@@ -92,23 +92,30 @@ describe("a secure member", () => {
   });
 
   // Only Linux has more than one loopback address.
-  it.skipIf(process.platform !== "linux")("keeps a slow client's handshake during a flood of unauthenticated clients", async () => {
-    const cluster = await create(FILES);
-    await cluster.start(["a"]);
-    const slow = connect({ ...addressOf(cluster), ca: ca.cert, servername: "localhost" });
-    await once(slow, "secureConnect");
-    const flood = Array.from({ length: 300 }, () => connectPlain({ ...addressOf(cluster), localAddress: "127.0.0.2" }));
-    onTestFinished(() => [slow, ...flood].forEach((socket) => socket.destroy()));
-    for (const socket of flood)
-      socket
-        .on("error", () => {})
-        .resume()
-        .write(HALF_HELLO);
-    await until("unauthenticated clients are closed", async () => (flood.filter(({ closed }) => closed).length >= 45 ? null : "no"));
-    expect(slow.closed).toBe(false);
-    slow.write(`GET /v1/status HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer ${secret("all")}\r\n\r\n`);
-    expect(String(await once(slow, "data"))).toMatch(/^HTTP\/1.1 200 /);
-  });
+  it.skipIf(process.platform !== "linux")(
+    "keeps a slow client's handshake during a flood of unauthenticated clients",
+    async () => {
+      const cluster = await create(FILES);
+      await cluster.start(["a"]);
+      const slow = connect({ ...addressOf(cluster), ca: ca.cert, servername: "localhost" });
+      await once(slow, "secureConnect");
+      const flood = Array.from({ length: 300 }, () =>
+        connectPlain({ ...addressOf(cluster), localAddress: "127.0.0.2" }),
+      );
+      onTestFinished(() => [slow, ...flood].forEach((socket) => socket.destroy()));
+      for (const socket of flood)
+        socket
+          .on("error", () => {})
+          .resume()
+          .write(HALF_HELLO);
+      await until("unauthenticated clients are closed", async () =>
+        flood.filter(({ closed }) => closed).length >= 45 ? null : "no",
+      );
+      expect(slow.closed).toBe(false);
+      slow.write(`GET /v1/status HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer ${secret("all")}\r\n\r\n`);
+      expect(String(await once(slow, "data"))).toMatch(/^HTTP\/1.1 200 /);
+    },
+  );
 });
 
 it("a secure local cluster comes with credentials, and is plain again in the next run", async () => {

@@ -24,7 +24,10 @@ it.each(["read", "backup"])(
     const metrics = { refused: ignore, servedPlain: ignore };
     const service = new FakeService();
     const change = { kind: "addUser", user: "alice", passwordHash: "hash" } as const;
-    service.state.apply(service.state.slot + 1, withEtcdPrincipal(ANONYMOUS, encodeCommand({ type: "changeUsers", change })));
+    service.state.apply(
+      service.state.slot + 1,
+      withEtcdPrincipal(ANONYMOUS, encodeCommand({ type: "changeUsers", change })),
+    );
     const gate = new Gate({ service, keys: null, files, nowMs: Date.now, log, metrics });
 
     const { checkMemory, keyspace } = await gate.forCommonName("archiver").service.backup("keyspace");

@@ -2,7 +2,10 @@ import { assert } from "../../../base/codec/assert.ts";
 import { Shares } from "../../../base/shares.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT, weightOfSize } from "../../state/weight.ts";
 
-/** A cost class takes writes until it holds this much weight. The last one may overshoot, so a cost class never blocks for good. */
+/**
+ * A cost class takes writes until it holds this much weight. The last one may overshoot, so a cost class never blocks
+ * for good.
+ */
 const CLASS_WEIGHT = FULL_WEIGHT / 2;
 /** A flow that holds less than `MODEST_WEIGHT` of a cost class may go on until the cost class holds `MAX_CLASS_WEIGHT`. */
 const MODEST_WEIGHT = CLASS_WEIGHT / 4;
@@ -35,8 +38,9 @@ export function flowOf(command: Uint8Array, senderBytes: number): string {
  * Limits the weight of the writes that are proposed or forwarded, and not applied (rule 26, bounded work). The budget
  * of the state machine bounds one command. This bounds how many expensive ones the next write can find ahead of it.
  *
- * Ordinary, light and heavy writes have a cost class each, so no kind can starve another. A flow that keeps a cost class full does
- * not shut out the others. Writes that are too small to have a weight for their size share a window of bytes.
+ * Ordinary, light and heavy writes have a cost class each, so no kind can starve another. A flow that keeps a cost
+ * class full does not shut out the others. Writes that are too small to have a weight for their size share a window of
+ * bytes.
  */
 export class WritePacer {
   readonly #classes = { ordinary: emptyCostClass(), light: emptyCostClass(), heavy: emptyCostClass() };
